@@ -24,54 +24,56 @@ import java.util.zip.CRC32C;
 
 /// An open Kvorum or etcd backup file (spec/snapshot-file.md). Reads are thread-safe.
 ///
-/// The contents are untrusted: for any input, a read either succeeds or throws [DamagedBackup].
+/// The contents are untrusted: for any input, a read either succeeds or throws
+/// [CorruptBackupException].
 public final class BackupFile implements AutoCloseable {
   private static final int DIGEST_BYTES = 32;
   private static final int SECTOR_BYTES = 512; // the size without the digest is a multiple of this
-  private static final int PIECE_BYTES = 256 << 10;
-  private static final long SMALL_BYTES =
+  private static final int CHUNK_BYTES = 256 << 10;
+  private static final long ASYNC_DIGEST_THRESHOLD_BYTES =
       16 << 20; // smaller files are checked on the calling thread
 
   private final CompletableFuture<Void> digest;
   private final BoltFile database;
   private final SequencedMap<String, byte[]> buckets = new LinkedHashMap<>();
 
-  private BackupFile(CompletableFuture<Void> digest, BoltFile database) throws DamagedBackup {
+  private BackupFile(CompletableFuture<Void> digest, BoltFile database)
+      throws CorruptBackupException {
     this.digest = digest;
     this.database = database;
-    BoltRows names = BoltRows.ofRoot(database);
+    BoltCursor names = BoltCursor.ofRoot(database);
     while (names.next()) {
       String name = new String(names.key(), StandardCharsets.ISO_8859_1);
       if (!names.isBucket()) {
-        throw new DamagedBackup("expected a bucket but found a value");
+        throw new CorruptBackupException("expected a bucket but found a value");
       }
       buckets.put(name, names.value());
     }
     if (!buckets.containsKey(nameOf(Bucket.KEY)) || !buckets.containsKey(nameOf(Bucket.META))) {
-      throw new DamagedBackup("the file is a database, but not an etcd or Kvorum backup");
+      throw new CorruptBackupException("the file is a database, but not an etcd or Kvorum backup");
     }
   }
 
-  /// Opens a backup and starts verifying its digest according to `rule`. [#requireDigest] waits for
-  /// the result.
+  /// Opens a backup and starts verifying its digest according to `rule`. [#awaitDigestCheck] waits
+  /// for the result.
   ///
-  /// @throws DamagedBackup if the file is unusable; digest errors use etcd's messages
-  public static BackupFile open(Path path, DigestRule rule) throws IOException {
+  /// @throws CorruptBackupException if the file is unusable; digest errors use etcd's messages
+  public static BackupFile open(Path path, DigestPolicy rule) throws IOException {
     FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
     CompletableFuture<Void> digest = CompletableFuture.completedFuture(null);
     try {
       boolean hasDigest = file.size() % SECTOR_BYTES == DIGEST_BYTES;
       long bytes = hasDigest ? file.size() - DIGEST_BYTES : file.size();
-      if (!hasDigest && rule == DigestRule.DEMANDED) {
-        throw new DamagedBackup("snapshot missing hash but --skip-hash-check=false");
+      if (!hasDigest && rule == DigestPolicy.REQUIRED) {
+        throw new CorruptBackupException("snapshot missing hash but --skip-hash-check=false");
       }
-      if (hasDigest && rule != DigestRule.IGNORED) {
+      if (hasDigest && rule != DigestPolicy.IGNORED) {
         digest = checkDigest(path, bytes);
         if (digest.isDone()) {
           join(digest);
         }
       }
-      return new BackupFile(digest, BoltFile.in(file, bytes));
+      return new BackupFile(digest, BoltFile.open(file, bytes));
     } catch (Throwable failure) {
       file.close();
       join(digest); // a digest mismatch would be the root cause
@@ -88,7 +90,7 @@ public final class BackupFile implements AutoCloseable {
             throw new UncheckedIOException(e);
           }
         },
-        bytes < SMALL_BYTES
+        bytes < ASYNC_DIGEST_THRESHOLD_BYTES
             ? Runnable::run
             : work -> Thread.ofPlatform().name("check-digest").daemon().start(work));
   }
@@ -107,34 +109,36 @@ public final class BackupFile implements AutoCloseable {
   /// Waits for digest verification to complete. Callers that detect other corruption should report
   /// a digest mismatch instead, since it is the root cause.
   ///
-  /// @throws DamagedBackup if the digest does not match
-  public void requireDigest() throws IOException {
+  /// @throws CorruptBackupException if the digest does not match
+  public void awaitDigestCheck() throws IOException {
     join(digest);
   }
 
   private static void checkDigest(FileChannel file, long bytes) throws IOException {
     MessageDigest digest = sha256();
-    ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-    for (long at = 0; at < bytes; at += piece.limit()) {
-      read(file, piece.clear().limit((int) Math.min(PIECE_BYTES, bytes - at)), at);
-      digest.update(piece);
+    ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+    for (long position = 0; position < bytes; position += chunk.limit()) {
+      readFully(file, chunk.clear().limit((int) Math.min(CHUNK_BYTES, bytes - position)), position);
+      digest.update(chunk);
     }
-    read(file, piece.clear().limit(DIGEST_BYTES), bytes);
-    byte[] expected = Arrays.copyOf(piece.array(), DIGEST_BYTES);
+    readFully(file, chunk.clear().limit(DIGEST_BYTES), bytes);
+    byte[] expected = Arrays.copyOf(chunk.array(), DIGEST_BYTES);
     byte[] found = digest.digest();
     if (!MessageDigest.isEqual(expected, found)) {
-      throw new DamagedBackup("expected sha256 " + decimal(expected) + ", got " + decimal(found));
+      throw new CorruptBackupException(
+          "expected sha256 " + formatLikeGo(expected) + ", got " + formatLikeGo(found));
     }
   }
 
   /// Fills the buffer from the given file position and flips it.
-  private static void read(FileChannel file, ByteBuffer piece, long at) throws IOException {
-    while (piece.hasRemaining()) {
-      if (file.read(piece, at + piece.position()) < 0) {
-        throw new DamagedBackup("the file was truncated while being read");
+  private static void readFully(FileChannel file, ByteBuffer chunk, long position)
+      throws IOException {
+    while (chunk.hasRemaining()) {
+      if (file.read(chunk, position + chunk.position()) < 0) {
+        throw new CorruptBackupException("the file was truncated while being read");
       }
     }
-    piece.flip();
+    chunk.flip();
   }
 
   private static MessageDigest sha256() {
@@ -146,7 +150,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Formats bytes the way Go does: `[7 0 255]`.
-  private static String decimal(byte[] bytes) {
+  private static String formatLikeGo(byte[] bytes) {
     List<String> numbers = new ArrayList<>();
     for (byte each : bytes) {
       numbers.add(Integer.toString(Byte.toUnsignedInt(each)));
@@ -170,47 +174,47 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Returns a cursor over the `key` bucket.
-  BoltRows changes() throws DamagedBackup {
+  BoltCursor changes() throws CorruptBackupException {
     return rows(nameOf(Bucket.KEY));
   }
 
   /// Returns a cursor over every `step`th page of the `key` bucket.
-  BoltRows someChanges(int step) throws DamagedBackup {
+  BoltCursor sampleChanges(int step) throws CorruptBackupException {
     return rows(nameOf(Bucket.KEY), step);
   }
 
   /// Returns a cursor over an existing bucket.
-  BoltRows rows(String bucket) throws DamagedBackup {
+  BoltCursor rows(String bucket) throws CorruptBackupException {
     return rows(bucket, 1);
   }
 
-  private BoltRows rows(String bucket, int step) throws DamagedBackup {
-    byte[] described = buckets.get(bucket);
-    if (described == null) {
-      throw new DamagedBackup("missing bucket " + bucket);
+  private BoltCursor rows(String bucket, int step) throws CorruptBackupException {
+    byte[] bucketHeader = buckets.get(bucket);
+    if (bucketHeader == null) {
+      throw new CorruptBackupException("missing bucket " + bucket);
     }
-    return BoltRows.of(database, described, step);
+    return BoltCursor.of(database, bucketHeader, step);
   }
 
   /// Receives the rows of a bucket.
   @FunctionalInterface
-  interface RowReader {
-    void take(byte[] key, byte[] value) throws DamagedBackup;
+  interface RowConsumer {
+    void accept(byte[] key, byte[] value) throws CorruptBackupException;
   }
 
   /// Iterates over a bucket. Old releases do not write all buckets, so a missing one is treated as
   /// empty.
-  void forEach(Bucket bucket, RowReader reader) throws DamagedBackup {
+  void forEach(Bucket bucket, RowConsumer consumer) throws CorruptBackupException {
     if (buckets.containsKey(nameOf(bucket))) {
-      BoltRows rows = rows(nameOf(bucket));
+      BoltCursor rows = rows(nameOf(bucket));
       while (rows.next()) {
-        reader.take(rows.key(), rows.value());
+        consumer.accept(rows.key(), rows.value());
       }
     }
   }
 
   /// Returns the value of the named key, or an empty array if it is absent.
-  byte[] value(Bucket bucket, String name) throws DamagedBackup {
+  byte[] value(Bucket bucket, String name) throws CorruptBackupException {
     byte[] wanted = name.getBytes(StandardCharsets.US_ASCII);
     byte[][] found = {{}};
     forEach(
@@ -224,7 +228,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Parses a message that aliases `bytes`.
-  static <T> T parse(byte[] bytes, Parser<T> parser) throws DamagedBackup {
+  static <T> T parse(byte[] bytes, Parser<T> parser) throws CorruptBackupException {
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
     in.enableAliasing(true);
     try {
@@ -232,13 +236,13 @@ public final class BackupFile implements AutoCloseable {
       in.checkLastTagWas(0);
       return message;
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedBackup("a record cannot be decoded: " + e.getMessage());
+      throw new CorruptBackupException("a record cannot be decoded: " + e.getMessage());
     }
   }
 
   /// Returns the compacted revision, or −1 if there has been no compaction. A scheduled compaction
   /// counts even if it has not removed all old versions yet.
-  public long compactedRevision() throws DamagedBackup {
+  public long compactedRevision() throws CorruptBackupException {
     long compacted = -1;
     for (String name : List.of("scheduledCompactRev", "finishedCompactRev")) {
       byte[] revision = value(Bucket.META, name);
@@ -250,14 +254,14 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Returns the latest revision, which is 1 for an empty store.
-  public long newestRevision() throws DamagedBackup {
+  public long latestRevision() throws CorruptBackupException {
     byte[] last = changes().lastKey();
-    long newest = last.length == 0 ? 1 : StoredChange.revisionOf(last).main();
-    return Math.max(newest, compactedRevision());
+    long latest = last.length == 0 ? 1 : StoredChange.revisionOf(last).main();
+    return Math.max(latest, compactedRevision());
   }
 
   /// Returns the storage version, such as `3.7.0`; empty in files from old releases.
-  String storageVersion() throws DamagedBackup {
+  String storageVersion() throws CorruptBackupException {
     return new String(value(Bucket.META, "storageVersion"), StandardCharsets.ISO_8859_1);
   }
 
@@ -265,7 +269,7 @@ public final class BackupFile implements AutoCloseable {
   /// everything that etcdutl rewrites during a restore.
   ///
   /// @param compacted the compacted revision of the restored store
-  public long fingerprint(long compacted) throws DamagedBackup {
+  public long fingerprint(long compacted) throws CorruptBackupException {
     CRC32C crc = new CRC32C();
     crc.update(ByteBuffer.allocate(Long.BYTES).putLong(compacted).flip());
     for (Bucket bucket :

@@ -3,18 +3,18 @@ package io.kvorum.backup;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
-import io.kvorum.mvcc.rocks.StorageFailure;
-import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.replica.data.DataDirectory;
-import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.Foundation;
-import io.kvorum.replica.data.RestoreFolder;
-import io.kvorum.replica.limits.MemoryShares;
+import io.kvorum.replica.data.RestoreStagingArea;
+import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,11 +27,11 @@ import java.util.function.LongConsumer;
 /// Members restored from the same file, with the same initial cluster and revision bump, have
 /// identical state and form one cluster.
 ///
-/// @param revisionRaise the amount added to the current revision. If non-zero, the store is also
+/// @param revisionBump the amount added to the current revision. If non-zero, the store is also
 ///   compacted at the new revision, so that clients' watchers and caches detect the restore
-public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Target target) {
+public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, Target target) {
   /// The maximum revision bump, which still leaves room for revisions to grow.
-  public static final long MOST_RAISE = 1L << 61;
+  public static final long MAX_REVISION_BUMP = 1L << 61;
 
   /// The log position of every restored member. Members bootstrapped without a backup start empty
   /// at (1, 1); a restored leader lacks the entry after that, so it sends them a snapshot
@@ -50,31 +50,32 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
   /// @param logOptions options for the new log
   /// @param progress called periodically with the number of bytes restored
   /// @return the store's current revision
-  /// @throws io.kvorum.server.backup.DamagedBackup if the file is not a complete backup
-  /// @throws DataFailure if the directories are unusable
-  public long run(LogOptions logOptions, LongConsumer progress) throws IOException, DataFailure {
+  /// @throws io.kvorum.server.backup.CorruptBackupException if the file is not a complete backup
+  /// @throws DataDirectoryException if the directories are unusable
+  public long run(LogOptions logOptions, LongConsumer progress)
+      throws IOException, DataDirectoryException {
     Foundation foundation = target.bootstrap();
     Optional<Path> innerLog = logInsideMember();
     Optional<Path> outerLog = innerLog.isPresent() ? Optional.empty() : target.logDirectory();
-    try (RestoreFolder folder = RestoreFolder.open(target.dataDirectory(), outerLog)) {
-      Optional<Path> log = innerLog.map(folder.unfinished()::resolve).or(() -> outerLog);
+    try (RestoreStagingArea staging = RestoreStagingArea.open(target.dataDirectory(), outerLog)) {
+      Optional<Path> log = innerLog.map(staging.stagedDataDirectory()::resolve).or(() -> outerLog);
       long revision;
       requireSpace();
       try (BackupFile backup = BackupFile.open(file, digest);
           DataDirectory directory =
-              DataDirectory.open(folder.unfinished(), log, () -> foundation)) {
-        folder.claimLog();
+              DataDirectory.open(staging.stagedDataDirectory(), log, () -> foundation)) {
+        staging.claimLog();
         try {
-          revision = fill(directory, foundation, backup, revisionRaise, progress);
+          revision = restoreStore(directory, foundation, backup, revisionBump, progress);
         } finally {
-          backup.requireDigest();
+          backup.awaitDigestCheck();
         }
         createLog(directory, foundation, logOptions);
       }
-      folder.complete();
+      staging.commit();
       return revision;
-    } catch (StoreUnusable | StorageFailure e) {
-      throw new DataFailure(e);
+    } catch (StoreOpenException | StorageException e) {
+      throw new DataDirectoryException(e);
     }
   }
 
@@ -90,11 +91,11 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
   }
 
   /// Fails early if the disk has less free space than the size of the backup.
-  private void requireSpace() throws IOException, DataFailure {
+  private void requireSpace() throws IOException, DataDirectoryException {
     long needed = Files.size(file);
     long usable = Files.getFileStore(target.dataDirectory()).getUsableSpace();
     if (usable < needed) {
-      throw new DataFailure(
+      throw new DataDirectoryException(
           "no space left in %s: the backup has %d bytes, and only %d are free"
               .formatted(target.dataDirectory(), needed, usable));
     }
@@ -105,36 +106,36 @@ public record BackupRestore(Path file, DigestRule digest, long revisionRaise, Ta
       throws IOException {
     SegmentedLog.create(
         DirectoryFiles.at(directory.wal()),
-        directory.identity().ofLog(),
+        directory.identity().toLogIdentity(),
         logOptions,
-        new SnapshotMarker(RESTORED, ClusterState.votersOf(foundation.members())));
-    directory.founded();
+        new SnapshotMarker(RESTORED, ClusterState.configurationOf(foundation.members())));
+    directory.markBootstrapped();
   }
 
   /// Creates the store from a backup and returns its current revision.
-  static long fill(
+  static long restoreStore(
       DataDirectory directory,
       Foundation foundation,
       BackupFile backup,
-      long revisionRaise,
+      long revisionBump,
       LongConsumer progress)
       throws IOException {
     StoreOptions options =
         StoreOptions.defaults()
-            .withNativeBudgetBytes(MemoryShares.ofMachine().storageBytes())
-            .withNativeLibraryDirectory(directory.temporary())
+            .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
+            .withNativeLibraryDirectory(directory.tempDirectory())
             .withFlushBytes(Long.MAX_VALUE); // flushed on close
     long compacted =
-        revisionRaise == 0 ? backup.compactedRevision() : backup.newestRevision() + revisionRaise;
+        revisionBump == 0 ? backup.compactedRevision() : backup.latestRevision() + revisionBump;
     try (MvccStore store =
-        RestoredStore.create(
+        StoreRestorer.create(
             directory.database(), options, backup, compacted, RESTORED.index(), progress)) {
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
-      ClusterState.found(batch, foundation.members());
+      ClusterState.bootstrap(batch, foundation.members());
       ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted));
       batch.commit(RESTORED.index(), RESTORED.term());
-      return store.head();
+      return store.currentRevision();
     }
   }
 }

@@ -10,6 +10,6 @@ public interface BackupSource {
   /// digest is appended to the content, as `etcdctl snapshot save` does. Nothing is left behind on
   /// failure.
   ///
-  /// @throws BackupDiskFull if the target disk does not have enough free space
+  /// @throws BackupDiskFullException if the target disk does not have enough free space
   void writeTo(Path file) throws IOException;
 }

@@ -5,7 +5,7 @@ final class BoltFormat {
   static final int PAGE_BYTES = 4096;
 
   /// id 8 B, flags 2 B, count 2 B, overflow 4 B.
-  static final int PAGE_HEAD_BYTES = 16;
+  static final int PAGE_HEADER_BYTES = 16;
 
   static final int BRANCH = 1;
   static final int LEAF = 2;
@@ -19,14 +19,14 @@ final class BoltFormat {
   static final int BUCKET = 1;
 
   /// The bucket header: root page 8 B, sequence 8 B.
-  static final int BUCKET_BYTES = 16;
+  static final int BUCKET_HEADER_BYTES = 16;
 
   static final int MAGIC = 0xED0CDAED;
   static final int VERSION = 2;
   static final long NO_FREE_LIST = -1;
 
   /// The number of meta page bytes covered by the checksum, starting at the magic number.
-  static final int CHECKED_META_BYTES = 56;
+  static final int CHECKSUMMED_META_BYTES = 56;
 
   private BoltFormat() {}
 

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 final class BoltPage {
   /// A restore holds several copies of a value on the heap. A request is limited to the same
   /// fraction of the heap.
-  private static final long MOST_VALUE_BYTES =
+  private static final long MAX_VALUE_BYTES =
       Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
 
   private final BoltFile file;
@@ -23,31 +23,31 @@ final class BoltPage {
   /// @param id the page number; for an inline bucket, that of the containing page
   /// @param buffered the first bytes of the page, little-endian; all of them for an inline bucket
   /// @param size the size in bytes, including overflow pages
-  BoltPage(BoltFile file, long id, ByteBuffer buffered, long size) throws DamagedBackup {
+  BoltPage(BoltFile file, long id, ByteBuffer buffered, long size) throws CorruptBackupException {
     this.file = file;
     this.id = id;
     this.buffered = buffered;
     this.size = size;
-    if (size < BoltFormat.PAGE_HEAD_BYTES) {
-      throw damaged("truncated header");
+    if (size < BoltFormat.PAGE_HEADER_BYTES) {
+      throw corrupt("truncated header");
     }
     int flags = Short.toUnsignedInt(buffered.getShort(8));
     this.isLeaf = flags == BoltFormat.LEAF;
     this.count = Short.toUnsignedInt(buffered.getShort(10));
     if (!isLeaf && flags != BoltFormat.BRANCH) {
-      throw damaged("not a branch or leaf page");
+      throw corrupt("not a branch or leaf page");
     }
-    if (at(count) > size) {
-      throw damaged("it is too short for its " + count + " elements");
+    if (elementOffset(count) > size) {
+      throw corrupt("it is too short for its " + count + " elements");
     }
   }
 
-  private DamagedBackup damaged(String reason) {
-    return new DamagedBackup("page " + id + " is damaged: " + reason);
+  private CorruptBackupException corrupt(String reason) {
+    return new CorruptBackupException("page " + id + " is damaged: " + reason);
   }
 
-  private static long at(int element) {
-    return BoltFormat.PAGE_HEAD_BYTES + (long) element * BoltFormat.ELEMENT_BYTES;
+  private static long elementOffset(int element) {
+    return BoltFormat.PAGE_HEADER_BYTES + (long) element * BoltFormat.ELEMENT_BYTES;
   }
 
   long id() {
@@ -64,32 +64,32 @@ final class BoltPage {
   }
 
   /// Returns the child page ID of a branch element.
-  long child(int element) throws DamagedBackup {
-    return u32(at(element) + 8) | (u32(at(element) + 12) << Integer.SIZE);
+  long child(int element) throws CorruptBackupException {
+    return u32(elementOffset(element) + 8) | (u32(elementOffset(element) + 12) << Integer.SIZE);
   }
 
-  boolean isBucket(int element) throws DamagedBackup {
-    return u32(at(element)) == BoltFormat.BUCKET;
+  boolean isBucket(int element) throws CorruptBackupException {
+    return u32(elementOffset(element)) == BoltFormat.BUCKET;
   }
 
   /// Returns the key of a leaf element.
-  byte[] key(int element) throws DamagedBackup {
-    long at = at(element);
+  byte[] key(int element) throws CorruptBackupException {
+    long at = elementOffset(element);
     return copy(at + u32(at + 4), u32(at + 8));
   }
 
   /// Returns the value of a leaf element, which is stored after its key.
-  byte[] value(int element) throws DamagedBackup {
-    long at = at(element);
+  byte[] value(int element) throws CorruptBackupException {
+    long at = elementOffset(element);
     return copy(at + u32(at + 4) + u32(at + 8), u32(at + 12));
   }
 
-  private byte[] copy(long from, long length) throws DamagedBackup {
+  private byte[] copy(long from, long length) throws CorruptBackupException {
     if (from + length > size) {
-      throw damaged("a row extends past the end of the page");
+      throw corrupt("a row extends past the end of the page");
     }
-    if (length > MOST_VALUE_BYTES) {
-      throw damaged("a value of " + length + " bytes does not fit into the heap of this process");
+    if (length > MAX_VALUE_BYTES) {
+      throw corrupt("a value of " + length + " bytes does not fit into the heap of this process");
     }
     if (from + length > buffered.limit()) {
       return readOverflow(from, (int) length).array();
@@ -99,14 +99,14 @@ final class BoltPage {
     return copy;
   }
 
-  private long u32(long at) throws DamagedBackup {
+  private long u32(long at) throws CorruptBackupException {
     return Integer.toUnsignedLong(
         at + Integer.BYTES <= buffered.limit()
             ? buffered.getInt((int) at)
             : readOverflow(at, Integer.BYTES).getInt());
   }
 
-  private ByteBuffer readOverflow(long from, int length) throws DamagedBackup {
+  private ByteBuffer readOverflow(long from, int length) throws CorruptBackupException {
     return file.read(id * file.pageBytes() + from, length);
   }
 }

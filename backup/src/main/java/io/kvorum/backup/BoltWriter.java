@@ -18,12 +18,13 @@ final class BoltWriter {
   private static final int META_PAGES = 2;
 
   private final OutputStream out;
-  private final PageDraft buckets = new PageDraft(BoltFormat.LEAF);
-  private final List<PageDraft> levels = new ArrayList<>(); // for the current bucket, leaves first
-  private long pages = META_PAGES;
+  private final PageBuilder buckets = new PageBuilder(BoltFormat.LEAF);
+  private final List<PageBuilder> levels =
+      new ArrayList<>(); // for the current bucket, leaves first
+  private long pageCount = META_PAGES;
 
   /// The meta pages that start the file, and the total file size.
-  record Head(ByteString metaPages, long fileBytes) {}
+  record Header(ByteString metaPages, long fileBytes) {}
 
   /// @param out receives everything after the meta pages, in small writes
   BoltWriter(OutputStream out) {
@@ -32,21 +33,21 @@ final class BoltWriter {
 
   /// Adds a row to the current bucket. Keys must be in ascending order.
   void put(ByteString key, ByteString value) throws IOException {
-    draft(0, key.size() + value.size()).addRow(0, key, value);
+    builderFor(0, key.size() + value.size()).addRow(0, key, value);
   }
 
   /// Finishes a bucket containing all rows added since the previous one. Buckets must be written in
   /// name order.
-  void end(Bucket bucket) throws IOException {
+  void finish(Bucket bucket) throws IOException {
     if (levels.isEmpty()) {
-      levels.add(new PageDraft(BoltFormat.LEAF));
+      levels.add(new PageBuilder(BoltFormat.LEAF));
     }
     for (int level = 0; level < levels.size() - 1; level++) { // the loop can add a level
-      endPage(level);
+      flushPage(level);
     }
     long root = write(levels.getLast());
     levels.clear();
-    ByteBuffer value = PageDraft.littleEndian(BoltFormat.BUCKET_BYTES).putLong(root);
+    ByteBuffer value = PageBuilder.littleEndian(BoltFormat.BUCKET_HEADER_BYTES).putLong(root);
     buckets.addRow(
         BoltFormat.BUCKET,
         UnsafeByteOperations.unsafeWrap(bucket.key()),
@@ -55,39 +56,39 @@ final class BoltWriter {
 
   /// Returns the page builder for a level, flushing it first if an element of this size does not
   /// fit.
-  private PageDraft draft(int level, int bytes) throws IOException {
+  private PageBuilder builderFor(int level, int bytes) throws IOException {
     if (level == levels.size()) {
-      levels.add(new PageDraft(level == 0 ? BoltFormat.LEAF : BoltFormat.BRANCH));
+      levels.add(new PageBuilder(level == 0 ? BoltFormat.LEAF : BoltFormat.BRANCH));
     }
     if (!levels.get(level).hasRoomFor(bytes)) {
-      endPage(level);
+      flushPage(level);
     }
     return levels.get(level);
   }
 
-  private void endPage(int level) throws IOException {
-    PageDraft draft = levels.get(level);
+  private void flushPage(int level) throws IOException {
+    PageBuilder draft = levels.get(level);
     ByteString firstKey = draft.firstKey();
-    draft(level + 1, firstKey.size()).addPage(firstKey, write(draft));
+    builderFor(level + 1, firstKey.size()).addChild(firstKey, write(draft));
   }
 
   /// Writes a page and returns its ID.
-  private long write(PageDraft draft) throws IOException {
-    long id = pages;
-    pages += draft.writeTo(out, id);
+  private long write(PageBuilder draft) throws IOException {
+    long id = pageCount;
+    pageCount += draft.writeTo(out, id);
     return id;
   }
 
   /// Finishes the file and returns the header that must precede the written pages. All buckets must
   /// be finished.
-  Head end() throws IOException {
+  Header finish() throws IOException {
     long root = write(buckets);
     out.flush();
-    ByteBuffer metas = PageDraft.littleEndian(META_PAGES * BoltFormat.PAGE_BYTES);
+    ByteBuffer metas = PageBuilder.littleEndian(META_PAGES * BoltFormat.PAGE_BYTES);
     for (int page = 0; page < META_PAGES; page++) {
       putMeta(metas.position(page * BoltFormat.PAGE_BYTES), page, root);
     }
-    return new Head(ByteString.copyFrom(metas.clear()), pages * BoltFormat.PAGE_BYTES);
+    return new Header(ByteString.copyFrom(metas.clear()), pageCount * BoltFormat.PAGE_BYTES);
   }
 
   @SuppressWarnings("ByteBufferBackingArray") // `target` is array-backed with offset 0
@@ -102,8 +103,8 @@ final class BoltWriter {
         .putLong(root)
         .putLong(0)
         .putLong(BoltFormat.NO_FREE_LIST)
-        .putLong(pages)
+        .putLong(pageCount)
         .putLong(page); // txid: the second meta page wins
-    target.putLong(BoltFormat.fnv1a(target.array(), start, BoltFormat.CHECKED_META_BYTES));
+    target.putLong(BoltFormat.fnv1a(target.array(), start, BoltFormat.CHECKSUMMED_META_BYTES));
   }
 }

@@ -10,57 +10,57 @@ import java.util.concurrent.Executors;
 /// Decodes a backup's changes on a dedicated thread, prefetching one chunk ahead of the caller.
 final class ChangeStream implements AutoCloseable {
   /// Large enough to amortize the handoff, and small enough for a small heap.
-  private static final int PIECE_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 1 << 20;
 
-  private final BoltRows rows;
-  private final ChangeOrder order;
+  private final BoltCursor rows;
+  private final RevisionSequenceValidator validator;
   private final ExecutorService decoder =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("decode-backup").factory());
-  private CompletableFuture<List<StoredChange>> ahead;
+  private CompletableFuture<List<StoredChange>> prefetched;
 
-  ChangeStream(BackupFile file) throws DamagedBackup {
+  ChangeStream(BackupFile file) throws CorruptBackupException {
     this.rows = file.changes();
-    this.order = new ChangeOrder(file.compactedRevision());
-    this.ahead = decodeAhead();
+    this.validator = new RevisionSequenceValidator(file.compactedRevision());
+    this.prefetched = prefetch();
   }
 
-  private CompletableFuture<List<StoredChange>> decodeAhead() {
+  private CompletableFuture<List<StoredChange>> prefetch() {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
             return decode();
-          } catch (DamagedBackup e) {
+          } catch (CorruptBackupException e) {
             throw new CompletionException(e);
           }
         },
         decoder);
   }
 
-  private List<StoredChange> decode() throws DamagedBackup {
-    List<StoredChange> piece = new ArrayList<>();
+  private List<StoredChange> decode() throws CorruptBackupException {
+    List<StoredChange> chunk = new ArrayList<>();
     long bytes = 0;
-    while (bytes < PIECE_BYTES && rows.next()) {
-      piece.add(order.take(rows.key(), rows.value()));
+    while (bytes < CHUNK_BYTES && rows.next()) {
+      chunk.add(validator.next(rows.key(), rows.value()));
       bytes += rows.value().length;
     }
-    return piece;
+    return chunk;
   }
 
   /// Returns the next chunk of changes in order, or an empty list at the end.
-  List<StoredChange> next() throws DamagedBackup {
-    List<StoredChange> piece;
+  List<StoredChange> next() throws CorruptBackupException {
+    List<StoredChange> chunk;
     try {
-      piece = ahead.join();
+      chunk = prefetched.join();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof DamagedBackup damage) {
-        throw damage;
+      if (e.getCause() instanceof CorruptBackupException corruption) {
+        throw corruption;
       }
       throw e;
     }
-    if (!piece.isEmpty()) {
-      ahead = decodeAhead();
+    if (!chunk.isEmpty()) {
+      prefetched = prefetch();
     }
-    return piece;
+    return chunk;
   }
 
   /// Waits until the decoder thread has stopped reading the file.

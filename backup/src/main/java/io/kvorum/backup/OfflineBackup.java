@@ -2,19 +2,19 @@ package io.kvorum.backup;
 
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
-import io.kvorum.mvcc.rocks.StorageFailure;
-import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.raft.snapshot.SnapshotFolder;
-import io.kvorum.replica.apply.LogReplay;
-import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
+import io.kvorum.replica.apply.LogReplayer;
+import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.data.DataDirectory;
-import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.SnapshotFiles;
 import io.kvorum.replica.data.StateAndLog;
 import io.kvorum.replica.data.StoreIdentity;
-import io.kvorum.replica.limits.MemoryShares;
+import io.kvorum.replica.limits.MemoryDefaults;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
@@ -36,30 +36,33 @@ import java.util.stream.Stream;
 /// @param logDirectory the Raft log directory, if it is outside the data directory
 public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
   /// The number of log bytes read into memory at a time.
-  private static final long READ_BYTES = 4 << 20;
+  private static final long READ_BATCH_BYTES = 4 << 20;
 
   /// Directory entries that are not copied. Copying `LOCK` would release the lock when the file is
   /// closed.
   private static final Set<String> SKIPPED =
-      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImport.IN_PROGRESS);
+      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImporter.IN_PROGRESS);
 
   /// Durably writes the backup, renaming it into place only when it is complete.
   ///
-  /// @throws DataFailure if the member is running or its files are unusable
-  public void saveTo(Path file, LogOptions logOptions) throws IOException, DataFailure {
+  /// @throws DataDirectoryException if the member is running or its files are unusable
+  public void saveTo(Path file, LogOptions logOptions) throws IOException, DataDirectoryException {
     Path member = dataDirectory.resolve(DataDirectory.MEMBER);
     if (StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME))
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER)
         .isEmpty()) {
-      throw new DataFailure(dataDirectory + " is not the data directory of a Kvorum member");
+      throw new DataDirectoryException(
+          dataDirectory + " is not the data directory of a Kvorum member");
     }
     Path parent = Objects.requireNonNull(file.toAbsolutePath().getParent()).toRealPath();
     Path wal = logDirectory.orElse(member.resolve("wal"));
     if (!DataDirectory.hasEntries(wal)) {
-      throw new DataFailure("there is no log in " + wal + "; pass the member's --wal-dir");
+      throw new DataDirectoryException(
+          "there is no log in " + wal + "; pass the member's --wal-dir");
     }
     if (parent.startsWith(member.toRealPath()) || parent.startsWith(wal.toRealPath())) {
-      throw new DataFailure("cannot save a backup among the member's own files, in " + parent);
+      throw new DataDirectoryException(
+          "cannot save a backup among the member's own files, in " + parent);
     }
     Path scratch = Files.createTempDirectory(parent, "kvorum-save-");
     try {
@@ -69,45 +72,50 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
         copy(member, scratch.resolve(DataDirectory.MEMBER));
         copy(wal, scratch.resolve(DataDirectory.MEMBER).resolve("wal"));
       }
-      Path part = scratch.resolve("backup");
-      replayAndSave(scratch, part, logOptions);
-      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+      Path partial = scratch.resolve("backup");
+      replayAndSave(scratch, partial, logOptions);
+      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
       DataDirectory.syncDirectory(parent);
-    } catch (StoreUnusable | StorageFailure | ProgramOutdated e) {
-      throw new DataFailure(e);
+    } catch (StoreOpenException | StorageException | IncompatibleVersionException e) {
+      throw new DataDirectoryException(e);
     } finally {
-      SnapshotFolder.deleteTree(scratch);
+      SnapshotDirectory.deleteTree(scratch);
     }
   }
 
   private void replayAndSave(Path scratch, Path file, LogOptions logOptions)
-      throws IOException, DataFailure {
+      throws IOException, DataDirectoryException {
     try (DataDirectory directory =
             DataDirectory.open(
                 scratch,
                 Optional.empty(),
                 () -> {
-                  throw new DataFailure(dataDirectory + " changed while it was being read");
+                  throw new DataDirectoryException(
+                      dataDirectory + " changed while it was being read");
                 });
         StateAndLog opened =
             StateAndLog.open(
                 directory,
                 SnapshotFiles.open(directory),
                 StoreOptions.defaults()
-                    .withNativeBudgetBytes(MemoryShares.ofMachine().storageBytes())
-                    .withNativeLibraryDirectory(directory.temporary()),
+                    .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
+                    .withNativeLibraryDirectory(directory.tempDirectory()),
                 logOptions)) {
       MvccStore store = opened.store();
-      long lastIndex = opened.recovery().recovered().lastIndex();
-      LogReplay replay = new LogReplay(store);
+      long lastIndex = opened.openedLog().recovered().lastIndex();
+      LogReplayer replay = new LogReplayer(store);
       while (store.appliedIndex() < lastIndex) {
         replay.apply(
-            opened.recovery().log().read(store.appliedIndex() + 1, lastIndex + 1, READ_BYTES));
+            opened
+                .openedLog()
+                .log()
+                .read(store.appliedIndex() + 1, lastIndex + 1, READ_BATCH_BYTES));
       }
       if (store.appliedIndex() == 0) {
-        throw new DataFailure("the member in " + dataDirectory + " has not received any data yet");
+        throw new DataDirectoryException(
+            "the member in " + dataDirectory + " has not received any data yet");
       }
-      new StoreBackups(store, directory.temporary()).writeTo(file);
+      new OnlineBackupSource(store, directory.tempDirectory()).writeTo(file);
     }
   }
 
@@ -116,7 +124,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     try (Stream<Path> entries = Files.list(from)) {
       for (Path entry : entries.toList()) {
         String name = String.valueOf(entry.getFileName());
-        if (SKIPPED.contains(name) || name.startsWith(EtcdImport.ORIGINAL)) {
+        if (SKIPPED.contains(name) || name.startsWith(EtcdImporter.ORIGINAL)) {
           continue;
         }
         if (Files.isDirectory(entry)) {

@@ -11,17 +11,17 @@ import java.nio.ByteBuffer;
 /// main 8 B | '_' | sub 8 B [| 't' for a tombstone]    mvccpb.KeyValue
 /// ```
 ///
-/// @param pair the key-value; only the key is set for a tombstone
-record StoredChange(Revision at, boolean isDelete, KeyValue pair) {
+/// @param kv the key-value; only the key is set for a tombstone
+record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
   private static final int REVISION_BYTES = 17;
-  private static final long MOST_REVISIONS = 1L << 61; // more than any store can reach
+  private static final long MAX_REVISION = 1L << 61; // more than any store can reach
 
   /// Decodes and validates a row.
-  static StoredChange of(byte[] row, byte[] value) throws DamagedBackup {
-    Revision at = revisionOf(row);
+  static StoredChange of(byte[] row, byte[] value) throws CorruptBackupException {
+    Revision revision = revisionOf(row);
     boolean isDelete = row.length > REVISION_BYTES;
     var stored = BackupFile.parse(value, io.kvorum.proto.mvcc.KeyValue.parser());
-    KeyValue pair =
+    KeyValue kv =
         new KeyValue(
             stored.getKey(),
             isDelete ? ByteString.EMPTY : stored.getValue(),
@@ -29,39 +29,39 @@ record StoredChange(Revision at, boolean isDelete, KeyValue pair) {
             stored.getModRevision(),
             stored.getVersion(),
             stored.getLease());
-    StoredChange change = new StoredChange(at, isDelete, pair);
-    if (!isDelete && !change.isFiller() && !hasPossibleRevisions(pair, at.main())) {
-      throw new DamagedBackup(
+    StoredChange change = new StoredChange(revision, isDelete, kv);
+    if (!isDelete && !change.isRevisionBump() && !hasValidRevisions(kv, revision.main())) {
+      throw new CorruptBackupException(
           "revision %d is damaged: it has a key with version %d, created at %d, changed at %d"
-              .formatted(at.main(), pair.version(), pair.createRevision(), pair.modRevision()));
+              .formatted(revision.main(), kv.version(), kv.createRevision(), kv.modRevision()));
     }
     return change;
   }
 
-  private static boolean hasPossibleRevisions(KeyValue pair, long main) {
-    return pair.modRevision() == main
-        && pair.createRevision() > 0
-        && pair.createRevision() <= main
-        && pair.version() > 0;
+  private static boolean hasValidRevisions(KeyValue kv, long main) {
+    return kv.modRevision() == main
+        && kv.createRevision() > 0
+        && kv.createRevision() <= main
+        && kv.version() > 0;
   }
 
   /// Decodes the revision at the start of a row.
-  static Revision revisionOf(byte[] row) throws DamagedBackup {
-    boolean isComplete =
+  static Revision revisionOf(byte[] row) throws CorruptBackupException {
+    boolean hasValidLength =
         row.length == REVISION_BYTES
             || (row.length == REVISION_BYTES + 1 && row[REVISION_BYTES] == 't');
-    if (isComplete && row[Long.BYTES] == '_') {
+    if (hasValidLength && row[Long.BYTES] == '_') {
       long main = ByteBuffer.wrap(row).getLong();
       long sub = ByteBuffer.wrap(row).getLong(Long.BYTES + 1);
-      if (main >= 0 && main < MOST_REVISIONS && sub >= 0 && sub < Integer.MAX_VALUE) {
+      if (main >= 0 && main < MAX_REVISION && sub >= 0 && sub < Integer.MAX_VALUE) {
         return new Revision(main, (int) sub);
       }
     }
-    throw new DamagedBackup("the key bucket contains a row with an invalid revision");
+    throw new CorruptBackupException("the key bucket contains a row with an invalid revision");
   }
 
   /// Returns whether this row only bumps the revision. Clients cannot write an empty key.
-  boolean isFiller() {
-    return pair.key().isEmpty();
+  boolean isRevisionBump() {
+    return kv.key().isEmpty();
   }
 }

@@ -19,7 +19,7 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.DataDirectory;
-import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.membership.ListenUrl;
@@ -55,35 +55,36 @@ class BackupRestoreIT {
     log = directory.resolve("log");
   }
 
-  private long restore(String name, Path place, DigestRule digest, long raise) throws Exception {
+  private long restore(String name, Path targetDir, DigestPolicy digest, long revisionBump)
+      throws Exception {
     return new BackupRestore(
             file,
             digest,
-            raise,
+            revisionBump,
             new BackupRestore.Target(
-                Foundation.ofFounder(name, CLUSTER, "token"), place, Optional.empty()))
+                Foundation.ofFounder(name, CLUSTER, "token"), targetDir, Optional.empty()))
         .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
   private long restore() throws Exception {
-    return restore("n1", data, DigestRule.DEMANDED, 0);
+    return restore("n1", data, DigestPolicy.REQUIRED, 0);
   }
 
   private long restoreWithLog() throws Exception {
     return new BackupRestore(
             file,
-            DigestRule.DEMANDED,
+            DigestPolicy.REQUIRED,
             0,
             new BackupRestore.Target(
                 Foundation.ofFounder("n1", CLUSTER, "token"), data, Optional.of(log)))
         .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
-  private static MvccStore open(Path place) {
-    return MvccStore.open(place.resolve("member/db"), StoreOptions.defaults());
+  private static MvccStore open(Path targetDir) {
+    return MvccStore.open(targetDir.resolve("member/db"), StoreOptions.defaults());
   }
 
-  private static List<KeyValue> pairs(ReadTxn txn, long revision) {
+  private static List<KeyValue> keyValues(ReadTxn txn, long revision) {
     return txn.range(RangeQuery.all(KeyRange.all()), revision).kvs().stream()
         .map(
             pair ->
@@ -99,19 +100,20 @@ class BackupRestoreIT {
   }
 
   @Test
-  void randomHistory_restored_isReadableAtEveryKeptRevision() throws Exception {
+  void randomHistory_restored_isReadableAtEveryRetainedRevision() throws Exception {
     for (int seed = 0; seed < 5; seed++) {
       RandomHistory history = new RandomHistory(seed, seed == 0 ? 5 : 800);
       var _ = history.backup().writeTo(file);
-      Path place = directory.resolve("seed-" + seed);
+      Path targetDir = directory.resolve("seed-" + seed);
 
-      assertThat(restore("n1", place, DigestRule.DEMANDED, 0)).isEqualTo(history.head());
+      assertThat(restore("n1", targetDir, DigestPolicy.REQUIRED, 0))
+          .isEqualTo(history.currentRevision());
 
-      try (MvccStore store = open(place);
+      try (MvccStore store = open(targetDir);
           ReadTxn txn = store.read()) {
         assertThat(store.compactedRevision()).isEqualTo(history.compacted());
-        for (long at = Math.max(1, history.compacted()); at <= history.head(); at++) {
-          assertThat(pairs(txn, at)).as("seed %d at %d", seed, at).isEqualTo(history.at(at));
+        for (long at = Math.max(1, history.compacted()); at <= history.currentRevision(); at++) {
+          assertThat(keyValues(txn, at)).as("seed %d at %d", seed, at).isEqualTo(history.at(at));
         }
       }
     }
@@ -137,16 +139,17 @@ class BackupRestoreIT {
     List<MemberId> members = new ArrayList<>();
 
     for (String name : List.of("n1", "n2", "n3")) {
-      Path place = directory.resolve(name);
-      var _ = restore(name, place, DigestRule.DEMANDED, 0);
-      StoreIdentity identity = StoreIdentity.read(place.resolve("member/identity")).orElseThrow();
+      Path targetDir = directory.resolve(name);
+      var _ = restore(name, targetDir, DigestPolicy.REQUIRED, 0);
+      StoreIdentity identity =
+          StoreIdentity.read(targetDir.resolve("member/identity")).orElseThrow();
       clusters.add(identity.clusterId());
       members.add(identity.memberId());
-      try (MvccStore store = open(place);
+      try (MvccStore store = open(targetDir);
           ReadTxn txn = store.read()) {
         hashes.add(txn.hash());
         assertThat(store.appliedIndex()).isEqualTo(2);
-        assertThat(ClusterState.stored(store::meta).membership().getMembersList())
+        assertThat(ClusterState.load(store::meta).membership().getMembersList())
             .extracting(member -> new MemberId(member.getId()))
             .contains(identity.memberId())
             .hasSize(3);
@@ -159,16 +162,16 @@ class BackupRestoreIT {
   }
 
   @Test
-  void raisedRevision_restored_isCompactedThere() throws Exception {
+  void bumpedRevision_restored_isMarkedCompacted() throws Exception {
     RandomHistory history = new RandomHistory(2, 300);
     var _ = history.backup().writeTo(file);
 
-    assertThat(restore("n1", data, DigestRule.DEMANDED, 1000)).isEqualTo(1300);
+    assertThat(restore("n1", data, DigestPolicy.REQUIRED, 1000)).isEqualTo(1300);
 
     try (MvccStore store = open(data);
         ReadTxn txn = store.read()) {
       assertThat(store.compactedRevision()).isEqualTo(1300);
-      assertThat(pairs(txn, 1300)).isEqualTo(history.at(300));
+      assertThat(keyValues(txn, 1300)).isEqualTo(history.at(300));
     }
   }
 
@@ -195,7 +198,7 @@ class BackupRestoreIT {
       assertThat(auth.isEnabled()).isTrue();
       assertThat(auth.revision()).isEqualTo(9);
       assertThat(auth.users()).containsExactly(root);
-      assertThat(ClusterState.stored(store::meta).alarms().all()).isEmpty();
+      assertThat(ClusterState.load(store::meta).alarms().all()).isEmpty();
     }
   }
 
@@ -204,7 +207,7 @@ class BackupRestoreIT {
     Path inData = Files.createDirectories(data.resolve("lost+found"));
     Path inLog = Files.createDirectories(log.resolve("lost+found"));
     Files.writeString(file, "not a backup");
-    assertThatThrownBy(this::restoreWithLog).isInstanceOf(DamagedBackup.class);
+    assertThatThrownBy(this::restoreWithLog).isInstanceOf(CorruptBackupException.class);
     DataDirectory.open(
             directory.resolve("new"),
             Optional.of(log),
@@ -219,18 +222,18 @@ class BackupRestoreIT {
   }
 
   @Test
-  void directoriesInUse_restored_areRefusedAndKept() throws Exception {
+  void directoriesInUse_restored_areRejectedAndKept() throws Exception {
     var _ = new TestBackup(4096).writeTo(file);
     Files.createDirectories(data.resolve("member"));
     assertThatThrownBy(this::restore)
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessage("data-dir \"" + data + "\" not empty or could not be read");
 
     Files.delete(data.resolve("member"));
     Files.createDirectories(log);
     Files.writeString(log.resolve("notes"), "somebody's text");
     assertThatThrownBy(this::restoreWithLog)
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessage("wal-dir \"" + log + "\" exists");
     assertThat(log.resolve("notes")).hasContent("somebody's text");
     assertThat(data).isEmptyDirectory();
@@ -250,7 +253,7 @@ class BackupRestoreIT {
             () ->
                 DataDirectory.open(
                     data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token")))
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("a restore was interrupted");
 
     assertThat(restoreWithLog()).isEqualTo(100);
@@ -259,18 +262,20 @@ class BackupRestoreIT {
     try (DataDirectory opened =
         DataDirectory.open(
             data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token"))) {
-      assertThat(opened.foundation()).isEmpty();
+      assertThat(opened.bootstrap()).isEmpty();
     }
   }
 
   @Test
-  void damagedFile_restored_isRefusedAndLeavesNothing() throws Exception {
+  void corruptFile_restored_isRejectedAndLeavesNothing() throws Exception {
     byte[] whole = new RandomHistory(4, 1000).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 33));
     for (int i = 0; i < 1000; i++) {
-      Files.write(file, Damages.damage(whole, random));
+      Files.write(file, FileCorruptor.corrupt(whole, random));
 
-      assertThatThrownBy(this::restore).as("damage %d", i).isInstanceOf(DamagedBackup.class);
+      assertThatThrownBy(this::restore)
+          .as("damage %d", i)
+          .isInstanceOf(CorruptBackupException.class);
       assertThat(data).doesNotExist();
     }
   }
@@ -278,28 +283,28 @@ class BackupRestoreIT {
   /// Some corruption is detectable only by the digest. A restore without the digest must still
   /// produce a consistent store.
   @Test
-  void damagedFile_restoredWithoutItsDigest_isRefusedOrConsistent() throws Exception {
+  void corruptFile_restoredWithoutItsDigest_isRejectedOrConsistent() throws Exception {
     byte[] whole = new RandomHistory(5, 400).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 34));
     for (int i = 0; i < Integer.getInteger("kvorum.damages", 30); i++) {
-      Files.write(file, Damages.damage(whole, random));
-      Path place = directory.resolve("damage-" + i);
+      Files.write(file, FileCorruptor.corrupt(whole, random));
+      Path targetDir = directory.resolve("damage-" + i);
       try {
-        var _ = restore("n1", place, DigestRule.IGNORED, 0);
-      } catch (DamagedBackup refused) {
-        assertThat(place).doesNotExist();
+        var _ = restore("n1", targetDir, DigestPolicy.IGNORED, 0);
+      } catch (CorruptBackupException refused) {
+        assertThat(targetDir).doesNotExist();
         continue;
       }
-      assertConsistent(place);
+      assertConsistent(targetDir);
     }
   }
 
-  private static void assertConsistent(Path place) throws IOException {
-    try (MvccStore store = open(place);
+  private static void assertConsistent(Path targetDir) throws IOException {
+    try (MvccStore store = open(targetDir);
         ReadTxn txn = store.read()) {
       long from = Math.max(1, store.compactedRevision());
-      for (long at = from; at <= Math.min(store.head(), from + 2000); at++) {
-        assertThat(txn.count(KeyRange.all(), at)).isEqualTo(pairs(txn, at).size());
+      for (long at = from; at <= Math.min(store.currentRevision(), from + 2000); at++) {
+        assertThat(txn.count(KeyRange.all(), at)).isEqualTo(keyValues(txn, at).size());
       }
       assertThat(txn.hash()).isNotZero();
     }

@@ -3,7 +3,7 @@ package io.kvorum.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.backup.ReadBack.Row;
+import io.kvorum.backup.ReferenceBoltReader.Row;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -29,23 +29,23 @@ class BoltWriterTest {
     return rows;
   }
 
-  private Map<String, List<Row>> writtenAndRead(Map<Bucket, List<Row>> content) throws IOException {
+  private Map<String, List<Row>> roundTrip(Map<Bucket, List<Row>> content) throws IOException {
     ByteString.Output pages = ByteString.newOutput();
     BoltWriter writer = new BoltWriter(pages);
     for (Bucket bucket : Bucket.values()) {
       for (Row row : content.getOrDefault(bucket, List.of())) {
         writer.put(row.key(), row.value());
       }
-      writer.end(bucket);
+      writer.finish(bucket);
     }
-    BoltWriter.Head head = writer.end();
-    ByteString file = head.metaPages().concat(pages.toByteString());
-    assertThat(head.fileBytes()).isEqualTo(file.size());
-    return ReadBack.of(file.toByteArray());
+    BoltWriter.Header header = writer.finish();
+    ByteString file = header.metaPages().concat(pages.toByteString());
+    assertThat(header.fileBytes()).isEqualTo(file.size());
+    return ReferenceBoltReader.of(file.toByteArray());
   }
 
   @Test
-  void bucketsOfAllShapes_written_areReadAsTheyWere() throws Exception {
+  void bucketsOfAllShapes_roundTrip() throws Exception {
     Map<Bucket, List<Row>> content = new EnumMap<>(Bucket.class);
     content.put(Bucket.ALARM, rows(1, 10, 1));
     content.put(Bucket.AUTH_USERS, rows(200, 100, 2)); // a few leaves
@@ -53,7 +53,7 @@ class BoltWriterTest {
     content.put(Bucket.LEASE, rows(500, 0, 4)); // the maximum number of elements per page
     content.put(Bucket.META, rows(40, 40_000, 5)); // larger than a page
 
-    Map<String, List<Row>> read = writtenAndRead(content);
+    Map<String, List<Row>> read = roundTrip(content);
 
     assertThat(read.keySet())
         .containsExactly(

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /// A random history over a few keys, with the state at each revision and the matching backup.
 public final class RandomHistory {
-  private record Row(long main, long sub, boolean isDelete, KeyValue pair) {}
+  private record Row(long main, long sub, boolean isDelete, KeyValue kv) {}
 
   private final SplittableRandom random;
   private final List<Row> rows = new ArrayList<>();
@@ -43,13 +43,13 @@ public final class RandomHistory {
 
   private Row change(long main, long sub, String key, NavigableMap<String, KeyValue> state) {
     KeyValue before = state.get(key);
-    KeyValue.Builder pair = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    KeyValue.Builder kv = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key));
     if (before != null && random.nextInt(3) == 0) {
       state.remove(key);
-      return new Row(main, sub, true, pair.build());
+      return new Row(main, sub, true, kv.build());
     }
     KeyValue next =
-        pair.setValue(ByteString.copyFromUtf8("v".repeat(random.nextInt(200)) + main))
+        kv.setValue(ByteString.copyFromUtf8("v".repeat(random.nextInt(200)) + main))
             .setCreateRevision(before == null ? main : before.getCreateRevision())
             .setModRevision(main)
             .setVersion(before == null ? 1 : before.getVersion() + 1)
@@ -63,7 +63,7 @@ public final class RandomHistory {
     return compacted;
   }
 
-  public long head() {
+  public long currentRevision() {
     return states.lastKey();
   }
 
@@ -85,10 +85,10 @@ public final class RandomHistory {
       backup.put("meta", "scheduledCompactRev", TestBackup.revision(compacted, 0, false));
     }
     for (Row row : rows) {
-      String key = row.pair().getKey().toStringUtf8();
-      boolean isKept = row.main() >= compacted || row.pair().equals(stateAt(compacted).get(key));
-      if (isKept || key.endsWith("3")) {
-        backup.change(row.main(), row.sub(), row.isDelete(), row.pair());
+      String key = row.kv().getKey().toStringUtf8();
+      boolean isRetained = row.main() >= compacted || row.kv().equals(stateAt(compacted).get(key));
+      if (isRetained || key.endsWith("3")) {
+        backup.change(row.main(), row.sub(), row.isDelete(), row.kv());
       }
     }
     return backup;

@@ -34,7 +34,7 @@ public final class TestBackup {
           "members",
           "members_removed",
           "meta");
-  private static final int HEAD_BYTES = 16;
+  private static final int HEADER_BYTES = 16;
 
   private final int pageBytes;
   private final NavigableMap<String, NavigableMap<byte[], byte[]>> buckets = new TreeMap<>();
@@ -57,8 +57,8 @@ public final class TestBackup {
   }
 
   /// Adds a put or a delete to the history.
-  public TestBackup change(long main, long sub, boolean isDelete, KeyValue pair) {
-    return put("key", revision(main, sub, isDelete), pair.toByteArray());
+  public TestBackup change(long main, long sub, boolean isDelete, KeyValue kv) {
+    return put("key", revision(main, sub, isDelete), kv.toByteArray());
   }
 
   /// Adds a put of a new key.
@@ -115,7 +115,8 @@ public final class TestBackup {
     buckets.forEach(
         (name, rows) ->
             roots.put(
-                name.getBytes(StandardCharsets.US_ASCII), little(16).putLong(tree(rows)).array()));
+                name.getBytes(StandardCharsets.US_ASCII),
+                littleEndian(16).putLong(tree(rows)).array()));
     long root = leaves(roots, 1).getFirst().page();
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     try {
@@ -130,17 +131,17 @@ public final class TestBackup {
     return file.toByteArray();
   }
 
-  private static ByteBuffer little(int bytes) {
+  private static ByteBuffer littleEndian(int bytes) {
     return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   private byte[] meta(int transaction, long root) {
-    ByteBuffer page = little(pageBytes);
+    ByteBuffer page = littleEndian(pageBytes);
     page.putLong(transaction).putShort((short) 4).putShort((short) 0).putInt(0);
     page.putInt(0xED0CDAED).putInt(2).putInt(pageBytes).putInt(0);
     page.putLong(root).putLong(0).putLong(-1).putLong(pageCount).putLong(transaction);
     long hash = 0xcbf29ce484222325L;
-    for (int i = HEAD_BYTES; i < HEAD_BYTES + 56; i++) {
+    for (int i = HEADER_BYTES; i < HEADER_BYTES + 56; i++) {
       hash = (hash ^ (page.get(i) & 0xff)) * 0x100000001b3L;
     }
     return page.putLong(hash).array();
@@ -172,11 +173,11 @@ public final class TestBackup {
       List<byte[]> some = keys.subList(from, Math.min(from + most, keys.size()));
       int size = some.stream().mapToInt(key -> 16 + key.length + rows.get(key).length).sum();
       ByteBuffer page = page(2, some.size(), size);
-      int at = HEAD_BYTES + 16 * some.size();
+      int at = HEADER_BYTES + 16 * some.size();
       for (int i = 0; i < some.size(); i++) {
         byte[] key = some.get(i);
         byte[] value = rows.get(key);
-        int element = HEAD_BYTES + 16 * i;
+        int element = HEADER_BYTES + 16 * i;
         page.putInt(element, flags).putInt(element + 4, at - element);
         page.putInt(element + 8, key.length).putInt(element + 12, value.length);
         page.put(at, key).put(at + key.length, value);
@@ -190,10 +191,10 @@ public final class TestBackup {
   private long branch(List<Child> children) {
     int size = children.stream().mapToInt(child -> 16 + child.first().length).sum();
     ByteBuffer page = page(1, children.size(), size);
-    int at = HEAD_BYTES + 16 * children.size();
+    int at = HEADER_BYTES + 16 * children.size();
     for (int i = 0; i < children.size(); i++) {
       Child child = children.get(i);
-      int element = HEAD_BYTES + 16 * i;
+      int element = HEADER_BYTES + 16 * i;
       page.putInt(element, at - element).putInt(element + 4, child.first().length);
       page.putLong(element + 8, child.page()).put(at, child.first());
       at += child.first().length;
@@ -203,8 +204,8 @@ public final class TestBackup {
 
   /// Adds a page with its header and as many overflow pages as its content needs.
   private ByteBuffer page(int flags, int count, int contentBytes) {
-    int further = (HEAD_BYTES + contentBytes - 1) / pageBytes;
-    ByteBuffer page = little((1 + further) * pageBytes);
+    int further = (HEADER_BYTES + contentBytes - 1) / pageBytes;
+    ByteBuffer page = littleEndian((1 + further) * pageBytes);
     page.putLong(0, pageCount).putShort(8, (short) flags).putShort(10, (short) count);
     page.putInt(12, further);
     pages.add(page.array());

@@ -6,8 +6,8 @@ import java.util.List;
 public final class Median {
   private Median() {}
 
-  public static double of(List<Double> figures) {
-    List<Double> sorted = figures.stream().sorted().toList();
+  public static double of(List<Double> samples) {
+    List<Double> sorted = samples.stream().sorted().toList();
     int middle = sorted.size() / 2;
     return sorted.size() % 2 == 1
         ? sorted.get(middle)

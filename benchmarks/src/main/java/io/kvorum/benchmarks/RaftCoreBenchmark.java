@@ -33,7 +33,7 @@ public class RaftCoreBenchmark {
   @Param({"1", "64"})
   public int batch;
 
-  private CoreGroup group = new CoreGroup(1);
+  private InMemoryRaftGroup group = new InMemoryRaftGroup(1);
 
   /// Auxiliary counters for the work done per operation.
   @AuxCounters
@@ -50,8 +50,8 @@ public class RaftCoreBenchmark {
   }
 
   @Setup
-  public void found() {
-    group = new CoreGroup(members);
+  public void setUp() {
+    group = new InMemoryRaftGroup(members);
   }
 
   @Benchmark

@@ -41,30 +41,33 @@ import java.util.concurrent.CompletableFuture;
 /// Manages users, roles and permissions. Users are granted roles, and roles are granted permissions
 /// on key ranges. They are enforced only while auth is enabled.
 public final class Auth {
-  private final Calls calls;
+  private final CallExecutor callExecutor;
 
-  Auth(Calls calls) {
-    this.calls = calls;
+  Auth(CallExecutor callExecutor) {
+    this.callExecutor = callExecutor;
   }
 
   /// Enables auth, after which every request requires an authorized user. A `root` user with the
   /// `root` role must exist.
   public CompletableFuture<AuthEnableResponse> enable() {
-    return calls.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+    return callExecutor.write(
+        AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
   }
 
   /// Disables auth, which allows all requests.
   public CompletableFuture<AuthDisableResponse> disable() {
-    return calls.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+    return callExecutor.write(
+        AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
   }
 
   /// Returns whether auth is enabled, and the auth revision.
   public CompletableFuture<AuthStatusResponse> status() {
-    return calls.read(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+    return callExecutor.read(
+        AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
   }
 
   public CompletableFuture<AuthUserAddResponse> addUser(String name, String password) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getUserAddMethod(),
         AuthUserAddRequest.newBuilder().setName(name).setPassword(password).build());
   }
@@ -72,7 +75,7 @@ public final class Auth {
   /// Adds a user who authenticates with a client certificate. The name must be the certificate's
   /// common name.
   public CompletableFuture<AuthUserAddResponse> addUserWithoutPassword(String name) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getUserAddMethod(),
         AuthUserAddRequest.newBuilder()
             .setName(name)
@@ -81,65 +84,67 @@ public final class Auth {
   }
 
   public CompletableFuture<AuthUserDeleteResponse> deleteUser(String name) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.newBuilder().setName(name).build());
   }
 
   /// Changes a user's password. The user must then re-authenticate.
   public CompletableFuture<AuthUserChangePasswordResponse> changePassword(
       String name, String password) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getUserChangePasswordMethod(),
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
   }
 
   /// Returns a user's roles.
   public CompletableFuture<AuthUserGetResponse> user(String name) {
-    return calls.read(
+    return callExecutor.read(
         AuthGrpc.getUserGetMethod(), AuthUserGetRequest.newBuilder().setName(name).build());
   }
 
   public CompletableFuture<AuthUserListResponse> users() {
-    return calls.read(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
+    return callExecutor.read(
+        AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
   }
 
   public CompletableFuture<AuthUserGrantRoleResponse> grantRole(String user, String role) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getUserGrantRoleMethod(),
         AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
   }
 
   public CompletableFuture<AuthUserRevokeRoleResponse> revokeRole(String user, String role) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getUserRevokeRoleMethod(),
         AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build());
   }
 
   public CompletableFuture<AuthRoleAddResponse> addRole(String name) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(name).build());
   }
 
   /// Deletes a role and revokes it from all users.
   public CompletableFuture<AuthRoleDeleteResponse> deleteRole(String name) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteRequest.newBuilder().setRole(name).build());
   }
 
   /// Returns a role's permissions.
   public CompletableFuture<AuthRoleGetResponse> role(String name) {
-    return calls.read(
+    return callExecutor.read(
         AuthGrpc.getRoleGetMethod(), AuthRoleGetRequest.newBuilder().setRole(name).build());
   }
 
   public CompletableFuture<AuthRoleListResponse> roles() {
-    return calls.read(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
+    return callExecutor.read(
+        AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
   }
 
   /// Grants a permission to a role, replacing any existing permission for the same range.
   public CompletableFuture<AuthRoleGrantPermissionResponse> grantPermission(
       String role, Permission permission) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getRoleGrantPermissionMethod(),
         AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build());
   }
@@ -147,7 +152,7 @@ public final class Auth {
   /// Revokes a permission from a role. `key` and `rangeEnd` must match the grant exactly.
   public CompletableFuture<AuthRoleRevokePermissionResponse> revokePermission(
       String role, ByteString key, ByteString rangeEnd) {
-    return calls.write(
+    return callExecutor.write(
         AuthGrpc.getRoleRevokePermissionMethod(),
         AuthRoleRevokePermissionRequest.newBuilder()
             .setRole(role)

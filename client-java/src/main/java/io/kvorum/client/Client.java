@@ -3,7 +3,7 @@ package io.kvorum.client;
 import io.grpc.ClientInterceptor;
 import io.grpc.SynchronizationContext;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kvorum.client.tls.Certificates;
+import io.kvorum.client.tls.ReloadingTlsContext;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 /// All calls go to a single endpoint, initially the first. If a call fails because of that member,
 /// the client fails over to the next endpoint for this and all later calls.
 public final class Client implements AutoCloseable {
-  private static final int IDLE_THREAD_SECONDS = 10;
+  private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
 
   private final Executor executor;
-  private final Endpoints endpoints;
+  private final EndpointPool endpointPool;
   private final Kv kv;
   private final Watch watch;
   private final Lease lease;
@@ -39,43 +39,44 @@ public final class Client implements AutoCloseable {
   private final Maintenance maintenance;
 
   private Client(Builder builder) {
-    Executor own = builder.executor;
-    executor = own == null ? threadsOnDemand() : own;
-    ScheduledExecutorService timer = timerOnDemand();
-    endpoints =
-        new Endpoints(
+    Executor customExecutor = builder.executor;
+    executor = customExecutor == null ? newDefaultExecutor() : customExecutor;
+    ScheduledExecutorService timer = newScheduler();
+    endpointPool =
+        new EndpointPool(
             builder.endpoints,
-            builder.encryption(),
+            builder.tlsOptions(),
             timer,
             builder.eventLoops,
             channel ->
                 channel
                     .executor(executor)
-                    .maxInboundMessageSize(builder.maxAnswerBytes)
+                    .maxInboundMessageSize(builder.maxResponseBytes)
                     .intercept(builder.interceptors));
-    Resources resources =
-        new Resources(endpoints, login(builder), builder.retryPolicy, timer, executor);
-    Calls calls = new Calls(resources, builder.callTimeout);
-    kv = new Kv(calls);
-    watch = new Watch(resources, turns());
-    lease = new Lease(calls, resources, turns());
-    auth = new Auth(calls);
-    members = new Members(calls);
-    maintenance = new Maintenance(calls);
+    ClientContext clientContext =
+        new ClientContext(
+            endpointPool, newTokenManager(builder), builder.retryPolicy, timer, executor);
+    CallExecutor callExecutor = new CallExecutor(clientContext, builder.callTimeout);
+    kv = new Kv(callExecutor);
+    watch = new Watch(clientContext, newSyncContext());
+    lease = new Lease(callExecutor, clientContext, newSyncContext());
+    auth = new Auth(callExecutor);
+    members = new Members(callExecutor);
+    maintenance = new Maintenance(callExecutor);
   }
 
-  private Optional<Login> login(Builder builder) {
-    Login.Identity identity = builder.identity;
+  private Optional<AuthTokenManager> newTokenManager(Builder builder) {
+    AuthTokenManager.Identity identity = builder.identity;
     if (identity == null) {
       return Optional.empty();
     }
-    if (!endpoints.areEncrypted() && !builder.sendsSecretsUnencrypted) {
-      endpoints.close();
+    if (!endpointPool.allUseTls() && !builder.allowsPlaintextCredentials) {
+      endpointPool.close();
       throw new IllegalArgumentException(
           "the password or token would be sent in plaintext: use https or"
               + " allowPlaintextCredentials()");
     }
-    return Optional.of(new Login(identity, endpoints::current));
+    return Optional.of(new AuthTokenManager(identity, endpointPool::current));
   }
 
   /// Creates a client with default settings. With `https`, server certificates must be issued by a
@@ -92,33 +93,33 @@ public final class Client implements AutoCloseable {
     return new Builder(List.of(endpoints));
   }
 
-  private static SynchronizationContext turns() {
+  private static SynchronizationContext newSyncContext() {
     return new SynchronizationContext(
         (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
   }
 
   // Idle threads time out, so tasks are never rejected and the pool needs no shutdown.
 
-  private static Executor threadsOnDemand() {
+  private static Executor newDefaultExecutor() {
     return new ThreadPoolExecutor(
         0,
         Integer.MAX_VALUE,
-        IDLE_THREAD_SECONDS,
+        THREAD_KEEP_ALIVE_SECONDS,
         TimeUnit.SECONDS,
         new SynchronousQueue<>(),
-        daemons("kvorum-client"));
+        daemonThreadFactory("kvorum-client"));
   }
 
-  private static ScheduledExecutorService timerOnDemand() {
+  private static ScheduledExecutorService newScheduler() {
     ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(1, daemons("kvorum-client-timer"));
-    timer.setKeepAliveTime(IDLE_THREAD_SECONDS, TimeUnit.SECONDS);
+        new ScheduledThreadPoolExecutor(1, daemonThreadFactory("kvorum-client-timer"));
+    timer.setKeepAliveTime(THREAD_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
     timer.setRemoveOnCancelPolicy(true);
     return timer;
   }
 
-  private static ThreadFactory daemons(String name) {
+  private static ThreadFactory daemonThreadFactory(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);
@@ -156,7 +157,7 @@ public final class Client implements AutoCloseable {
   }
 
   public boolean isClosed() {
-    return endpoints.isClosed();
+    return endpointPool.isClosed();
   }
 
   /// Closes all watches and keep-alives and fails in-flight calls. Does not revoke leases.
@@ -164,14 +165,14 @@ public final class Client implements AutoCloseable {
   public void close() {
     watch.close();
     lease.close();
-    endpoints.close();
+    endpointPool.close();
   }
 
   /// Configures and builds a client.
   ///
   /// `https://` endpoints use TLS and `http://` endpoints use plaintext. An endpoint without a
-  /// scheme uses TLS if any of [#trustedAuthorities], [#certificate], [#serverName] or
-  /// [#trustAnyServer] is set.
+  /// scheme uses TLS if any of [#trustedCertificates], [#certificate], [#serverName] or
+  /// [#insecureSkipVerify] is set.
   ///
   /// ```java
   /// Client client =
@@ -193,18 +194,18 @@ public final class Client implements AutoCloseable {
   public static final class Builder {
     private final List<String> endpoints;
     private Duration callTimeout = Duration.ofSeconds(10);
-    private RetryPolicy retryPolicy = RetryPolicy.STANDARD;
-    private int maxAnswerBytes = 64 << 20;
+    private RetryPolicy retryPolicy = RetryPolicy.DEFAULT;
+    private int maxResponseBytes = 64 << 20;
     private @Nullable Executor executor;
     private final List<ClientInterceptor> interceptors = new ArrayList<>();
     private Consumer<NettyChannelBuilder> eventLoops = channel -> {};
-    private @Nullable Path authorities;
+    private @Nullable Path caFile;
     private @Nullable Path certificate;
     private @Nullable Path key;
     private @Nullable String serverName;
-    private boolean trustsAnyServer;
-    private Login.@Nullable Identity identity;
-    private boolean sendsSecretsUnencrypted;
+    private boolean skipVerification;
+    private AuthTokenManager.@Nullable Identity identity;
+    private boolean allowsPlaintextCredentials;
 
     private Builder(List<String> endpoints) {
       this.endpoints = endpoints;
@@ -226,8 +227,8 @@ public final class Client implements AutoCloseable {
     }
 
     /// Sets the maximum response size. Defaults to 64 MiB. A call with a larger response fails.
-    public Builder maxAnswerBytes(int bytes) {
-      maxAnswerBytes = bytes;
+    public Builder maxResponseBytes(int bytes) {
+      maxResponseBytes = bytes;
       return this;
     }
 
@@ -255,8 +256,8 @@ public final class Client implements AutoCloseable {
     }
 
     /// Sets the CA certificates used to verify servers. Defaults to the JDK's trust store.
-    public Builder trustedAuthorities(Path file) {
-      authorities = file;
+    public Builder trustedCertificates(Path file) {
+      caFile = file;
       return this;
     }
 
@@ -277,8 +278,8 @@ public final class Client implements AutoCloseable {
 
     /// Disables server certificate verification. This allows man-in-the-middle attacks, so use it
     /// only in tests.
-    public Builder trustAnyServer() {
-      trustsAnyServer = true;
+    public Builder insecureSkipVerify() {
+      skipVerification = true;
       return this;
     }
 
@@ -289,7 +290,7 @@ public final class Client implements AutoCloseable {
     /// All endpoints must use `https` to protect the password.
     public Builder credentials(String name, String password) {
       identity =
-          new Login.Identity.Password(
+          new AuthTokenManager.Identity.Password(
               AuthenticateRequest.newBuilder().setName(name).setPassword(password).build());
       return this;
     }
@@ -297,24 +298,24 @@ public final class Client implements AutoCloseable {
     /// Like [#credentials], but uses an existing token, such as a JSON Web Token. All calls fail
     /// once it expires.
     public Builder token(String token) {
-      identity = new Login.Identity.Token(token);
+      identity = new AuthTokenManager.Identity.Token(token);
       return this;
     }
 
     /// Allows [#credentials] and [#token] over plaintext connections. An eavesdropper can then
     /// impersonate the user.
-    public Builder sendSecretsUnencrypted() {
-      sendsSecretsUnencrypted = true;
+    public Builder allowPlaintextCredentials() {
+      allowsPlaintextCredentials = true;
       return this;
     }
 
-    private Certificates.Settings encryption() {
-      return new Certificates.Settings(
-          Optional.ofNullable(authorities),
+    private ReloadingTlsContext.Options tlsOptions() {
+      return new ReloadingTlsContext.Options(
+          Optional.ofNullable(caFile),
           Optional.ofNullable(certificate),
           Optional.ofNullable(key),
           Optional.ofNullable(serverName),
-          trustsAnyServer);
+          skipVerification);
     }
 
     /// Builds the client. It connects on the first call.

@@ -30,8 +30,8 @@ public class ClientException extends RuntimeException {
   }
 
   private static String message(Status status) {
-    String text = status.getDescription();
-    return text == null ? status.getCode().toString() : text;
+    String description = status.getDescription();
+    return description == null ? status.getCode().toString() : description;
   }
 
   public Outcome outcome() {

@@ -19,7 +19,7 @@ public record Delete(DeleteRangeRequest request) implements Op {
   }
 
   /// Includes the deleted key-values in the response.
-  public Delete withPrevious() {
+  public Delete withPrevKv() {
     return new Delete(request.toBuilder().setPrevKv(true).build());
   }
 

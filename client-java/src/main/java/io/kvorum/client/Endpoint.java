@@ -27,28 +27,28 @@ public final class Endpoint {
       Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[^\\]]+)?]|[^:/\\[\\]]*):(\\d{1,5})/?");
 
   private final SocketAddress address; // never resolved
-  private final boolean isEncrypted;
+  private final boolean usesTls;
 
-  private Endpoint(SocketAddress address, boolean isEncrypted) {
+  private Endpoint(SocketAddress address, boolean usesTls) {
     this.address = address;
-    this.isEncrypted = isEncrypted;
+    this.usesTls = usesTls;
   }
 
   /// Parses an endpoint.
   ///
   /// @param defaultsToTls whether to use TLS if the scheme is missing or `unix`
-  /// @throws IllegalArgumentException if `text` is malformed
-  public static Endpoint parse(String text, boolean defaultsToTls) {
-    Matcher socket = SOCKET.matcher(text);
+  /// @throws IllegalArgumentException if `value` is malformed
+  public static Endpoint parse(String value, boolean defaultsToTls) {
+    Matcher socket = SOCKET.matcher(value);
     if (socket.matches() && !socket.group(2).isEmpty()) {
       return new Endpoint(
           UnixDomainSocketAddress.of(socket.group(2)), defaultsToTls || !socket.group(1).isEmpty());
     }
-    Matcher url = URL.matcher(text);
+    Matcher url = URL.matcher(value);
     boolean isUrl = url.matches();
-    Matcher parts = HOST_AND_PORT.matcher(isUrl ? url.group(2).replace("%25", "%") : text);
+    Matcher parts = HOST_AND_PORT.matcher(isUrl ? url.group(2).replace("%25", "%") : value);
     if (!parts.matches() || Integer.parseInt(parts.group(2)) > MAX_PORT) {
-      throw new IllegalArgumentException("not host:port: " + text);
+      throw new IllegalArgumentException("not host:port: " + value);
     }
     String host = parts.group(1).isEmpty() ? "localhost" : parts.group(1);
     return new Endpoint(
@@ -56,10 +56,10 @@ public final class Endpoint {
         isUrl ? !url.group(1).isEmpty() : defaultsToTls);
   }
 
-  /// Whether [#parse] accepts `text`.
-  public static boolean isValid(String text) {
+  /// Whether [#parse] accepts `value`.
+  public static boolean isValid(String value) {
     try {
-      parse(text, false);
+      parse(value, false);
       return true;
     } catch (IllegalArgumentException e) {
       return false;
@@ -67,11 +67,11 @@ public final class Endpoint {
   }
 
   /// Rewrites an endpoint whose scheme is missing or `unix` so that it uses TLS.
-  public static String preferringTls(String text) {
-    if (text.startsWith("unix:")) {
-      return "unixs:" + text.substring("unix:".length());
+  public static String withTlsScheme(String value) {
+    if (value.startsWith("unix:")) {
+      return "unixs:" + value.substring("unix:".length());
     }
-    return text.contains("://") || text.startsWith("unixs:") ? text : "https://" + text;
+    return value.contains("://") || value.startsWith("unixs:") ? value : "https://" + value;
   }
 
   /// Whether this is a Unix domain socket.
@@ -79,8 +79,8 @@ public final class Endpoint {
     return !(address instanceof InetSocketAddress);
   }
 
-  boolean isEncrypted() {
-    return isEncrypted;
+  boolean usesTls() {
+    return usesTls;
   }
 
   /// Creates a channel without TLS, for a gRPC service other than the etcd API. The caller must
@@ -91,24 +91,24 @@ public final class Endpoint {
 
   @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM
   NettyChannelBuilder channelBuilder() {
-    if (address instanceof InetSocketAddress network) {
+    if (address instanceof InetSocketAddress inetAddress) {
       // An IPv6 zone is only meaningful on the local host.
-      String authority = hostAndPort(network).replaceFirst("%.*]", "]");
+      String authority = hostAndPort(inetAddress).replaceFirst("%.*]", "]");
       return NettyChannelBuilder.forTarget("dns:///" + URLEncoder.encode(authority, UTF_8))
-          .nameResolverFactory(EndpointResolver.factory(authority, network));
+          .nameResolverFactory(EndpointResolver.factory(authority, inetAddress));
     }
     return DomainSockets.channelBuilder((UnixDomainSocketAddress) address);
   }
 
-  private static String hostAndPort(InetSocketAddress network) {
-    return network.getHostString() + ":" + network.getPort();
+  private static String hostAndPort(InetSocketAddress inetAddress) {
+    return inetAddress.getHostString() + ":" + inetAddress.getPort();
   }
 
   /// Returns the endpoint as a URL with only a scheme and an address.
   @Override
   public String toString() {
-    return address instanceof InetSocketAddress network
-        ? (isEncrypted ? "https://" : "http://") + hostAndPort(network)
-        : (isEncrypted ? "unixs://" : "unix://") + address;
+    return address instanceof InetSocketAddress inetAddress
+        ? (usesTls ? "https://" : "http://") + hostAndPort(inetAddress)
+        : (usesTls ? "unixs://" : "unix://") + address;
   }
 }

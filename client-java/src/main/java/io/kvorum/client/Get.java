@@ -21,8 +21,8 @@ public record Get(RangeRequest request) implements Op {
   }
 
   /// Limits the number of key-values returned. The response indicates whether there are more.
-  public Get limit(long pairs) {
-    return new Get(request.toBuilder().setLimit(pairs).build());
+  public Get limit(long limit) {
+    return new Get(request.toBuilder().setLimit(limit).build());
   }
 
   /// Reads the keys as of the given revision.
@@ -44,22 +44,22 @@ public record Get(RangeRequest request) implements Op {
   }
 
   /// Returns only keys created at or after `revision`.
-  public Get createdSince(long revision) {
+  public Get minCreateRevision(long revision) {
     return new Get(request.toBuilder().setMinCreateRevision(revision).build());
   }
 
   /// Returns only keys created at or before `revision`.
-  public Get createdUntil(long revision) {
+  public Get maxCreateRevision(long revision) {
     return new Get(request.toBuilder().setMaxCreateRevision(revision).build());
   }
 
   /// Returns only keys last modified at or after `revision`.
-  public Get changedSince(long revision) {
+  public Get minModRevision(long revision) {
     return new Get(request.toBuilder().setMinModRevision(revision).build());
   }
 
   /// Returns only keys last modified at or before `revision`.
-  public Get changedUntil(long revision) {
+  public Get maxModRevision(long revision) {
     return new Get(request.toBuilder().setMaxModRevision(revision).build());
   }
 

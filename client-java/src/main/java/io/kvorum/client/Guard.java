@@ -17,32 +17,32 @@ public record Guard(Compare compare) {
     return createRevision(KeyRange.key(key), CompareResult.GREATER, 0);
   }
 
-  public static Guard version(KeyRange keys, CompareResult relation, long version) {
-    return new Guard(of(keys, relation, CompareTarget.VERSION).setVersion(version).build());
+  public static Guard version(KeyRange keys, CompareResult operator, long version) {
+    return new Guard(of(keys, operator, CompareTarget.VERSION).setVersion(version).build());
   }
 
-  public static Guard createRevision(KeyRange keys, CompareResult relation, long revision) {
-    return new Guard(of(keys, relation, CompareTarget.CREATE).setCreateRevision(revision).build());
+  public static Guard createRevision(KeyRange keys, CompareResult operator, long revision) {
+    return new Guard(of(keys, operator, CompareTarget.CREATE).setCreateRevision(revision).build());
   }
 
-  public static Guard modRevision(KeyRange keys, CompareResult relation, long revision) {
-    return new Guard(of(keys, relation, CompareTarget.MOD).setModRevision(revision).build());
+  public static Guard modRevision(KeyRange keys, CompareResult operator, long revision) {
+    return new Guard(of(keys, operator, CompareTarget.MOD).setModRevision(revision).build());
   }
 
   /// Compares values lexicographically as unsigned bytes. Never holds for a missing key.
-  public static Guard value(KeyRange keys, CompareResult relation, ByteString value) {
-    return new Guard(of(keys, relation, CompareTarget.VALUE).setValue(value).build());
+  public static Guard value(KeyRange keys, CompareResult operator, ByteString value) {
+    return new Guard(of(keys, operator, CompareTarget.VALUE).setValue(value).build());
   }
 
-  public static Guard lease(KeyRange keys, CompareResult relation, long lease) {
-    return new Guard(of(keys, relation, CompareTarget.LEASE).setLease(lease).build());
+  public static Guard lease(KeyRange keys, CompareResult operator, long lease) {
+    return new Guard(of(keys, operator, CompareTarget.LEASE).setLease(lease).build());
   }
 
-  private static Compare.Builder of(KeyRange keys, CompareResult relation, CompareTarget target) {
+  private static Compare.Builder of(KeyRange keys, CompareResult operator, CompareTarget target) {
     return Compare.newBuilder()
         .setKey(keys.key())
         .setRangeEnd(keys.end())
-        .setResult(relation)
+        .setResult(operator)
         .setTarget(target);
   }
 }

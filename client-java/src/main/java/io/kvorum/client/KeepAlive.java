@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// precedes its arrival at the server, and is shortened by 5% to allow for clock drift. The holder
 /// therefore sees the lease expire before the cluster does.
 public final class KeepAlive implements AutoCloseable {
-  private static final int UNRELIABLE_PART = 20;
+  private static final int CLOCK_DRIFT_DIVISOR = 20;
 
   private final Lease lease;
   private final long id;
@@ -29,19 +29,19 @@ public final class KeepAlive implements AutoCloseable {
   private long ttlNanos;
   private volatile long deadlineNanos;
   private long sentNanos;
-  private boolean awaiting;
+  private boolean awaitingResponse;
   private @Nullable ScheduledHandle timer;
 
-  /// @param sinceNanos a time at or before the start of the lease's TTL
-  KeepAlive(Lease lease, long id, Duration ttl, long sinceNanos) {
+  /// @param startNanos a time at or before the start of the lease's TTL
+  KeepAlive(Lease lease, long id, Duration ttl, long startNanos) {
     this.lease = lease;
     this.id = id;
     this.ttlNanos = ttl.toNanos();
-    this.deadlineNanos = sinceNanos + reliableNanos();
+    this.deadlineNanos = startNanos + safeTtlNanos();
   }
 
-  private long reliableNanos() {
-    return ttlNanos - ttlNanos / UNRELIABLE_PART;
+  private long safeTtlNanos() {
+    return ttlNanos - ttlNanos / CLOCK_DRIFT_DIVISOR;
   }
 
   /// Completes with the reason when the lease is lost or the client is closed. Never completes if
@@ -64,7 +64,7 @@ public final class KeepAlive implements AutoCloseable {
   /// Stops renewing the lease and lets it expire. Does not revoke it.
   @Override
   public void close() {
-    lease.inTurn(this::end);
+    lease.runInSyncContext(this::stop);
   }
 
   /// The lease ID.
@@ -73,64 +73,65 @@ public final class KeepAlive implements AutoCloseable {
   }
 
   /// Sends a keep-alive request. Called when a stream opens and whenever a renewal is due.
-  void ask(long nowNanos) {
+  void sendRequest(long nowNanos) {
     if (lease.send(id)) {
-      awaiting = true;
+      awaitingResponse = true;
       sentNanos = nowNanos;
     }
-    sleepUntil(nowNanos + ttlNanos / 3, nowNanos);
+    scheduleTimer(nowNanos + ttlNanos / 3, nowNanos);
   }
 
-  void streamBroken(long nowNanos) {
-    awaiting = false;
-    sleepUntil(deadlineNanos, nowNanos);
+  void onDisconnect(long nowNanos) {
+    awaitingResponse = false;
+    scheduleTimer(deadlineNanos, nowNanos);
   }
 
-  void answered(long ttlSeconds, long nowNanos) {
+  void onResponse(long ttlSeconds, long nowNanos) {
     if (ttlSeconds <= 0) {
-      lose(Status.NOT_FOUND.withDescription("etcdserver: requested lease not found"));
+      markLost(Status.NOT_FOUND.withDescription("etcdserver: requested lease not found"));
       return;
     }
-    awaiting = false;
+    awaitingResponse = false;
     ttlNanos = Duration.ofSeconds(ttlSeconds).toNanos();
-    deadlineNanos = sentNanos + reliableNanos();
+    deadlineNanos = sentNanos + safeTtlNanos();
     renewals.incrementAndGet();
-    sleepUntil(sentNanos + ttlNanos / 3, nowNanos);
+    scheduleTimer(sentNanos + ttlNanos / 3, nowNanos);
   }
 
-  void end() {
-    stopTimer();
-    lease.forget(this);
+  void stop() {
+    cancelTimer();
+    lease.unregister(this);
   }
 
-  void lose(Status why) {
-    end();
+  void markLost(Status status) {
+    stop();
     deadlineNanos = System.nanoTime();
-    ClientException reason = new ClientException(Outcome.NOT_DONE, why);
-    lease.tell(() -> lost.complete(reason));
+    ClientException reason = new ClientException(Outcome.NOT_DONE, status);
+    lease.dispatch(() -> lost.complete(reason));
   }
 
-  private void sleepUntil(long wantedNanos, long nowNanos) {
-    stopTimer();
-    long wakeNanos = wantedNanos - deadlineNanos < 0 ? wantedNanos : deadlineNanos;
-    timer = lease.schedule(this::wake, wakeNanos - nowNanos);
+  private void scheduleTimer(long dueNanos, long nowNanos) {
+    cancelTimer();
+    long wakeNanos = dueNanos - deadlineNanos < 0 ? dueNanos : deadlineNanos;
+    timer = lease.schedule(this::onTimer, wakeNanos - nowNanos);
   }
 
-  private void stopTimer() {
+  private void cancelTimer() {
     ScheduledHandle running = timer;
     if (running != null) {
       running.cancel();
     }
   }
 
-  private void wake() {
+  private void onTimer() {
     long nowNanos = System.nanoTime();
     if (nowNanos - deadlineNanos >= 0) {
-      lose(Status.DEADLINE_EXCEEDED.withDescription("no keep-alive response within the lease TTL"));
-    } else if (awaiting) {
+      markLost(
+          Status.DEADLINE_EXCEEDED.withDescription("no keep-alive response within the lease TTL"));
+    } else if (awaitingResponse) {
       lease.abandonStream();
     } else {
-      ask(nowNanos);
+      sendRequest(nowNanos);
     }
   }
 }

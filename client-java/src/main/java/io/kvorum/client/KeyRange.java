@@ -17,7 +17,7 @@ public record KeyRange(ByteString key, ByteString end) {
 
   /// All keys that start with `prefix`. An empty prefix matches all keys.
   public static KeyRange prefix(ByteString prefix) {
-    return prefix.isEmpty() ? from(ZERO) : new KeyRange(prefix, afterPrefix(prefix));
+    return prefix.isEmpty() ? from(ZERO) : new KeyRange(prefix, prefixEnd(prefix));
   }
 
   public static KeyRange prefix(String prefix) {
@@ -40,7 +40,7 @@ public record KeyRange(ByteString key, ByteString end) {
 
   /// Returns the smallest key greater than all keys that start with `prefix`, by incrementing the
   /// last byte below 0xFF and dropping the rest.
-  private static ByteString afterPrefix(ByteString prefix) {
+  private static ByteString prefixEnd(ByteString prefix) {
     int last = prefix.size() - 1;
     while (last >= 0 && prefix.byteAt(last) == (byte) 0xFF) {
       last--;

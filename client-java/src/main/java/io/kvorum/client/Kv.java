@@ -11,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
 
 /// Reads and writes keys. Futures fail with [ClientException]. Canceling a future cancels the call.
 public final class Kv {
-  private final Calls calls;
+  private final CallExecutor callExecutor;
 
-  Kv(Calls calls) {
-    this.calls = calls;
+  Kv(CallExecutor callExecutor) {
+    this.callExecutor = callExecutor;
   }
 
   public CompletableFuture<PutResponse> put(Put put) {
-    return calls.write(KVGrpc.getPutMethod(), put.request());
+    return callExecutor.write(KVGrpc.getPutMethod(), put.request());
   }
 
   public CompletableFuture<PutResponse> put(String key, String value) {
@@ -27,20 +27,20 @@ public final class Kv {
 
   public CompletableFuture<RangeResponse> get(Get get) {
     return get.request().getSerializable()
-        ? calls.readLocally(KVGrpc.getRangeMethod(), get.request())
-        : calls.read(KVGrpc.getRangeMethod(), get.request());
+        ? callExecutor.readLocally(KVGrpc.getRangeMethod(), get.request())
+        : callExecutor.read(KVGrpc.getRangeMethod(), get.request());
   }
 
   /// Like [#get(Get)], but the server streams the result in chunks, which keeps its memory use low
   /// for large ranges. Not retried.
-  public CompletableFuture<RangeResponse> getInPieces(Get get) {
-    return calls
-        .readAll(KVGrpc.getRangeStreamMethod(), get.request())
+  public CompletableFuture<RangeResponse> getStreamed(Get get) {
+    return callExecutor
+        .readStream(KVGrpc.getRangeStreamMethod(), get.request())
         .thenApply(
-            pieces -> {
-              RangeResponse.Builder whole = RangeResponse.newBuilder();
-              pieces.forEach(piece -> whole.mergeFrom(piece.getRangeResponse()));
-              return whole.build();
+            chunks -> {
+              RangeResponse.Builder merged = RangeResponse.newBuilder();
+              chunks.forEach(chunk -> merged.mergeFrom(chunk.getRangeResponse()));
+              return merged.build();
             });
   }
 
@@ -50,8 +50,8 @@ public final class Kv {
 
   public CompletableFuture<DeleteRangeResponse> delete(Delete delete) {
     return delete.request().getPrevKv()
-        ? calls.writeThenRead(KVGrpc.getDeleteRangeMethod(), delete.request())
-        : calls.write(KVGrpc.getDeleteRangeMethod(), delete.request());
+        ? callExecutor.writeThenRead(KVGrpc.getDeleteRangeMethod(), delete.request())
+        : callExecutor.write(KVGrpc.getDeleteRangeMethod(), delete.request());
   }
 
   public CompletableFuture<DeleteRangeResponse> delete(String key) {
@@ -59,9 +59,9 @@ public final class Kv {
   }
 
   public CompletableFuture<TxnResponse> txn(Txn txn) {
-    return txn.isRead()
-        ? calls.read(KVGrpc.getTxnMethod(), txn.request())
-        : calls.writeThenRead(KVGrpc.getTxnMethod(), txn.request());
+    return txn.isReadOnly()
+        ? callExecutor.read(KVGrpc.getTxnMethod(), txn.request())
+        : callExecutor.writeThenRead(KVGrpc.getTxnMethod(), txn.request());
   }
 
   /// Compacts the history before `revision`.
@@ -75,6 +75,6 @@ public final class Kv {
   }
 
   private CompletableFuture<CompactionResponse> compact(CompactionRequest request) {
-    return calls.write(KVGrpc.getCompactMethod(), request);
+    return callExecutor.write(KVGrpc.getCompactMethod(), request);
   }
 }

@@ -23,21 +23,25 @@ import java.util.concurrent.TimeUnit;
 
 /// Grants, renews and revokes leases. All keep-alives share one stream.
 public final class Lease {
-  private final Calls calls;
-  private final Resources resources;
-  private final SynchronizationContext turns;
-  private final ResumingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
+  private final CallExecutor callExecutor;
+  private final ClientContext clientContext;
+  private final SynchronizationContext syncContext;
+  private final ReconnectingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
 
   /// Active keep-alives by lease ID. Confined to `turns`.
-  private final Map<Long, KeepAlive> kept = new LinkedHashMap<>();
+  private final Map<Long, KeepAlive> keepAlives = new LinkedHashMap<>();
 
-  Lease(Calls calls, Resources resources, SynchronizationContext turns) {
-    this.calls = calls;
-    this.resources = resources;
-    this.turns = turns;
+  Lease(
+      CallExecutor callExecutor, ClientContext clientContext, SynchronizationContext syncContext) {
+    this.callExecutor = callExecutor;
+    this.clientContext = clientContext;
+    this.syncContext = syncContext;
     this.stream =
-        new ResumingStream<>(
-            resources, LeaseGrpc.getLeaseKeepAliveMethod(), new Responses(), turns);
+        new ReconnectingStream<>(
+            clientContext,
+            LeaseGrpc.getLeaseKeepAliveMethod(),
+            new KeepAliveListener(),
+            syncContext);
   }
 
   /// Grants a lease, rounding the TTL up to whole seconds. The response contains the ID and the
@@ -50,14 +54,14 @@ public final class Lease {
   /// ID is already in use.
   public CompletableFuture<LeaseGrantResponse> grant(long id, Duration ttl) {
     long seconds = ttl.plusNanos(999_999_999).toSeconds();
-    return calls.write(
+    return callExecutor.write(
         LeaseGrpc.getLeaseGrantMethod(),
         LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds).build());
   }
 
   /// Revokes a lease and deletes its attached keys.
   public CompletableFuture<LeaseRevokeResponse> revoke(long id) {
-    return calls.write(
+    return callExecutor.write(
         LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build());
   }
 
@@ -72,17 +76,18 @@ public final class Lease {
   }
 
   private CompletableFuture<LeaseTimeToLiveResponse> timeToLive(LeaseTimeToLiveRequest request) {
-    return calls.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
+    return callExecutor.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
   }
 
   public CompletableFuture<LeaseLeasesResponse> list() {
-    return calls.read(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
+    return callExecutor.read(
+        LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
   }
 
   /// Renews a lease once. The response contains the new TTL, or 0 if the lease does not exist. Use
   /// [#keepAlive] for continuous renewal.
   public CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
-    return calls.read(
+    return callExecutor.read(
         LeaseGrpc.getLeaseKeepAliveMethod(), LeaseKeepAliveRequest.newBuilder().setID(id).build());
   }
 
@@ -104,18 +109,18 @@ public final class Lease {
             granted -> keepAlive(granted.getID(), Duration.ofSeconds(granted.getTTL()), sentNanos));
   }
 
-  private KeepAlive keepAlive(long id, Duration ttl, long sinceNanos) {
-    KeepAlive keepAlive = new KeepAlive(this, id, ttl, sinceNanos);
-    turns.execute(
+  private KeepAlive keepAlive(long id, Duration ttl, long startNanos) {
+    KeepAlive keepAlive = new KeepAlive(this, id, ttl, startNanos);
+    syncContext.execute(
         () -> {
-          KeepAlive before = kept.put(id, keepAlive);
-          if (before != null) {
-            before.end();
+          KeepAlive previous = keepAlives.put(id, keepAlive);
+          if (previous != null) {
+            previous.stop();
           }
           if (stream.isOpen()) {
-            keepAlive.ask(System.nanoTime());
+            keepAlive.sendRequest(System.nanoTime());
           } else {
-            keepAlive.streamBroken(System.nanoTime());
+            keepAlive.onDisconnect(System.nanoTime());
             stream.open();
           }
         });
@@ -123,25 +128,25 @@ public final class Lease {
   }
 
   void close() {
-    turns.execute(
+    syncContext.execute(
         () -> {
           Status closed = Status.CANCELLED.withDescription("the client was closed");
-          List.copyOf(kept.values()).forEach(keepAlive -> keepAlive.lose(closed));
+          List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(closed));
           stream.close();
         });
   }
 
-  void inTurn(Runnable task) {
-    turns.execute(task);
+  void runInSyncContext(Runnable task) {
+    syncContext.execute(task);
   }
 
   /// Runs a task that might call application code.
-  void tell(Runnable task) {
-    resources.executor().execute(task);
+  void dispatch(Runnable task) {
+    clientContext.executor().execute(task);
   }
 
   ScheduledHandle schedule(Runnable task, long delayNanos) {
-    return turns.schedule(task, delayNanos, TimeUnit.NANOSECONDS, resources.scheduler());
+    return syncContext.schedule(task, delayNanos, TimeUnit.NANOSECONDS, clientContext.scheduler());
   }
 
   /// Sends a keep-alive request if the stream is open, and returns whether it is.
@@ -154,41 +159,42 @@ public final class Lease {
     stream.abandon();
   }
 
-  void forget(KeepAlive keepAlive) {
-    kept.remove(keepAlive.id(), keepAlive);
-    stream.closeIfNotNeeded();
+  void unregister(KeepAlive keepAlive) {
+    keepAlives.remove(keepAlive.id(), keepAlive);
+    stream.closeIfUnused();
   }
 
-  private final class Responses implements ResumingStream.Owner<LeaseKeepAliveResponse> {
+  private final class KeepAliveListener
+      implements ReconnectingStream.Listener<LeaseKeepAliveResponse> {
     @Override
     public boolean needsStream() {
-      return !kept.isEmpty();
+      return !keepAlives.isEmpty();
     }
 
     @Override
-    public void opened() {
+    public void onOpen() {
       long nowNanos = System.nanoTime();
-      kept.values().forEach(keepAlive -> keepAlive.ask(nowNanos));
+      keepAlives.values().forEach(keepAlive -> keepAlive.sendRequest(nowNanos));
     }
 
     @Override
     public void received(LeaseKeepAliveResponse response) {
-      KeepAlive keepAlive = kept.get(response.getID());
+      KeepAlive keepAlive = keepAlives.get(response.getID());
       if (keepAlive != null) {
-        keepAlive.answered(response.getTTL(), System.nanoTime());
+        keepAlive.onResponse(response.getTTL(), System.nanoTime());
       }
     }
 
     @Override
-    public void broken() {
+    public void onDisconnect() {
       long nowNanos = System.nanoTime();
-      kept.values().forEach(keepAlive -> keepAlive.streamBroken(nowNanos));
+      keepAlives.values().forEach(keepAlive -> keepAlive.onDisconnect(nowNanos));
     }
 
     @Override
-    public void refused(ClientException reason) {
+    public void onFatalError(ClientException reason) {
       Status status = reason.code().toStatus().withDescription(reason.getMessage());
-      List.copyOf(kept.values()).forEach(keepAlive -> keepAlive.lose(status));
+      List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(status));
     }
   }
 }

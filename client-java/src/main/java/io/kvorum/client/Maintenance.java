@@ -24,19 +24,20 @@ import java.util.function.Consumer;
 /// Maintenance operations. Except for alarms, they apply to the member that serves the request. To
 /// target a specific member, use a client with only that endpoint.
 public final class Maintenance {
-  private final Calls calls;
+  private final CallExecutor callExecutor;
 
-  Maintenance(Calls calls) {
-    this.calls = calls;
+  Maintenance(CallExecutor callExecutor) {
+    this.callExecutor = callExecutor;
   }
 
   public CompletableFuture<StatusResponse> status() {
-    return calls.readLocally(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    return callExecutor.readLocally(
+        MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
   }
 
   /// Returns the hash of the member's keys at `revision`, or at its current revision if 0.
   public CompletableFuture<HashKVResponse> hashKv(long revision) {
-    return calls.readLocally(
+    return callExecutor.readLocally(
         MaintenanceGrpc.getHashKVMethod(),
         HashKVRequest.newBuilder().setRevision(revision).build());
   }
@@ -44,7 +45,7 @@ public final class Maintenance {
   /// Releases the member's unused disk space to the file system. The member can be slow to respond
   /// in the meantime.
   public CompletableFuture<DefragmentResponse> defragment() {
-    return calls.readLocally(
+    return callExecutor.readLocally(
         MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
   }
 
@@ -55,13 +56,13 @@ public final class Maintenance {
   ///   to the member. If it throws, the call fails with that exception as the cause
   /// @return the last message, which contains the SHA-256 of all preceding bytes
   public CompletableFuture<SnapshotResponse> snapshot(Consumer<SnapshotResponse> receiver) {
-    return calls.readEachLocally(
+    return callExecutor.readStreamLocally(
         MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), receiver);
   }
 
   /// Transfers leadership to member `id`. Must be sent to the leader.
   public CompletableFuture<MoveLeaderResponse> moveLeader(long id) {
-    return calls.write(
+    return callExecutor.write(
         MaintenanceGrpc.getMoveLeaderMethod(),
         MoveLeaderRequest.newBuilder().setTargetID(id).build());
   }
@@ -69,21 +70,21 @@ public final class Maintenance {
   /// Validates, enables or cancels a downgrade to a version such as `3.6`. Kvorum never downgrades
   /// a cluster; it responds with an alternative procedure.
   public CompletableFuture<DowngradeResponse> downgrade(DowngradeAction action, String version) {
-    return calls.write(
+    return callExecutor.write(
         MaintenanceGrpc.getDowngradeMethod(),
         DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
   }
 
   /// Lists the cluster's active alarms.
   public CompletableFuture<AlarmResponse> alarms() {
-    return calls.read(
+    return callExecutor.read(
         MaintenanceGrpc.getAlarmMethod(),
         AlarmRequest.newBuilder().setAction(AlarmAction.GET).build());
   }
 
   /// Disarms an alarm. The response contains the alarm if it was active.
   public CompletableFuture<AlarmResponse> disarm(AlarmMember alarm) {
-    return calls.write(
+    return callExecutor.write(
         MaintenanceGrpc.getAlarmMethod(),
         AlarmRequest.newBuilder()
             .setAction(AlarmAction.DEACTIVATE)

@@ -16,22 +16,22 @@ import java.util.concurrent.CompletableFuture;
 
 /// Lists and changes cluster membership. The response to a change contains the updated member list.
 public final class Members {
-  private final Calls calls;
+  private final CallExecutor callExecutor;
 
-  Members(Calls calls) {
-    this.calls = calls;
+  Members(CallExecutor callExecutor) {
+    this.callExecutor = callExecutor;
   }
 
   public CompletableFuture<MemberListResponse> list() {
-    return calls.read(
+    return callExecutor.read(
         ClusterGrpc.getMemberListMethod(),
         MemberListRequest.newBuilder().setLinearizable(true).build());
   }
 
   /// Lists the members from the serving member's local state, which can be stale but is available
   /// without a leader.
-  public CompletableFuture<MemberListResponse> listLocally() {
-    return calls.readLocally(
+  public CompletableFuture<MemberListResponse> listSerializable() {
+    return callExecutor.readLocally(
         ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
   }
 
@@ -46,17 +46,17 @@ public final class Members {
   }
 
   private CompletableFuture<MemberAddResponse> add(MemberAddRequest request) {
-    return calls.write(ClusterGrpc.getMemberAddMethod(), request);
+    return callExecutor.write(ClusterGrpc.getMemberAddMethod(), request);
   }
 
   public CompletableFuture<MemberRemoveResponse> remove(long id) {
-    return calls.write(
+    return callExecutor.write(
         ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.newBuilder().setID(id).build());
   }
 
   /// Updates a member's peer URLs.
   public CompletableFuture<MemberUpdateResponse> update(long id, List<String> peerUrls) {
-    return calls.write(
+    return callExecutor.write(
         ClusterGrpc.getMemberUpdateMethod(),
         MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build());
   }
@@ -64,7 +64,7 @@ public final class Members {
   /// Promotes a learner to a voting member. Fails unless the learner has nearly caught up with the
   /// leader.
   public CompletableFuture<MemberPromoteResponse> promote(long id) {
-    return calls.write(
+    return callExecutor.write(
         ClusterGrpc.getMemberPromoteMethod(), MemberPromoteRequest.newBuilder().setID(id).build());
   }
 }

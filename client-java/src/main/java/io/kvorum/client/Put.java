@@ -31,7 +31,7 @@ public record Put(PutRequest request) implements Op {
   }
 
   /// Includes the previous key-value in the response.
-  public Put withPrevious() {
+  public Put withPrevKv() {
     return new Put(request.toBuilder().setPrevKv(true).build());
   }
 

@@ -3,19 +3,22 @@ package io.kvorum.client;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
-/// Exponential backoff between passes over the endpoints. The delay starts at `firstDelay` and
+/// Exponential backoff between passes over the endpoints. The delay starts at `initialDelay` and
 /// doubles after each pass, up to `maxDelay`. Random jitter shortens it by up to half, so that
 /// clients do not retry in lockstep.
 ///
 /// The number of retries is unbounded: a call retries until its deadline, and a watch until it is
 /// closed.
-public record RetryPolicy(Duration firstDelay, Duration maxDelay) {
-  public static final RetryPolicy STANDARD =
+public record RetryPolicy(Duration initialDelay, Duration maxDelay) {
+  public static final RetryPolicy DEFAULT =
       new RetryPolicy(Duration.ofMillis(50), Duration.ofSeconds(2));
 
   public RetryPolicy {
-    if (firstDelay.isNegative() || firstDelay.isZero() || maxDelay.compareTo(firstDelay) < 0) {
-      throw new IllegalArgumentException("invalid delay range: " + firstDelay + " to " + maxDelay);
+    if (initialDelay.isNegative()
+        || initialDelay.isZero()
+        || maxDelay.compareTo(initialDelay) < 0) {
+      throw new IllegalArgumentException(
+          "invalid delay range: " + initialDelay + " to " + maxDelay);
     }
   }
 
@@ -27,10 +30,10 @@ public record RetryPolicy(Duration firstDelay, Duration maxDelay) {
       return 0;
     }
     long limit = maxDelay.toNanos();
-    long full = firstDelay.toNanos();
-    for (int i = 0; i < round && full < limit; i++) {
-      full = Math.min(full * 2, limit);
+    long backoff = initialDelay.toNanos();
+    for (int i = 0; i < round && backoff < limit; i++) {
+      backoff = Math.min(backoff * 2, limit);
     }
-    return full - random.nextLong(full / 2 + 1);
+    return backoff - random.nextLong(backoff / 2 + 1);
   }
 }

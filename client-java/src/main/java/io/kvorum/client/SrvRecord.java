@@ -20,7 +20,7 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
 
   /// Timeout of the first attempt. It doubles on each retry, so an unresponsive name server takes 7
   /// s in total.
-  private static final String FIRST_TIMEOUT_MILLIS = "1000";
+  private static final String INITIAL_TIMEOUT_MILLIS = "1000";
 
   private static final String ATTEMPTS = "3";
 
@@ -33,16 +33,16 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
   public static NavigableSet<SrvRecord> lookUp(String name) throws NamingException {
     Properties settings = new Properties();
     settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
-    settings.setProperty("com.sun.jndi.dns.timeout.initial", FIRST_TIMEOUT_MILLIS);
+    settings.setProperty("com.sun.jndi.dns.timeout.initial", INITIAL_TIMEOUT_MILLIS);
     settings.setProperty("com.sun.jndi.dns.timeout.retries", ATTEMPTS);
     DirContext dns = new InitialDirContext(settings);
     try {
       NavigableSet<SrvRecord> records = new TreeSet<>();
-      Attribute found = dns.getAttributes(name, new String[] {TYPE}).get(TYPE);
-      if (found != null) {
-        NamingEnumeration<?> texts = found.getAll();
-        while (texts.hasMore()) {
-          parse(String.valueOf(texts.next())).ifPresent(records::add);
+      Attribute attribute = dns.getAttributes(name, new String[] {TYPE}).get(TYPE);
+      if (attribute != null) {
+        NamingEnumeration<?> values = attribute.getAll();
+        while (values.hasMore()) {
+          parse(String.valueOf(values.next())).ifPresent(records::add);
         }
       }
       return records;
@@ -53,8 +53,8 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
 
   /// Parses `priority weight port target.`. Returns empty if the record is malformed or its target
   /// is `.`, which means that the service is unavailable.
-  public static Optional<SrvRecord> parse(String text) {
-    String[] fields = text.strip().split("\\s+", -1);
+  public static Optional<SrvRecord> parse(String value) {
+    String[] fields = value.strip().split("\\s+", -1);
     if (fields.length != FIELDS || !fields[2].matches("[0-9]{1,5}")) {
       return Optional.empty();
     }

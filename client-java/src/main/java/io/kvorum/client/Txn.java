@@ -37,7 +37,7 @@ public record Txn(TxnRequest request) implements Op {
   }
 
   /// Whether both branches are read-only, which makes the transaction safe to retry.
-  boolean isRead() {
+  boolean isReadOnly() {
     return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
         && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
   }

@@ -20,31 +20,32 @@ import java.util.Set;
 /// Watches keys. All watches share one stream. If the stream fails, each watch resumes after the
 /// last revision it received, so listeners see no gaps or duplicates.
 public final class Watch {
-  private final Resources resources;
-  private final SynchronizationContext turns;
-  private final ResumingStream<WatchRequest, WatchResponse> stream;
+  private final ClientContext clientContext;
+  private final SynchronizationContext syncContext;
+  private final ReconnectingStream<WatchRequest, WatchResponse> stream;
 
   // Confined to `turns`.
   private final Set<Watcher> watchers = new LinkedHashSet<>();
 
   /// Watchers with a pending create request on the current stream. The server responds in this
   /// order.
-  private final Deque<Watcher> creating = new ArrayDeque<>();
+  private final Deque<Watcher> pendingCreates = new ArrayDeque<>();
 
   private final Map<Long, Watcher> byId = new HashMap<>();
 
-  Watch(Resources resources, SynchronizationContext turns) {
-    this.resources = resources;
-    this.turns = turns;
+  Watch(ClientContext clientContext, SynchronizationContext syncContext) {
+    this.clientContext = clientContext;
+    this.syncContext = syncContext;
     this.stream =
-        new ResumingStream<>(resources, WatchGrpc.getWatchMethod(), new Responses(), turns);
+        new ReconnectingStream<>(
+            clientContext, WatchGrpc.getWatchMethod(), new WatchResponseListener(), syncContext);
   }
 
   /// Starts a watch. Without a start revision, it starts after the revision returned by
   /// [Watcher#created].
   public Watcher watch(WatchSpec spec, WatchListener listener) {
-    Watcher watcher = new Watcher(this, resources.executor(), spec, listener);
-    turns.execute(
+    Watcher watcher = new Watcher(this, clientContext.executor(), spec, listener);
+    syncContext.execute(
         () -> {
           watchers.add(watcher);
           if (stream.isOpen()) {
@@ -63,26 +64,26 @@ public final class Watch {
         WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build();
-    turns.execute(() -> stream.send(request));
+    syncContext.execute(() -> stream.send(request));
   }
 
   void close() {
-    turns.execute(
+    syncContext.execute(
         () -> {
-          List.copyOf(watchers).forEach(Watcher::end);
+          List.copyOf(watchers).forEach(Watcher::stop);
           stream.close();
         });
   }
 
   /// Runs a task that accesses watcher state.
-  void inTurn(Runnable task) {
-    turns.execute(task);
+  void runInSyncContext(Runnable task) {
+    syncContext.execute(task);
   }
 
   /// Sends a create request for the watcher, starting at its next revision.
   void create(Watcher watcher) {
     if (stream.isOpen()) {
-      creating.add(watcher);
+      pendingCreates.add(watcher);
       stream.send(WatchRequest.newBuilder().setCreateRequest(watcher.createRequest()).build());
     }
   }
@@ -94,12 +95,12 @@ public final class Watch {
     }
   }
 
-  void forget(Watcher watcher) {
+  void unregister(Watcher watcher) {
     watchers.remove(watcher);
     pause(watcher);
-    stream.closeIfNotNeeded();
+    stream.closeIfUnused();
     if (!stream.isOpen()) {
-      forgetStream();
+      resetStreamState();
     }
   }
 
@@ -110,19 +111,19 @@ public final class Watch {
             .build());
   }
 
-  private void forgetStream() {
-    creating.clear();
+  private void resetStreamState() {
+    pendingCreates.clear();
     byId.clear();
   }
 
-  private final class Responses implements ResumingStream.Owner<WatchResponse> {
+  private final class WatchResponseListener implements ReconnectingStream.Listener<WatchResponse> {
     @Override
     public boolean needsStream() {
       return !watchers.isEmpty();
     }
 
     @Override
-    public void opened() {
+    public void onOpen() {
       for (Watcher watcher : watchers) {
         if (!watcher.isPaused()) {
           create(watcher);
@@ -133,31 +134,31 @@ public final class Watch {
     @Override
     public void received(WatchResponse response) {
       if (response.getCreated()) {
-        created(response);
+        handleCreated(response);
       } else if (response.getWatchId() == -1) {
-        List.copyOf(byId.values()).forEach(watcher -> watcher.progressed(response.getHeader()));
+        List.copyOf(byId.values()).forEach(watcher -> watcher.onProgress(response.getHeader()));
       } else {
         Watcher watcher = byId.get(response.getWatchId());
         if (watcher == null) {
           return; // paused or closed while this response was in flight
         }
         if (response.getCanceled()) {
-          canceled(watcher, response);
+          handleCanceled(watcher, response);
         } else if (response.getEventsCount() == 0) {
-          watcher.progressed(response.getHeader());
+          watcher.onProgress(response.getHeader());
         } else {
-          watcher.received(response);
+          watcher.onResponse(response);
         }
       }
     }
 
-    private void created(WatchResponse response) {
-      Watcher watcher = creating.poll();
+    private void handleCreated(WatchResponse response) {
+      Watcher watcher = pendingCreates.poll();
       if (watcher == null) {
         return;
       }
       if (response.getCanceled()) {
-        refused(watcher, response);
+        onFatalError(watcher, response);
       } else if (!watchers.contains(watcher)) {
         cancel(response.getWatchId());
       } else {
@@ -168,30 +169,30 @@ public final class Watch {
 
     /// After a compaction, the server retains the watch ID until the client cancels it, which
     /// `fail` does.
-    private void canceled(Watcher watcher, WatchResponse response) {
+    private void handleCanceled(Watcher watcher, WatchResponse response) {
       if (response.getCompactRevision() == 0) {
-        refused(watcher, response);
+        onFatalError(watcher, response);
       } else {
         watcher.fail(new CompactedException(response));
       }
     }
 
-    private void refused(Watcher watcher, WatchResponse response) {
+    private void onFatalError(Watcher watcher, WatchResponse response) {
       Status reason = Status.CANCELLED.withDescription(response.getCancelReason());
-      if (!stream.abandonIfLoggedOut(reason)) {
+      if (!stream.abandonIfStaleToken(reason)) {
         watcher.fail(new ClientException(Outcome.NOT_DONE, reason));
       }
     }
 
     @Override
-    public void broken() {
-      forgetStream();
-      watchers.forEach(Watcher::disconnected);
+    public void onDisconnect() {
+      resetStreamState();
+      watchers.forEach(Watcher::onDisconnect);
     }
 
     @Override
-    public void refused(ClientException reason) {
-      forgetStream();
+    public void onFatalError(ClientException reason) {
+      resetStreamState();
       new ArrayList<>(watchers).forEach(watcher -> watcher.fail(reason));
     }
   }

@@ -33,12 +33,12 @@ public record WatchSpec(WatchCreateRequest request) {
   }
 
   /// Includes the previous key-value in each event, unless it has been compacted.
-  public WatchSpec withPrevious() {
+  public WatchSpec withPrevKv() {
     return new WatchSpec(request.toBuilder().setPrevKv(true).build());
   }
 
   /// Requests periodic progress notifications while the watch is idle.
-  public WatchSpec withProgress() {
+  public WatchSpec withProgressNotify() {
     return new WatchSpec(request.toBuilder().setProgressNotify(true).build());
   }
 

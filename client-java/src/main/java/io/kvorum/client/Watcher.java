@@ -14,15 +14,15 @@ import java.util.concurrent.Executor;
 /// A single watch, active until it is closed or fails. State is confined to the
 /// `SynchronizationContext` of [Watch]; the listener runs on the executor.
 ///
-/// Undelivered events are limited to [#BUFFER_BYTES] plus one response. At the limit, the watcher
-/// is paused: it is canceled on the server, then recreated after the last buffered revision once
-/// the buffer drains. Other watches on the stream are unaffected.
+/// Undelivered events are limited to [#MAX_BUFFER_BYTES] plus one response. At the limit, the
+/// watcher is paused: it is canceled on the server, then recreated after the last buffered revision
+/// once the buffer drains. Other watches on the stream are unaffected.
 public final class Watcher implements AutoCloseable {
   /// Fits two responses of the size at which servers fragment them.
-  static final int BUFFER_BYTES = 4 << 20;
+  static final int MAX_BUFFER_BYTES = 4 << 20;
 
   /// Approximate memory overhead of a queued callback, excluding its events.
-  private static final int CALL_BYTES = 256;
+  private static final int CALLBACK_OVERHEAD_BYTES = 256;
 
   private final Watch watch;
   private final Executor executor;
@@ -36,9 +36,9 @@ public final class Watcher implements AutoCloseable {
   private long id;
 
   /// Events of a revision that might continue in the next fragment.
-  private final List<Event> unfinished = new ArrayList<>();
+  private final List<Event> partialRevision = new ArrayList<>();
 
-  private List<Delivery> waiting = new ArrayList<>();
+  private List<Delivery> pending = new ArrayList<>();
   private long bufferedBytes;
   private boolean delivering;
   private boolean paused;
@@ -54,7 +54,7 @@ public final class Watcher implements AutoCloseable {
     this.nextRevision = spec.request().getStartRevision();
   }
 
-  private record Delivery(Runnable call, long bytes) {}
+  private record Delivery(Runnable callback, long bytes) {}
 
   /// Completes with the server's current revision when the watch is first created. A watch without
   /// a start revision receives every later change. Fails with the reason passed to
@@ -67,12 +67,12 @@ public final class Watcher implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    watch.inTurn(this::end);
+    watch.runInSyncContext(this::stop);
   }
 
-  void end() {
+  void stop() {
     closed = true;
-    watch.forget(this);
+    watch.unregister(this);
     executor.execute(() -> created.cancel(false));
   }
 
@@ -96,34 +96,34 @@ public final class Watcher implements AutoCloseable {
     executor.execute(() -> created.complete(revision));
     if (reconnecting) {
       reconnecting = false;
-      offer(listener::onReconnect, 0);
+      enqueue(listener::onReconnect, 0);
     }
   }
 
   /// Buffers the events of a response. If more fragments follow, holds back the events of the last
   /// revision, which might be incomplete.
-  void received(WatchResponse response) {
-    List<Event> events = new ArrayList<>(unfinished);
+  void onResponse(WatchResponse response) {
+    List<Event> events = new ArrayList<>(partialRevision);
     events.addAll(response.getEventsList());
-    unfinished.clear();
-    int whole = response.getFragment() ? wholeRevisions(events) : events.size();
-    unfinished.addAll(events.subList(whole, events.size()));
-    if (whole > 0) {
-      List<Event> ready = List.copyOf(events.subList(0, whole));
-      nextRevision = revisionOf(ready, whole - 1) + 1;
+    partialRevision.clear();
+    int completeCount = response.getFragment() ? countCompleteEvents(events) : events.size();
+    partialRevision.addAll(events.subList(completeCount, events.size()));
+    if (completeCount > 0) {
+      List<Event> ready = List.copyOf(events.subList(0, completeCount));
+      nextRevision = revisionOf(ready, completeCount - 1) + 1;
       ResponseHeader header = response.getHeader();
-      offer(() -> listener.onEvents(header, ready), bytes(ready));
+      enqueue(() -> listener.onEvents(header, ready), bytes(ready));
     }
   }
 
   /// Returns the number of events that precede the last revision.
-  private static int wholeRevisions(List<Event> events) {
-    int whole = events.size();
-    long last = revisionOf(events, whole - 1);
-    while (whole > 0 && revisionOf(events, whole - 1) == last) {
-      whole--;
+  private static int countCompleteEvents(List<Event> events) {
+    int completeCount = events.size();
+    long last = revisionOf(events, completeCount - 1);
+    while (completeCount > 0 && revisionOf(events, completeCount - 1) == last) {
+      completeCount--;
     }
-    return whole;
+    return completeCount;
   }
 
   private static long revisionOf(List<Event> events, int index) {
@@ -134,14 +134,14 @@ public final class Watcher implements AutoCloseable {
     return events.stream().mapToLong(Event::getSerializedSize).sum();
   }
 
-  void progressed(ResponseHeader header) {
+  void onProgress(ResponseHeader header) {
     nextRevision = Math.max(nextRevision, header.getRevision() + 1);
-    offer(() -> listener.onProgress(header), 0);
+    enqueue(() -> listener.onProgress(header), 0);
   }
 
-  void disconnected() {
+  void onDisconnect() {
     reconnecting = true;
-    unfinished.clear();
+    partialRevision.clear();
   }
 
   /// Fails the watch. The listener receives the buffered events, then the error.
@@ -149,9 +149,9 @@ public final class Watcher implements AutoCloseable {
     if (closed) {
       return;
     }
-    watch.forget(this);
+    watch.unregister(this);
     paused = true;
-    waiting.add(
+    pending.add(
         new Delivery(
             () -> {
               closed = true;
@@ -162,24 +162,24 @@ public final class Watcher implements AutoCloseable {
     deliver();
   }
 
-  private void offer(Runnable call, long eventBytes) {
-    long bytes = eventBytes + CALL_BYTES;
-    waiting.add(new Delivery(call, bytes));
+  private void enqueue(Runnable callback, long eventBytes) {
+    long bytes = eventBytes + CALLBACK_OVERHEAD_BYTES;
+    pending.add(new Delivery(callback, bytes));
     bufferedBytes += bytes;
-    if (bufferedBytes >= BUFFER_BYTES && !paused) {
+    if (bufferedBytes >= MAX_BUFFER_BYTES && !paused) {
       paused = true;
-      unfinished.clear();
+      partialRevision.clear();
       watch.pause(this);
     }
     deliver();
   }
 
   private void deliver() {
-    if (delivering || waiting.isEmpty()) {
+    if (delivering || pending.isEmpty()) {
       return;
     }
-    List<Delivery> batch = waiting;
-    waiting = new ArrayList<>();
+    List<Delivery> batch = pending;
+    pending = new ArrayList<>();
     delivering = true;
     executor.execute(() -> run(batch));
   }
@@ -188,7 +188,7 @@ public final class Watcher implements AutoCloseable {
     try {
       for (Delivery delivery : batch) {
         if (!closed) {
-          delivery.call().run();
+          delivery.callback().run();
         }
       }
     } catch (RuntimeException e) {
@@ -196,20 +196,20 @@ public final class Watcher implements AutoCloseable {
           new ClientException(
               Outcome.NOT_DONE,
               Status.CANCELLED.withDescription("the listener failed").withCause(e));
-      watch.inTurn(() -> failed(reason));
+      watch.runInSyncContext(() -> onListenerFailure(reason));
     }
-    watch.inTurn(() -> delivered(batch));
+    watch.runInSyncContext(() -> onDelivered(batch));
   }
 
-  private void failed(ClientException reason) {
-    waiting.clear();
+  private void onListenerFailure(ClientException reason) {
+    pending.clear();
     fail(reason);
   }
 
-  private void delivered(List<Delivery> batch) {
+  private void onDelivered(List<Delivery> batch) {
     delivering = false;
     bufferedBytes -= batch.stream().mapToLong(Delivery::bytes).sum();
-    if (waiting.isEmpty() && paused && !closed) {
+    if (pending.isEmpty() && paused && !closed) {
       paused = false;
       watch.create(this);
     }

@@ -8,9 +8,9 @@
 /// Each stream's state is confined to its `SynchronizationContext`. Application code never runs
 /// there, only on the client's executor.
 ///
-/// Depends only on `proto`. Start reading at [Client], then `Calls` and `ResumingStream`.
-/// `Endpoints` holds the connections, the `tls` package secures them, and `Login` supplies auth
-/// tokens.
+/// Depends only on `proto`. Start reading at [Client], then `CallExecutor` and
+/// `ReconnectingStream`. `EndpointPool` holds the connections, the `tls` package secures them, and
+/// `AuthTokenManager` supplies auth tokens.
 @NullMarked
 package io.kvorum.client;
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.client.coordination.Hold;
+import io.kvorum.client.coordination.LockHandle;
 import io.kvorum.client.coordination.Session;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
@@ -54,21 +54,21 @@ class CoordinationIT {
         .build();
   }
 
-  private static KeyValue pair(ByteString key, long created) {
+  private static KeyValue keyValue(ByteString key, long created) {
     return KeyValue.newBuilder().setKey(key).setCreateRevision(created).build();
   }
 
   /// Scripts the server to respond that the key was created and is queued behind these keys.
-  private void enterBehind(KeyValue... older) {
-    RangeResponse own = queue(pair(KEY, CREATED));
-    server.txnAnswer =
+  private void enqueueBehind(KeyValue... older) {
+    RangeResponse own = queue(keyValue(KEY, CREATED));
+    server.txnResponse =
         TxnResponse.newBuilder()
             .setSucceeded(true)
             .setHeader(own.getHeader())
             .addResponses(ResponseOp.getDefaultInstance())
             .addResponses(ResponseOp.newBuilder().setResponseRange(own))
             .build();
-    server.rangeAnswer = own.toBuilder().addAllKvs(List.of(older)).build();
+    server.rangeResponse = own.toBuilder().addAllKvs(List.of(older)).build();
   }
 
   private static <T> T result(CompletableFuture<T> future) throws Exception {
@@ -94,41 +94,41 @@ class CoordinationIT {
   /// The first lock request is still in flight when the retry succeeds. It must not recreate the
   /// key after the lock is released.
   @Test
-  void requestWithoutAnswer_thatArrivesLate_doesNotTakeTheLockAgain() throws Exception {
+  void timedOutRequest_arrivesLate_doesNotReacquireLock() throws Exception {
     Session session = result(Session.open(client, Duration.ofMinutes(10)));
     server.failures.add(Status.UNAVAILABLE.withDescription("etcdserver: request timed out"));
-    enterBehind();
+    enqueueBehind();
 
-    Hold hold = result(session.lock(NAME));
-    assertThat(hold.token()).isEqualTo(CREATED);
+    LockHandle lockHandle = result(session.lock(NAME));
+    assertThat(lockHandle.fencingToken()).isEqualTo(CREATED);
     assertThat(server.received.stream().filter(TxnRequest.class::isInstance))
         .as("the same request, twice")
         .hasSize(2)
         .containsOnly(server.received.get(1));
     assertThat(created(take(server.watches), 0).getStartRevision()).isEqualTo(CREATED + 1);
-    hold.close();
+    lockHandle.close();
     var watches = take(server.watches); // starts once the key has been deleted
     assertThat(created(watches, 0).getKey()).isEqualTo(KEY);
     watches
         .responses()
         .onNext(
             WatchResponse.newBuilder()
-                .addEvents(Event.newBuilder().setKv(pair(KEY, 8).toBuilder().setModRevision(8)))
+                .addEvents(Event.newBuilder().setKv(keyValue(KEY, 8).toBuilder().setModRevision(8)))
                 .build());
 
     awaitRequests(TxnRequest.class, 4); // two to acquire, two to release
   }
 
   @Test
-  void historyCompacted_beforeTheWatchBegins_theQueueIsReadAgain() throws Exception {
+  void historyCompacted_beforeWatchStarts_rereadsQueue() throws Exception {
     Session session = result(Session.open(client, Duration.ofMinutes(10)));
-    enterBehind(pair(ByteString.copyFromUtf8("n/1"), 4));
-    CompletableFuture<Hold> turn = session.lock(NAME);
+    enqueueBehind(keyValue(ByteString.copyFromUtf8("n/1"), 4));
+    CompletableFuture<LockHandle> turn = session.lock(NAME);
     var watches = take(server.watches);
     assertThat(created(watches, 0).getKey()).isEqualTo(KEY);
     assertThat(created(watches, 1).getKey().toStringUtf8()).isEqualTo("n/1");
     assertThat(turn).isNotDone();
-    server.rangeAnswer = queue(pair(KEY, CREATED));
+    server.rangeResponse = queue(keyValue(KEY, CREATED));
 
     watches
         .responses()
@@ -143,25 +143,25 @@ class CoordinationIT {
   }
 
   @Test
-  void sessionThatIsNotRenewed_endsWithItsLocks() throws Exception {
+  void session_notRenewed_expiresWithItsLocks() throws Exception {
     Session session = result(Session.open(client, Duration.ofSeconds(1)));
-    enterBehind();
-    Hold hold = result(session.lock(NAME));
+    enqueueBehind();
+    LockHandle lockHandle = result(session.lock(NAME));
 
-    assertThat(result(hold.lost())).hasMessageContaining("the session has ended");
-    assertThat(hold.isHeld()).isFalse();
+    assertThat(result(lockHandle.lost())).hasMessageContaining("the session has ended");
+    assertThat(lockHandle.isHeld()).isFalse();
     assertThat(session.lock(NAME)).failsWithin(Duration.ofSeconds(ScriptedServer.WAIT_SECONDS));
   }
 
   @Test
-  void clientClosed_holderIsToldThatNobodyRenewsItsLock() throws Exception {
+  void clientClosed_notifiesHolderThatLockIsNoLongerRenewed() throws Exception {
     Session session = result(Session.open(client, Duration.ofMinutes(10)));
-    enterBehind();
-    Hold hold = result(session.lock(NAME));
+    enqueueBehind();
+    LockHandle lockHandle = result(session.lock(NAME));
 
     client.close();
 
-    assertThat(result(hold.lost())).hasMessageContaining("the client was closed");
-    assertThat(hold.isHeld()).isFalse();
+    assertThat(result(lockHandle.lost())).hasMessageContaining("the client was closed");
+    assertThat(lockHandle.isHeld()).isFalse();
   }
 }

@@ -20,9 +20,10 @@ class EndpointIT {
         "http://127.0.0.1:PORT/v3?a=b#c",
         "http://user:password@127.0.0.1:PORT"
       })
-  void endpoint_inAFormThatEtcdAccepts_connects(String form) throws Exception {
+  void endpoint_inFormatAcceptedByEtcd_connects(String format) throws Exception {
     try (ScriptedServer server = new ScriptedServer();
-        Client client = Client.of(form.replace("PORT", server.endpoint().replaceAll(".*:", "")))) {
+        Client client =
+            Client.of(format.replace("PORT", server.endpoint().replaceAll(".*:", "")))) {
       client.kv().put("k", "v").get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
 
       assertThat(server.received).hasSize(1);
@@ -44,7 +45,7 @@ class EndpointIT {
   void parse_withAndWithoutTlsByDefault_followsTheScheme(String text, String plain, String tls) {
     assertThat(Endpoint.parse(text, false)).hasToString(plain);
     assertThat(Endpoint.parse(text, true)).hasToString(tls);
-    assertThat(Endpoint.parse(Endpoint.preferringTls(text), false)).hasToString(tls);
+    assertThat(Endpoint.parse(Endpoint.withTlsScheme(text), false)).hasToString(tls);
   }
 
   @ParameterizedTest

@@ -14,13 +14,13 @@ class KeyRangeTest {
 
   @ParameterizedTest
   @CsvSource({"61,62", "6162,6163", "61ff,62", "61ffff,62", "ff,00", "ffff,00", "7f,80"})
-  void prefix_ofBytes_endsAtTheSmallestKeyAbove(String prefix, String end) {
+  void prefix_nonEmpty_endsAtNextKey(String prefix, String end) {
     assertThat(KeyRange.prefix(hex(prefix))).isEqualTo(KeyRange.between(hex(prefix), hex(end)));
   }
 
   @ParameterizedTest
   @CsvSource("''")
-  void prefix_ofNothing_isEveryKey(String prefix) {
+  void prefix_empty_matchesAllKeys(String prefix) {
     assertThat(KeyRange.prefix(prefix)).isEqualTo(KeyRange.all());
   }
 }

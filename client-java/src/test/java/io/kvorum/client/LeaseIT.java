@@ -39,7 +39,7 @@ class LeaseIT {
     return LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttlSeconds).build();
   }
 
-  private static long asked(
+  private static long requestedId(
       ScriptedServer.Stream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream)
       throws InterruptedException {
     return stream.next().getID();
@@ -50,18 +50,18 @@ class LeaseIT {
   }
 
   @Test
-  void severalLeases_areRenewedOnOneStream_againAndAgain() throws Exception {
+  void severalLeases_areRenewedRepeatedlyOnOneStream() throws Exception {
     KeepAlive one = client.lease().keepAlive(1, LONG);
     KeepAlive two = client.lease().keepAlive(2, LONG);
     var stream = take(first.keepAlives);
 
-    assertThat(asked(stream)).isEqualTo(1);
-    assertThat(asked(stream)).isEqualTo(2);
+    assertThat(requestedId(stream)).isEqualTo(1);
+    assertThat(requestedId(stream)).isEqualTo(2);
     stream.responses().onNext(renewed(2, 600));
     stream.responses().onNext(renewed(1, 1));
-    assertThat(asked(stream)).as("a third of the TTL later").isEqualTo(1);
+    assertThat(requestedId(stream)).as("a third of the TTL later").isEqualTo(1);
     stream.responses().onNext(renewed(1, 1));
-    assertThat(asked(stream)).isEqualTo(1);
+    assertThat(requestedId(stream)).isEqualTo(1);
 
     assertThat(one.renewals()).isEqualTo(2);
     assertThat(two.renewals()).isEqualTo(1);
@@ -69,36 +69,36 @@ class LeaseIT {
   }
 
   @Test
-  void memberStopped_leaseGoesOnAtTheNextEndpoint() throws Exception {
+  void memberStopped_keepAliveFailsOverToNextEndpoint() throws Exception {
     KeepAlive keepAlive = client.lease().keepAlive(1, LONG);
     var before = take(first.keepAlives);
-    assertThat(asked(before)).isEqualTo(1);
+    assertThat(requestedId(before)).isEqualTo(1);
     before.responses().onNext(renewed(1, 600));
 
     first.close();
 
     var after = take(second.keepAlives);
-    assertThat(asked(after)).isEqualTo(1);
+    assertThat(requestedId(after)).isEqualTo(1);
     assertThat(keepAlive.lost()).isNotDone();
   }
 
   @Test
-  void memberThatDoesNotAnswer_isLeftAfterAThirdOfTheTtl() throws Exception {
+  void unresponsiveMember_isAbandonedAfterOneThirdOfTtl() throws Exception {
     KeepAlive keepAlive = client.lease().keepAlive(1, Duration.ofSeconds(3));
-    assertThat(asked(take(first.keepAlives))).isEqualTo(1);
+    assertThat(requestedId(take(first.keepAlives))).isEqualTo(1);
 
-    assertThat(asked(take(second.keepAlives))).isEqualTo(1);
+    assertThat(requestedId(take(second.keepAlives))).isEqualTo(1);
     assertThat(keepAlive.lost()).isNotDone();
   }
 
   /// The server may have granted the lease long before its response arrives.
   @Test
-  void grantedLease_countsFromItsRequest() throws Exception {
+  void grantedLease_ttlCountsFromRequestTime() throws Exception {
     Duration pause = Duration.ofMillis(300); // jitter removes up to half
-    Client.Builder patient =
+    Client.Builder slowRetries =
         Client.builder(first.endpoint()).retryPolicy(new RetryPolicy(pause, pause));
     first.failures.add(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));
-    try (Client alone = patient.build()) {
+    try (Client alone = slowRetries.build()) {
       KeepAlive keepAlive =
           alone.lease().grantAndKeepAlive(LONG).get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
       Duration remaining = keepAlive.remaining();
@@ -111,10 +111,10 @@ class LeaseIT {
   }
 
   @Test
-  void leaseTheServerDoesNotKnow_isLost() throws Exception {
+  void unknownLease_isLost() throws Exception {
     KeepAlive keepAlive = client.lease().keepAlive(1, LONG);
     var stream = take(first.keepAlives);
-    asked(stream);
+    requestedId(stream);
     stream.responses().onNext(renewed(1, 0));
 
     assertThat(lost(keepAlive))
@@ -124,14 +124,14 @@ class LeaseIT {
   }
 
   @Test
-  void noAnswerWithinTheTtl_leaseIsLost() throws Exception {
+  void noResponseWithinTtl_leaseIsLost() throws Exception {
     KeepAlive keepAlive = client.lease().keepAlive(1, Duration.ofSeconds(1));
 
     assertThat(lost(keepAlive).code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
   }
 
   @Test
-  void noServerWithinTheTtl_leaseIsLost() throws Exception {
+  void noServerWithinTtl_leaseIsLost() throws Exception {
     try (Client alone = Client.of(ScriptedServer.deadEndpoint())) {
       KeepAlive keepAlive = alone.lease().keepAlive(1, Duration.ofSeconds(1));
 
@@ -140,7 +140,7 @@ class LeaseIT {
   }
 
   @Test
-  void streamRefusedForGood_leaseIsLost() throws Exception {
+  void streamRejectedPermanently_leaseIsLost() throws Exception {
     KeepAlive keepAlive = client.lease().keepAlive(1, LONG);
     take(first.keepAlives)
         .responses()
@@ -150,18 +150,18 @@ class LeaseIT {
   }
 
   @Test
-  void closedKeepAlive_othersGoOn() throws Exception {
+  void closedKeepAlive_othersContinue() throws Exception {
     KeepAlive closed = client.lease().keepAlive(1, LONG);
     client.lease().keepAlive(2, LONG);
     var stream = take(first.keepAlives);
-    asked(stream);
-    asked(stream);
+    requestedId(stream);
+    requestedId(stream);
 
     closed.close();
     stream.responses().onNext(renewed(1, 0));
     stream.responses().onNext(renewed(2, 1));
 
-    assertThat(asked(stream)).isEqualTo(2);
+    assertThat(requestedId(stream)).isEqualTo(2);
     assertThat(closed.lost()).isNotDone();
   }
 }

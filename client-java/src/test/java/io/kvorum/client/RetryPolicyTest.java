@@ -22,7 +22,7 @@ class RetryPolicyTest {
   }
 
   @Test
-  void furtherRounds_doubleUpToTheLimit_andHalfOfItAtRandom() {
+  void laterRounds_backOffExponentiallyUpToMax_withJitter() {
     assertThat(millis(2, 1)).isBetween(100L, 200L);
     assertThat(millis(4, 1)).isBetween(400L, 800L);
     assertThat(millis(5, 1)).isBetween(500L, 1_000L);

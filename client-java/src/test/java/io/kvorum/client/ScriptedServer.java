@@ -64,14 +64,14 @@ final class ScriptedServer implements AutoCloseable {
   final List<String> hasLeader = new CopyOnWriteArrayList<>();
 
   /// The client certificate of each TLS call that presented one.
-  final List<Certificate> callers = new CopyOnWriteArrayList<>();
+  final List<Certificate> clientCertificates = new CopyOnWriteArrayList<>();
 
   final BlockingQueue<Stream<WatchRequest, WatchResponse>> watches = new LinkedBlockingQueue<>();
   final BlockingQueue<Stream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> keepAlives =
       new LinkedBlockingQueue<>();
 
-  volatile RangeResponse rangeAnswer = RangeResponse.newBuilder().setCount(7).build();
-  volatile TxnResponse txnAnswer = TxnResponse.newBuilder().setSucceeded(true).build();
+  volatile RangeResponse rangeResponse = RangeResponse.newBuilder().setCount(7).build();
+  volatile TxnResponse txnResponse = TxnResponse.newBuilder().setSucceeded(true).build();
 
   /// If set, unary calls get no response.
   volatile boolean isSilent;
@@ -92,10 +92,10 @@ final class ScriptedServer implements AutoCloseable {
   ScriptedServer(NettyServerBuilder settings) throws IOException {
     server =
         settings
-            .intercept(new Headers())
-            .addService(new Keys())
-            .addService(new Watches())
-            .addService(new Leases())
+            .intercept(new HeaderInterceptor())
+            .addService(new FakeKvService())
+            .addService(new FakeWatchService())
+            .addService(new FakeLeaseService())
             .build()
             .start();
   }
@@ -166,12 +166,12 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   /// Shuts down gracefully: completes in-flight calls and accepts no new ones.
-  void leave() throws InterruptedException {
+  void shutdownGracefully() throws InterruptedException {
     server.shutdown();
     assertThat(server.awaitTermination(WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
-  private <R> void answer(Object request, R response, StreamObserver<R> observer) {
+  private <R> void respond(Object request, R response, StreamObserver<R> observer) {
     received.add(request);
     if (hangsUp) {
       server.shutdownNow();
@@ -188,7 +188,7 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  private final class Headers implements ServerInterceptor {
+  private final class HeaderInterceptor implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -196,7 +196,7 @@ final class ScriptedServer implements AutoCloseable {
       hasLeader.add(value == null ? "none" : value);
       SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       if (session != null) {
-        callers.addAll(certificatesOf(session));
+        clientCertificates.addAll(certificatesOf(session));
       }
       return next.startCall(call, headers);
     }
@@ -210,40 +210,40 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  private final class Keys extends KVGrpc.KVImplBase {
+  private final class FakeKvService extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-      answer(request, PutResponse.getDefaultInstance(), observer);
+      respond(request, PutResponse.getDefaultInstance(), observer);
     }
 
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-      answer(request, rangeAnswer, observer);
+      respond(request, rangeResponse, observer);
     }
 
     @Override
     public void deleteRange(
         DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
-      answer(request, DeleteRangeResponse.getDefaultInstance(), observer);
+      respond(request, DeleteRangeResponse.getDefaultInstance(), observer);
     }
 
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-      answer(request, txnAnswer, observer);
+      respond(request, txnResponse, observer);
     }
   }
 
-  private final class Watches extends WatchGrpc.WatchImplBase {
+  private final class FakeWatchService extends WatchGrpc.WatchImplBase {
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
-      return opened(watches, responses);
+      return openStream(watches, responses);
     }
   }
 
-  private final class Leases extends LeaseGrpc.LeaseImplBase {
+  private final class FakeLeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
-      answer(
+      respond(
           request,
           LeaseGrantResponse.newBuilder().setID(LEASE).setTTL(request.getTTL()).build(),
           observer);
@@ -252,17 +252,17 @@ final class ScriptedServer implements AutoCloseable {
     @Override
     public void leaseRevoke(
         LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
-      answer(request, LeaseRevokeResponse.getDefaultInstance(), observer);
+      respond(request, LeaseRevokeResponse.getDefaultInstance(), observer);
     }
 
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
         StreamObserver<LeaseKeepAliveResponse> responses) {
-      return opened(keepAlives, responses);
+      return openStream(keepAlives, responses);
     }
   }
 
-  private static <Q, R> StreamObserver<Q> opened(
+  private static <Q, R> StreamObserver<Q> openStream(
       BlockingQueue<Stream<Q, R>> streams, StreamObserver<R> responses) {
     Stream<Q, R> stream = new Stream<>(new LinkedBlockingQueue<>(), responses);
     streams.add(stream);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Status;
 import io.grpc.TlsServerCredentials.ClientAuth;
 import io.kvorum.client.ClientException.Outcome;
-import io.kvorum.client.TestAuthority.ServerSide;
+import io.kvorum.client.ClientTestCa.ServerTls;
 import io.kvorum.proto.mvcc.Event;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests TLS connections and the errors the client reports when the handshake fails.
 class TlsIT {
   /// Longer than any test waits, so a call that fails during a test has not run into its deadline.
-  private static final Duration ENDLESS = Duration.ofMinutes(10);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);
 
   private static final WatchListener IGNORED =
       new WatchListener() {
@@ -45,25 +45,25 @@ class TlsIT {
       };
 
   @TempDir private Path directory;
-  private Path authorities;
+  private Path caFile;
   private Path certificate;
   private Path key;
-  private TestAuthority authority;
-  private X509Bundle own;
-  private ServerSide side;
+  private ClientTestCa ca;
+  private X509Bundle serverIdentity;
+  private ServerTls serverTls;
   private ScriptedServer server;
 
   @BeforeEach
   void start() throws Exception {
-    authorities = directory.resolve("ca.crt");
+    caFile = directory.resolve("ca.crt");
     certificate = directory.resolve("client.crt");
     key = directory.resolve("client.key");
-    authority = new TestAuthority("first");
-    own = authority.issue();
-    authority.writeTo(authorities);
-    write(own);
-    side = ServerSide.of(authority.issue(), authority);
-    server = serverThat(ClientAuth.REQUIRE);
+    ca = new ClientTestCa("first");
+    serverIdentity = ca.issue();
+    ca.writeTo(caFile);
+    write(serverIdentity);
+    serverTls = ServerTls.of(ca.issue(), ca);
+    server = startServer(ClientAuth.REQUIRE);
   }
 
   @AfterEach
@@ -71,14 +71,14 @@ class TlsIT {
     server.close();
   }
 
-  private ScriptedServer serverThat(ClientAuth demand) throws IOException {
-    return new ScriptedServer(ScriptedServer.listeningAt(0, side.credentials(demand)));
+  private ScriptedServer startServer(ClientAuth clientAuth) throws IOException {
+    return new ScriptedServer(ScriptedServer.listeningAt(0, serverTls.credentials(clientAuth)));
   }
 
   private void restartWith(X509Bundle presented) throws Exception {
     server.close();
-    side = ServerSide.of(presented, authority);
-    server = serverThat(ClientAuth.NONE);
+    serverTls = ServerTls.of(presented, ca);
+    server = startServer(ClientAuth.NONE);
   }
 
   private void write(X509Bundle identity) throws IOException {
@@ -92,8 +92,8 @@ class TlsIT {
 
   private Client.Builder builder(String... endpoints) {
     return Client.builder(endpoints)
-        .callTimeout(ENDLESS)
-        .trustedAuthorities(authorities)
+        .callTimeout(LONG_TIMEOUT)
+        .trustedCertificates(caFile)
         .certificate(certificate, key);
   }
 
@@ -102,7 +102,7 @@ class TlsIT {
   }
 
   /// Asserts that the client's first call and first watch fail fast with this reason.
-  private void assertRefused(Client.Builder settings, String reason) throws Exception {
+  private void assertRejected(Client.Builder settings, String reason) throws Exception {
     try (Client client = settings.build()) {
       assertFails(client.kv().put("k", "v"), reason);
       assertFails(client.watch().watch(WatchSpec.of(KeyRange.key("k")), IGNORED).created(), reason);
@@ -126,41 +126,41 @@ class TlsIT {
   }
 
   @Test
-  void certificatesOnBothSides_call_succeedsAndShowsTheServerWhoCalls() throws Exception {
+  void mutualTls_call_succeedsAndIdentifiesClient() throws Exception {
     try (Client client = builder(url()).build()) {
       success(client.kv().put("k", "v"));
     }
-    assertThat(server.callers).containsExactly(own.getCertificate());
+    assertThat(server.clientCertificates).containsExactly(serverIdentity.getCertificate());
   }
 
   @Test
-  void endpointWithoutScheme_settingsForTls_isEncrypted() throws Exception {
+  void endpointWithoutScheme_tlsConfigured_usesTls() throws Exception {
     try (Client client = builder(server.endpoint()).build()) {
       success(client.kv().put("k", "v"));
     }
   }
 
   @Test
-  void serverOfAnotherAuthority_called_failsWithTheReason() throws Exception {
-    new TestAuthority("other").writeTo(authorities);
+  void serverFromUntrustedCa_failsWithReason() throws Exception {
+    new ClientTestCa("other").writeTo(caFile);
 
-    assertRefused(
+    assertRejected(
         builder(url()), url() + ": the server's certificate is not signed by a trusted CA");
   }
 
   @Test
-  void noSettings_serverOfAnAuthorityThatTheJdkDoesNotKnow_failsWithTheReason() throws Exception {
-    assertRefused(
-        Client.builder(url()).callTimeout(ENDLESS),
+  void defaultTrustStore_serverFromUnknownCa_failsWithReason() throws Exception {
+    assertRejected(
+        Client.builder(url()).callTimeout(LONG_TIMEOUT),
         "the server's certificate is not signed by a trusted CA");
   }
 
   @Test
-  void serverWithAnotherName_called_failsUnlessTheClientExpectsThatName() throws Exception {
+  void hostnameMismatch_failsUnlessServerNameIsOverridden() throws Exception {
     String name = "kvorum.example.com";
-    restartWith(authority.issue(new CertificateBuilder().addSanDnsName(name)));
+    restartWith(ca.issue(new CertificateBuilder().addSanDnsName(name)));
 
-    assertRefused(
+    assertRejected(
         builder(url()), "the server's certificate is not accepted: No subject alternative");
     try (Client client = builder(url()).serverName(name).build()) {
       success(client.kv().put("k", "v"));
@@ -168,41 +168,41 @@ class TlsIT {
   }
 
   @Test
-  void expiredCertificate_called_failsWithTheReason() throws Exception {
+  void expiredCertificate_failsWithReason() throws Exception {
     Instant yesterday = Instant.now().minus(Duration.ofDays(1));
     restartWith(
-        authority.issue(
+        ca.issue(
             new CertificateBuilder()
                 .addSanIpAddress("127.0.0.1")
                 .notBefore(yesterday.minus(Duration.ofDays(1)))
                 .notAfter(yesterday)));
 
-    assertRefused(builder(url()), "the server's certificate has expired");
+    assertRejected(builder(url()), "the server's certificate has expired");
   }
 
   @Test
-  void serverWithoutTls_called_failsWithTheReason() throws Exception {
+  void plaintextServer_tlsClient_failsWithReason() throws Exception {
     server.close();
     server = new ScriptedServer();
 
-    assertRefused(
+    assertRejected(
         builder(url()), "the server does not speak TLS, so the URL must begin with http:");
   }
 
   /// Responds to plaintext clients in HTTP/1, as Kvorum does.
   @Test
-  void serverWithTls_calledWithoutIt_failsWithTheReason() throws Exception {
+  void tlsServer_plaintextClient_failsWithReason() throws Exception {
     try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      Thread answering = new Thread(() -> answerInHttp1(port));
-      answering.start();
+      Thread responder = new Thread(() -> respondInHttp1(port));
+      responder.start();
 
-      assertRefused(
-          Client.builder("127.0.0.1:" + port.getLocalPort()).callTimeout(ENDLESS),
+      assertRejected(
+          Client.builder("127.0.0.1:" + port.getLocalPort()).callTimeout(LONG_TIMEOUT),
           "the server probably requires TLS, so the URL must begin with https:");
     }
   }
 
-  private static void answerInHttp1(ServerSocket port) {
+  private static void respondInHttp1(ServerSocket port) {
     while (true) {
       try (Socket client = port.accept()) {
         client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
@@ -217,46 +217,46 @@ class TlsIT {
   }
 
   @Test
-  void serverThatDemandsACertificate_calledWithoutOne_failsWithTheReason() throws Exception {
-    assertRefused(
-        Client.builder(url()).callTimeout(ENDLESS).trustedAuthorities(authorities),
+  void clientCertificateRequired_nonePresented_failsWithReason() throws Exception {
+    assertRejected(
+        Client.builder(url()).callTimeout(LONG_TIMEOUT).trustedCertificates(caFile),
         "the server requires a client certificate, but none was presented");
   }
 
   @Test
-  void certificateOfAnotherAuthority_presented_failsWithTheReason() throws Exception {
-    write(new TestAuthority("other").issue());
+  void clientCertificateFromUntrustedCa_failsWithReason() throws Exception {
+    write(new ClientTestCa("other").issue());
 
-    assertRefused(
+    assertRejected(
         builder(url()), "the server rejected this client, probably because of its certificate: ");
   }
 
   @Test
-  void anyServer_trusted_isCalled() throws Exception {
-    restartWith(new TestAuthority("other").issue(new CertificateBuilder().addSanDnsName("x")));
+  void verificationDisabled_anyServer_isAccepted() throws Exception {
+    restartWith(new ClientTestCa("other").issue(new CertificateBuilder().addSanDnsName("x")));
 
-    try (Client client = Client.builder(url()).trustAnyServer().build()) {
+    try (Client client = Client.builder(url()).insecureSkipVerify().build()) {
       success(client.kv().put("k", "v"));
     }
   }
 
   @Test
-  void filesThatCannotBeUsed_built_areNamed() throws Exception {
-    assertThatThrownBy(() -> builder(url()).trustedAuthorities(directory.resolve("none")).build())
+  void invalidFiles_build_namesThemInError() throws Exception {
+    assertThatThrownBy(() -> builder(url()).trustedCertificates(directory.resolve("none")).build())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("cannot read " + directory.resolve("none") + ": NoSuchFileException");
-    assertThatThrownBy(() -> builder(url()).trustedAuthorities(key).build())
+    assertThatThrownBy(() -> builder(url()).trustedCertificates(key).build())
         .hasMessage(key + ": the file contains no certificate");
     assertThatThrownBy(() -> builder(url()).certificate(certificate, certificate).build())
         .hasMessage(certificate + ": the file contains no private key");
-    Files.writeString(key, authority.issue().getPrivateKeyPEM());
+    Files.writeString(key, ca.issue().getPrivateKeyPEM());
     assertThatThrownBy(() -> builder(url()).build())
         .hasMessage(key + ": the private key does not belong to the certificate");
   }
 
   /// A member restarts with TLS and later without it. The client is configured with both URLs.
   @Test
-  void bothUrlsOfAServer_thatIsSwitchedOver_losesNoCall() throws Exception {
+  void serverTogglesTls_clientHasBothUrls_noCallFails() throws Exception {
     int port = server.port();
     try (Client client = builder("http://" + server.endpoint(), url()).build()) {
       success(client.kv().get("with TLS"));
@@ -266,7 +266,7 @@ class TlsIT {
       success(waiting);
       server.close();
       waiting = client.kv().get("with TLS again");
-      server = ScriptedServer.at(port, side.credentials(ClientAuth.REQUIRE));
+      server = ScriptedServer.at(port, serverTls.credentials(ClientAuth.REQUIRE));
       success(waiting);
     }
   }
@@ -274,30 +274,30 @@ class TlsIT {
   /// The server closes each connection after a second, so the client keeps reconnecting while the
   /// CA and both certificates are rotated together.
   @Test
-  void everythingReplaced_whileCallsRun_losesNoCall() throws Exception {
+  void allCertificatesRotated_underLoad_noCallFails() throws Exception {
     server.close();
     server =
         new ScriptedServer(
-            ScriptedServer.listeningAt(0, side.credentials(ClientAuth.REQUIRE))
+            ScriptedServer.listeningAt(0, serverTls.credentials(ClientAuth.REQUIRE))
                 .maxConnectionAge(1, TimeUnit.SECONDS));
-    TestAuthority next = new TestAuthority("next");
+    ClientTestCa next = new ClientTestCa("next");
     X509Bundle renewed = next.issue();
     try (Client client = builder(url()).build()) {
       success(client.kv().put("k", "v"));
 
-      side.change(next.issue(), next);
-      next.writeTo(authorities);
+      serverTls.update(next.issue(), next);
+      next.writeTo(caFile);
       write(renewed);
 
-      callUntilKnownAs(renewed.getCertificate(), client);
+      callUntilServerSees(renewed.getCertificate(), client);
     }
   }
 
-  private void callUntilKnownAs(Certificate caller, Client client) throws Exception {
+  private void callUntilServerSees(Certificate clientCertificate, Client client) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(2 * ScriptedServer.WAIT_SECONDS);
-    while (!server.callers.contains(caller)) {
+    while (!server.clientCertificates.contains(clientCertificate)) {
       assertThat(System.nanoTime()).as("the new certificate is not used").isLessThan(deadline);
-      server.callers.clear();
+      server.clientCertificates.clear();
       success(client.kv().put("k", "v"));
     }
   }

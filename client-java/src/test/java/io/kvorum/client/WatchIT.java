@@ -46,7 +46,7 @@ class WatchIT {
 
   /// Records listener callbacks in order: events as lists of revisions, progress as strings, and
   /// errors.
-  private static class Told implements WatchListener {
+  private static class RecordingListener implements WatchListener {
     final BlockingQueue<Object> calls = new LinkedBlockingQueue<>();
 
     @Override
@@ -74,7 +74,7 @@ class WatchIT {
     return take(server.watches);
   }
 
-  private static WatchCreateRequest creation(
+  private static WatchCreateRequest takeCreateRequest(
       ScriptedServer.Stream<WatchRequest, WatchResponse> stream) throws InterruptedException {
     WatchRequest request = stream.next();
     assertThat(request.hasCreateRequest()).as("%s", request).isTrue();
@@ -115,63 +115,63 @@ class WatchIT {
   }
 
   @Test
-  void streamBroken_afterEvents_goesOnAtTheNextEndpointAfterTheLastSeen() throws Exception {
-    Told told = new Told();
-    client.watch().watch(WatchSpec.of("k").from(3), told);
+  void streamBroken_afterEvents_resumesOnNextEndpointAfterLastEvent() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("k").from(3), recordingListener);
     var before = stream(first);
-    assertThat(creation(before).getStartRevision()).isEqualTo(3);
+    assertThat(takeCreateRequest(before).getStartRevision()).isEqualTo(3);
     before.responses().onNext(created(0, 9));
     before.responses().onNext(events(0, 4, 4, 6).build());
-    assertThat(told.next()).isEqualTo(List.of(4L, 4L, 6L));
+    assertThat(recordingListener.next()).isEqualTo(List.of(4L, 4L, 6L));
 
     before.responses().onError(Status.UNAVAILABLE.asRuntimeException());
 
     var after = stream(second);
-    assertThat(creation(after).getStartRevision()).isEqualTo(7);
+    assertThat(takeCreateRequest(after).getStartRevision()).isEqualTo(7);
     after.responses().onNext(created(0, 9));
     after.responses().onNext(events(0, 7).build());
-    assertThat(told.next()).isEqualTo(List.of(7L));
+    assertThat(recordingListener.next()).isEqualTo(List.of(7L));
   }
 
   @Test
-  void streamBroken_beforeAnyEvent_goesOnAfterTheRevisionOfTheFirstCreation() throws Exception {
-    Watcher watcher = client.watch().watch(WatchSpec.of("k"), new Told());
+  void streamBroken_beforeAnyEvent_resumesAfterCreationRevision() throws Exception {
+    Watcher watcher = client.watch().watch(WatchSpec.of("k"), new RecordingListener());
     var before = stream(first);
-    assertThat(creation(before).getStartRevision()).isZero();
+    assertThat(takeCreateRequest(before).getStartRevision()).isZero();
     before.responses().onNext(created(0, 41));
     assertThat(watcher.created().get()).isEqualTo(41);
 
     before.responses().onError(Status.UNAVAILABLE.asRuntimeException());
 
-    assertThat(creation(stream(second)).getStartRevision()).isEqualTo(42);
+    assertThat(takeCreateRequest(stream(second)).getStartRevision()).isEqualTo(42);
   }
 
   @Test
-  void streamBroken_afterProgress_goesOnAfterIt() throws Exception {
-    Told told = new Told();
-    client.watch().watch(WatchSpec.of("k").from(3).withProgress(), told);
+  void streamBroken_afterProgress_resumesAfterProgressRevision() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("k").from(3).withProgressNotify(), recordingListener);
     var before = stream(first);
-    assertThat(creation(before).getProgressNotify()).isTrue();
+    assertThat(takeCreateRequest(before).getProgressNotify()).isTrue();
     before.responses().onNext(created(0, 2));
     before.responses().onNext(response(0, 50).build());
     before.responses().onNext(response(-1, 60).build());
-    assertThat(told.next()).isEqualTo("progress 50");
-    assertThat(told.next()).isEqualTo("progress 60");
+    assertThat(recordingListener.next()).isEqualTo("progress 50");
+    assertThat(recordingListener.next()).isEqualTo("progress 60");
 
     before.responses().onError(Status.INTERNAL.asRuntimeException());
 
-    assertThat(creation(stream(second)).getStartRevision()).isEqualTo(61);
+    assertThat(takeCreateRequest(stream(second)).getStartRevision()).isEqualTo(61);
   }
 
   @Test
-  void memberStopped_severalWatches_allGoOnByThemselves() throws Exception {
-    Told one = new Told();
-    Told two = new Told();
+  void memberStopped_severalWatches_allResumeAutomatically() throws Exception {
+    RecordingListener one = new RecordingListener();
+    RecordingListener two = new RecordingListener();
     client.watch().watch(WatchSpec.of("a").from(1), one);
     client.watch().watch(WatchSpec.of("b").from(1), two);
     var before = stream(first);
-    creation(before);
-    creation(before);
+    takeCreateRequest(before);
+    takeCreateRequest(before);
     before.responses().onNext(created(0, 9));
     before.responses().onNext(created(1, 9));
     before.responses().onNext(events(1, 5).build());
@@ -180,8 +180,8 @@ class WatchIT {
     first.close();
 
     var after = stream(second);
-    assertThat(creation(after).getStartRevision()).isEqualTo(1);
-    assertThat(creation(after).getStartRevision()).isEqualTo(6);
+    assertThat(takeCreateRequest(after).getStartRevision()).isEqualTo(1);
+    assertThat(takeCreateRequest(after).getStartRevision()).isEqualTo(6);
     after.responses().onNext(created(7, 9));
     after.responses().onNext(created(3, 9));
     after.responses().onNext(events(3, 8).build());
@@ -192,47 +192,47 @@ class WatchIT {
 
   @Test
   void fragments_areDeliveredInWholeRevisions() throws Exception {
-    Told told = new Told();
-    client.watch().watch(WatchSpec.of("k").from(1), told);
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("k").from(1), recordingListener);
     var stream = stream(first);
-    assertThat(creation(stream).getFragment()).isTrue();
+    assertThat(takeCreateRequest(stream).getFragment()).isTrue();
     stream.responses().onNext(created(0, 9));
     stream.responses().onNext(events(0, 2, 3).setFragment(true).build());
     stream.responses().onNext(events(0, 3, 3).setFragment(true).build());
     stream.responses().onNext(events(0, 3, 4).build());
 
-    assertThat(told.next()).isEqualTo(List.of(2L));
-    assertThat(told.next()).isEqualTo(List.of(3L, 3L, 3L, 3L, 4L));
+    assertThat(recordingListener.next()).isEqualTo(List.of(2L));
+    assertThat(recordingListener.next()).isEqualTo(List.of(3L, 3L, 3L, 3L, 4L));
   }
 
   @Test
-  void streamBroken_betweenFragments_readsTheUnfinishedRevisionAgain() throws Exception {
-    Told told = new Told();
-    client.watch().watch(WatchSpec.of("k").from(1), told);
+  void streamBroken_betweenFragments_refetchesIncompleteRevision() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("k").from(1), recordingListener);
     var before = stream(first);
-    creation(before);
+    takeCreateRequest(before);
     before.responses().onNext(created(0, 9));
     before.responses().onNext(events(0, 2, 3).setFragment(true).build());
-    assertThat(told.next()).isEqualTo(List.of(2L));
+    assertThat(recordingListener.next()).isEqualTo(List.of(2L));
 
     before.responses().onError(Status.UNAVAILABLE.asRuntimeException());
 
     var after = stream(second);
-    assertThat(creation(after).getStartRevision()).isEqualTo(3);
+    assertThat(takeCreateRequest(after).getStartRevision()).isEqualTo(3);
     after.responses().onNext(created(0, 9));
     after.responses().onNext(events(0, 3, 3).build());
-    assertThat(told.next()).isEqualTo(List.of(3L, 3L));
+    assertThat(recordingListener.next()).isEqualTo(List.of(3L, 3L));
   }
 
   @Test
-  void compaction_afterEvents_isTheLastTheListenerHears() throws Exception {
-    Told told = new Told();
-    client.watch().watch(WatchSpec.of("k").from(1), told);
+  void compaction_afterEvents_isFinalCallback() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("k").from(1), recordingListener);
     var stream = stream(first);
-    creation(stream);
-    Told other = new Told();
+    takeCreateRequest(stream);
+    RecordingListener other = new RecordingListener();
     client.watch().watch(WatchSpec.of("l").from(1), other);
-    creation(stream);
+    takeCreateRequest(stream);
     stream.responses().onNext(created(4, 9));
     stream.responses().onNext(created(5, 9));
     stream.responses().onNext(events(4, 2).build());
@@ -245,8 +245,8 @@ class WatchIT {
                 .setCompactRevision(77)
                 .build());
 
-    assertThat(told.next()).isEqualTo(List.of(2L));
-    assertThat(told.next())
+    assertThat(recordingListener.next()).isEqualTo(List.of(2L));
+    assertThat(recordingListener.next())
         .isInstanceOfSatisfying(
             CompactedException.class,
             compacted -> assertThat(compacted.compactedRevision()).isEqualTo(77));
@@ -256,14 +256,14 @@ class WatchIT {
   }
 
   @Test
-  void refusedWatch_tellsItsListener_andLeavesTheOthers() throws Exception {
-    Told refused = new Told();
-    Told accepted = new Told();
-    Watcher watcher = client.watch().watch(WatchSpec.of("a"), refused);
+  void rejectedWatch_notifiesListener_othersUnaffected() throws Exception {
+    RecordingListener rejected = new RecordingListener();
+    RecordingListener accepted = new RecordingListener();
+    Watcher watcher = client.watch().watch(WatchSpec.of("a"), rejected);
     client.watch().watch(WatchSpec.of("b"), accepted);
     var stream = stream(first);
-    creation(stream);
-    creation(stream);
+    takeCreateRequest(stream);
+    takeCreateRequest(stream);
     stream
         .responses()
         .onNext(
@@ -271,7 +271,7 @@ class WatchIT {
     stream.responses().onNext(created(0, 9));
     stream.responses().onNext(events(0, 10).build());
 
-    assertThat(refused.next())
+    assertThat(rejected.next())
         .isInstanceOf(ClientException.class)
         .hasToString("io.kvorum.client.ClientException: denied");
     assertThat(
@@ -282,14 +282,14 @@ class WatchIT {
   }
 
   @Test
-  void closedWatcher_isCancelledAtTheServer_andHearsNothingMore() throws Exception {
-    Told closed = new Told();
-    Told open = new Told();
+  void closedWatcher_isCanceledOnServer_andGetsNoMoreCallbacks() throws Exception {
+    RecordingListener closed = new RecordingListener();
+    RecordingListener open = new RecordingListener();
     Watcher watcher = client.watch().watch(WatchSpec.of("a"), closed);
     client.watch().watch(WatchSpec.of("b"), open);
     var stream = stream(first);
-    creation(stream);
-    creation(stream);
+    takeCreateRequest(stream);
+    takeCreateRequest(stream);
     stream.responses().onNext(created(0, 9));
     stream.responses().onNext(created(1, 9));
     assertThat(watcher.created().get()).isEqualTo(9);
@@ -304,10 +304,10 @@ class WatchIT {
   }
 
   @Test
-  void progressRequest_goesOutOnTheStream() throws Exception {
-    client.watch().watch(WatchSpec.of("a"), new Told());
+  void progressRequest_isSentOnStream() throws Exception {
+    client.watch().watch(WatchSpec.of("a"), new RecordingListener());
     var stream = stream(first);
-    creation(stream);
+    takeCreateRequest(stream);
 
     client.watch().requestProgress();
 
@@ -315,10 +315,10 @@ class WatchIT {
   }
 
   @Test
-  void slowListener_isPausedAtItsBound_resumed_andHoldsUpNobody() throws Exception {
+  void slowListener_isPausedAtLimitAndResumed_withoutBlockingOthers() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
-    Told slow =
-        new Told() {
+    RecordingListener slow =
+        new RecordingListener() {
           @Override
           public void onEvents(List<Event> events) {
             try {
@@ -329,15 +329,15 @@ class WatchIT {
             super.onEvents(events);
           }
         };
-    Told quick = new Told();
+    RecordingListener quick = new RecordingListener();
     client.watch().watch(WatchSpec.of("a").from(1), slow);
     client.watch().watch(WatchSpec.of("b").from(1), quick);
     var stream = stream(first);
-    creation(stream);
-    creation(stream);
+    takeCreateRequest(stream);
+    takeCreateRequest(stream);
     stream.responses().onNext(created(0, 9));
     stream.responses().onNext(created(1, 9));
-    int half = Watcher.BUFFER_BYTES / 2;
+    int half = Watcher.MAX_BUFFER_BYTES / 2;
     for (long revision : new long[] {2, 3, 4, 5}) {
       stream.responses().onNext(response(0, 9).addEvents(event(revision, half)).build());
     }
@@ -348,16 +348,16 @@ class WatchIT {
     assertThat(stream.requests()).isEmpty();
     release.countDown();
 
-    assertThat(creation(stream).getStartRevision())
+    assertThat(takeCreateRequest(stream).getStartRevision())
         .as("events past the limit were not read")
         .isEqualTo(4);
     stream.responses().onNext(created(2, 9));
     stream.responses().onNext(events(2, 4, 5).build());
-    assertThat(IntStream.range(0, 3).mapToObj(i -> told(slow)).toList())
+    assertThat(IntStream.range(0, 3).mapToObj(i -> nextCallback(slow)).toList())
         .containsExactly(List.of(2L), List.of(3L), List.of(4L, 5L));
   }
 
-  private static Object told(Told listener) {
+  private static Object nextCallback(RecordingListener listener) {
     try {
       return listener.next();
     } catch (InterruptedException e) {
@@ -366,30 +366,30 @@ class WatchIT {
   }
 
   @Test
-  void listenerThatThrows_endsItsWatchWithThat() throws Exception {
-    Told told =
-        new Told() {
+  void listenerThrows_failsItsWatchWithThatException() throws Exception {
+    RecordingListener recordingListener =
+        new RecordingListener() {
           @Override
           public void onEvents(List<Event> events) {
             throw new IllegalStateException("no");
           }
         };
-    client.watch().watch(WatchSpec.of("a").from(1), told);
+    client.watch().watch(WatchSpec.of("a").from(1), recordingListener);
     var stream = stream(first);
-    creation(stream);
+    takeCreateRequest(stream);
     stream.responses().onNext(created(0, 9));
     stream.responses().onNext(events(0, 2).build());
 
-    assertThat(told.next())
+    assertThat(recordingListener.next())
         .isInstanceOfSatisfying(
             ClientException.class,
             error -> assertThat(error).hasCauseInstanceOf(IllegalStateException.class));
   }
 
   @Test
-  void streamRefusedForGood_endsAllWatches() throws Exception {
-    Told told = new Told();
-    client.watch().watch(WatchSpec.of("a"), told);
+  void streamRejectedPermanently_failsAllWatches() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("a"), recordingListener);
     stream(first)
         .responses()
         .onError(
@@ -397,7 +397,7 @@ class WatchIT {
                 .withDescription("etcdserver: invalid auth token")
                 .asRuntimeException());
 
-    assertThat(told.next())
+    assertThat(recordingListener.next())
         .isInstanceOfSatisfying(
             ClientException.class,
             error -> assertThat(error.code()).isEqualTo(Status.Code.UNAUTHENTICATED));

@@ -51,7 +51,7 @@ final class ClassArchive {
             "-XX:ArchiveClassesAtExit=" + archive,
             "-cp",
             jar,
-            "io.kvorum.cli.server.StartUpTraining",
+            "io.kvorum.cli.server.StartupTraining",
             data.toString()));
     Process process =
         new ProcessBuilder(training)

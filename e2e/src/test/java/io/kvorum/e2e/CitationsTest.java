@@ -24,8 +24,8 @@ class CitationsTest {
   private static final Pattern LINE_END = Pattern.compile("\\R[+ ]? *(///?|#)? *");
 
   private static final Pattern RULE = Pattern.compile("\\b(raft|mvcc)-[A-Z]+[0-9]+");
-  private static final Pattern NEW_RULE = Pattern.compile("\\*\\*(" + RULE + ")\\*\\*");
-  private static final Pattern NEW_SECTION = Pattern.compile("(?m)^##+ ([0-9]+(\\.[0-9]+)?)");
+  private static final Pattern RULE_DEFINITION = Pattern.compile("\\*\\*(" + RULE + ")\\*\\*");
+  private static final Pattern SECTION_HEADING = Pattern.compile("(?m)^##+ ([0-9]+(\\.[0-9]+)?)");
 
   /// Matches `spec/PAGE.md §1, §2.3`, or `[PAGE.md](PAGE.md) §1` between spec pages.
   private static final Pattern SECTIONS =
@@ -34,7 +34,7 @@ class CitationsTest {
   private static final Pattern SECTION = Pattern.compile("§([0-9.]*[0-9])");
 
   /// Matches a page without its directory, or a parenthesized rule without its spec prefix.
-  private static final Pattern SHORTENED =
+  private static final Pattern UNQUALIFIED =
       Pattern.compile(
           "(?<!/)\\b(api|operations|raft|mvcc)\\.md (§|[A-Z]+[0-9]).*"
               + "|// .*\\([A-Z]{1,2}[0-9]{1,2}[,)].*");
@@ -47,8 +47,8 @@ class CitationsTest {
     try (Stream<Path> pages = Files.list(ROOT.resolve("docs/spec"))) {
       for (Path page : pages.toList()) {
         String text = Files.readString(page);
-        NEW_RULE.matcher(text).results().forEach(rule -> rules.add(rule.group(1)));
-        NEW_SECTION
+        RULE_DEFINITION.matcher(text).results().forEach(rule -> rules.add(rule.group(1)));
+        SECTION_HEADING
             .matcher(text)
             .results()
             .forEach(section -> sections.add(page.getFileName() + " §" + section.group(1)));
@@ -57,13 +57,13 @@ class CitationsTest {
   }
 
   @Test
-  void rulesAndSections_haveNamesOfTheirOwn() {
+  void rulesAndSections_haveUniqueNames() {
     assertThat(rules).hasSizeGreaterThan(100).doesNotHaveDuplicates();
     assertThat(sections).hasSizeGreaterThan(80).doesNotHaveDuplicates();
   }
 
   @Test
-  void everyRuleAndSection_thatIsCitedAnywhere_exists() throws IOException {
+  void everyCitedRuleAndSection_exists() throws IOException {
     List<String> wrong = new ArrayList<>();
     Files.walkFileTree(
         ROOT,
@@ -102,7 +102,7 @@ class CitationsTest {
     }
     cited.removeAll(rules);
     cited.removeAll(sections);
-    SHORTENED.matcher(text).results().forEach(shortened -> cited.add(shortened.group()));
+    UNQUALIFIED.matcher(text).results().forEach(shortened -> cited.add(shortened.group()));
     return cited;
   }
 }

@@ -93,7 +93,7 @@ class LauncherIT {
     script(jdk.resolve("bin").resolve("jar"), "#!/bin/sh\ntouch \"$3\"\n");
     script(tools.resolve("mvn"), MAVEN);
     for (String tool : TOOLS) {
-      offer(tool);
+      exposeTool(tool);
     }
     Processes.run("mkfifo", checkout.resolve("go").toString());
   }
@@ -124,7 +124,7 @@ class LauncherIT {
   }
 
   /// Makes a system tool available to the launcher.
-  private void offer(String tool) throws IOException {
+  private void exposeTool(String tool) throws IOException {
     var found = Processes.find(tool);
     if (found.isPresent()) {
       script(tools.resolve(tool), "#!/bin/sh\nexec " + found.get() + " \"$@\"\n");
@@ -149,24 +149,24 @@ class LauncherIT {
   }
 
   /// Waits for Maven to start, then lets that run finish.
-  private void letMavenEnd() throws IOException {
+  private void releaseMaven() throws IOException {
     Files.writeString(checkout.resolve("go"), "on\n");
   }
 
-  private List<String> story() throws IOException {
+  private List<String> mavenLog() throws IOException {
     return Files.readAllLines(checkout.resolve("story"));
   }
 
-  private static String rest(BufferedReader output) {
+  private static String readRemaining(BufferedReader output) {
     return String.join("\n", output.lines().toList());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"flock", "perl"})
-  void threeLaunchersInAFreshCheckout_startedAtOnce_oneBuildsAndAllServe(String locksWith)
+  void threeLaunchers_startedConcurrentlyInFreshCheckout_oneBuildsAndAllServe(String locksWith)
       throws Exception {
     if (locksWith.equals("flock")) {
-      offer("flock");
+      exposeTool("flock");
     }
     List<BufferedReader> outputs = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -177,7 +177,7 @@ class LauncherIT {
     for (BufferedReader output : outputs) {
       first.add(output.readLine());
     }
-    letMavenEnd();
+    releaseMaven();
 
     assertThat(first)
         .containsExactlyInAnyOrder(
@@ -185,34 +185,34 @@ class LauncherIT {
             "kvorum: somebody else is building here; waiting ...",
             "kvorum: somebody else is building here; waiting ...");
     for (BufferedReader output : outputs) {
-      assertThat(rest(output)).contains("served");
+      assertThat(readRemaining(output)).contains("served");
     }
-    assertThat(story()).containsExactly("begin", "end");
+    assertThat(mavenLog()).containsExactly("begin", "end");
   }
 
   @Test
-  void launcherThatBuilds_killed_theNextOneBuildsOnceItsMavenHasEnded() throws Exception {
-    offer("flock");
+  void launcherKilledDuringBuild_nextBuildsAfterOrphanedMavenExits() throws Exception {
+    exposeTool("flock");
     Process builder = launch("server");
     builder.inputReader().readLine();
     BufferedReader next = launch("server").inputReader();
     String first = next.readLine();
 
     builder.destroyForcibly().waitFor();
-    letMavenEnd();
+    releaseMaven();
     String second = next.readLine();
-    letMavenEnd();
+    releaseMaven();
 
     assertThat(first).contains("waiting");
     assertThat(second).contains("building");
-    assertThat(rest(next)).contains("served");
-    assertThat(story()).containsExactly("begin", "end", "begin", "end");
+    assertThat(readRemaining(next)).contains("served");
+    assertThat(mavenLog()).containsExactly("begin", "end", "begin", "end");
   }
 
   /// Starts the server the way a service manager or container does. The arguments go through a
   /// script because the test JVM may itself have no locale and be unable to pass them.
   @Test
-  void serverWithoutALocale_givenNamesBeyondAscii_keepsThem() throws Exception {
+  void serverWithoutLocale_nonAsciiNames_arePreserved() throws Exception {
     Path built = Path.of("cli", "target", "dist");
     Path target = Files.createDirectories(checkout.resolve(built));
     Files.createSymbolicLink(
@@ -252,8 +252,8 @@ class LauncherIT {
   }
 
   @Test
-  void commandsThatTheHelpNames_given_exist() throws Exception {
-    offer("flock");
+  void commandsListedInHelp_exist() throws Exception {
+    exposeTool("flock");
     Process serverHelp =
         new ProcessBuilder(
                 Stream.concat(ServerKind.KVORUM.command().stream(), Stream.of("--help")).toList())
@@ -262,8 +262,8 @@ class LauncherIT {
     started.add(serverHelp);
     Set<String> commands =
         Stream.concat(
-                COMMAND.matcher(rest(launch("--help").inputReader())).results(),
-                EXAMPLE.matcher(rest(serverHelp.inputReader())).results())
+                COMMAND.matcher(readRemaining(launch("--help").inputReader())).results(),
+                EXAMPLE.matcher(readRemaining(serverHelp.inputReader())).results())
             .map(found -> found.group(1))
             .collect(Collectors.toSet());
 

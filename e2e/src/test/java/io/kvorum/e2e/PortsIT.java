@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class PortsIT {
   @Test
-  void aPortThatAnotherProcessWasGiven_isNotOurs_untilItEnds() throws Exception {
+  void portReservedByAnotherProcess_isUnavailable_untilItExits() throws Exception {
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -21,8 +21,8 @@ class PortsIT {
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     int port;
-    try (BufferedReader said = other.inputReader(StandardCharsets.US_ASCII)) {
-      port = Integer.parseInt(said.readLine());
+    try (BufferedReader printed = other.inputReader(StandardCharsets.US_ASCII)) {
+      port = Integer.parseInt(printed.readLine());
       assertFalse(Ports.tryReserve(port));
     } finally {
       other.destroyForcibly();

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 public final class Invariant {
   private Invariant() {}
 
-  /// Throws [InvariantViolation] with `message` unless `condition` holds.
+  /// Throws [InvariantViolationException] with `message` unless `condition` holds.
   public static void check(boolean condition, String message) {
     if (!condition) {
-      throw new InvariantViolation(message);
+      throw new InvariantViolationException(message);
     }
   }
 
@@ -21,7 +21,7 @@ public final class Invariant {
   public static void check(
       boolean condition, @FormatString String format, @Nullable Object... arguments) {
     if (!condition) {
-      throw new InvariantViolation(String.format(Locale.ROOT, format, arguments));
+      throw new InvariantViolationException(String.format(Locale.ROOT, format, arguments));
     }
   }
 }

@@ -26,14 +26,14 @@ public final class OwnerThread {
   }
 
   private synchronized void claim(Thread current) {
-    Thread known = owner;
-    if (known == null) {
+    Thread existing = owner;
+    if (existing == null) {
       owner = current;
-    } else if (known != current) {
-      throw new InvariantViolation(
+    } else if (existing != current) {
+      throw new InvariantViolationException(
           state
               + " is owned by thread "
-              + known.getName()
+              + existing.getName()
               + ", but "
               + current.getName()
               + " used it");

@@ -7,11 +7,11 @@ import org.junit.jupiter.api.Test;
 
 class InvariantTest {
   @Test
-  void brokenCondition_checked_throwsWithItsValues() {
+  void falseCondition_checked_throwsWithItsValues() {
     long term = 3;
 
     assertThatThrownBy(() -> Invariant.check(term >= 17, "term %d is behind %d", term, 17))
-        .isInstanceOf(InvariantViolation.class)
+        .isInstanceOf(InvariantViolationException.class)
         .hasMessage("term 3 is behind 17");
   }
 
@@ -21,14 +21,14 @@ class InvariantTest {
   }
 
   @Test
-  void ownedState_enteredByAnotherThread_fails() throws InterruptedException {
+  void confinedState_accessedByAnotherThread_fails() throws InterruptedException {
     OwnerThread owner = new OwnerThread("Ledger");
     Thread first = new Thread(owner::check, "apply");
     first.start();
     first.join();
 
     assertThatThrownBy(owner::check)
-        .isInstanceOf(InvariantViolation.class)
+        .isInstanceOf(InvariantViolationException.class)
         .hasMessageContaining("owned by thread apply");
   }
 }

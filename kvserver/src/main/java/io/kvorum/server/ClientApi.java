@@ -1,58 +1,58 @@
 package io.kvorum.server;
 
 import io.grpc.ServerInterceptor;
-import io.kvorum.backup.BackupCheck;
-import io.kvorum.backup.BackupFiles;
-import io.kvorum.backup.DigestRule;
-import io.kvorum.backup.ScheduledBackups;
-import io.kvorum.backup.StoreBackups;
+import io.kvorum.backup.BackupDirectory;
+import io.kvorum.backup.BackupScheduler;
+import io.kvorum.backup.BackupVerifier;
+import io.kvorum.backup.DigestPolicy;
+import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.replica.auth.Passwords;
-import io.kvorum.replica.auth.Tokens;
+import io.kvorum.replica.auth.PasswordHasher;
+import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.limits.HeapLimits;
-import io.kvorum.replica.maintenance.CompactionSchedule;
-import io.kvorum.replica.maintenance.ScheduledCompactions;
+import io.kvorum.replica.maintenance.AutoCompactor;
+import io.kvorum.replica.maintenance.CompactionPolicy;
 import io.kvorum.replica.maintenance.StorageQuota;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;
-import io.kvorum.server.auth.SignedTokens;
+import io.kvorum.server.auth.JwtTokenProvider;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
-import io.kvorum.server.kv.Compactions;
-import io.kvorum.server.kv.KvReads;
+import io.kvorum.server.kv.CompactionHandler;
+import io.kvorum.server.kv.KvReadHandler;
 import io.kvorum.server.kv.KvService;
-import io.kvorum.server.kv.LargeReads;
-import io.kvorum.server.kv.LeaseKeyReads;
-import io.kvorum.server.kv.PairBuffers;
-import io.kvorum.server.kv.RangeStreams;
+import io.kvorum.server.kv.LeaseKeyReader;
+import io.kvorum.server.kv.RangeStreamFactory;
+import io.kvorum.server.kv.ReadBufferPool;
+import io.kvorum.server.kv.ReadExecutor;
 import io.kvorum.server.lease.FairLessor;
 import io.kvorum.server.lease.LeaseService;
-import io.kvorum.server.lock.CallerStores;
+import io.kvorum.server.lock.CallerStoreFactory;
 import io.kvorum.server.lock.ElectionService;
 import io.kvorum.server.lock.LockService;
 import io.kvorum.server.maintenance.MaintenanceService;
-import io.kvorum.server.maintenance.SnapshotDownloads;
-import io.kvorum.server.maintenance.StatusReport;
-import io.kvorum.server.maintenance.StoreChores;
+import io.kvorum.server.maintenance.SnapshotDownloadManager;
+import io.kvorum.server.maintenance.StatusReporter;
+import io.kvorum.server.maintenance.StoreMaintenance;
 import io.kvorum.server.metrics.ServerMetrics;
-import io.kvorum.server.net.ListenPoint;
+import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.rpc.AccessControl;
-import io.kvorum.server.rpc.CallStart;
-import io.kvorum.server.rpc.CallTraces;
+import io.kvorum.server.rpc.CallStarter;
 import io.kvorum.server.rpc.ClientServices;
-import io.kvorum.server.rpc.ConfirmedReads;
 import io.kvorum.server.rpc.LeaderRequiredStreams;
-import io.kvorum.server.rpc.MemberStanding;
+import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.WriteAdmission;
-import io.kvorum.server.rpc.WriteAuthorization;
-import io.kvorum.server.rpc.Writes;
-import io.kvorum.server.watch.ProgressTimers;
+import io.kvorum.server.rpc.ServingState;
+import io.kvorum.server.rpc.TracingInterceptor;
+import io.kvorum.server.rpc.WriteAdmissionController;
+import io.kvorum.server.rpc.WriteAuthorizer;
+import io.kvorum.server.rpc.WriteExecutor;
+import io.kvorum.server.watch.ProgressNotifyScheduler;
 import io.kvorum.server.watch.WatchService;
 import java.io.IOException;
 import java.time.Instant;
@@ -69,21 +69,21 @@ final class ClientApi {
 
   private final MemberConfig config;
   private final Replica replica;
-  private final ClusterSide cluster;
+  private final ClusterServices cluster;
   private final ServerMetrics metrics;
   private final MemberThreads threads;
   private final MvccStore store;
-  private final MemberStanding standing;
+  private final ServingState memberStatus;
   private final ResponseHeaders headers;
   private final StorageQuota quota;
   private final ReadBudget budget;
-  private final StoreBackups backups;
+  private final OnlineBackupSource backups;
   private final LeaderRequiredStreams leaderStreams;
 
   ClientApi(
       MemberConfig config,
       Replica replica,
-      ClusterSide cluster,
+      ClusterServices cluster,
       ServerMetrics metrics,
       MemberThreads threads) {
     this.config = config;
@@ -92,7 +92,7 @@ final class ClientApi {
     this.metrics = metrics;
     this.threads = threads;
     this.store = replica.files().store();
-    this.standing = new Standing(replica);
+    this.memberStatus = new ReplicaStatus(replica);
     this.headers =
         new ResponseHeaders(
             replica.files().identity().clusterId(), replica.self(), () -> status().term());
@@ -100,14 +100,14 @@ final class ClientApi {
     this.budget =
         new ReadBudget(
             ReadBudget.Limits.ofBytes(config.requests().readMemoryBytes()), threads.nanoClock());
-    this.backups = new StoreBackups(store, replica.files().temporary());
-    this.leaderStreams = new LeaderRequiredStreams(standing::knowsLeader, threads.loops());
+    this.backups = new OnlineBackupSource(store, replica.files().tempDirectory());
+    this.leaderStreams = new LeaderRequiredStreams(memberStatus::hasLeader, threads.loops());
   }
 
   /// Reports whether this member has a leader and whether it is a learner.
-  private record Standing(Replica replica) implements MemberStanding {
+  private record ReplicaStatus(Replica replica) implements ServingState {
     @Override
-    public boolean knowsLeader() {
+    public boolean hasLeader() {
       return replica.raft().status().leader().isPresent();
     }
 
@@ -121,8 +121,8 @@ final class ClientApi {
     return replica.raft().status();
   }
 
-  MemberStanding standing() {
-    return standing;
+  ServingState memberStatus() {
+    return memberStatus;
   }
 
   StorageQuota quota() {
@@ -133,98 +133,108 @@ final class ClientApi {
   ///
   /// @param defragmentation rewrites the store's files
   /// @param traces present if tracing is enabled
-  /// @throws StartFailure if the token signing keys are unusable
-  ListenPoint.GrpcCalls bind(
-      WatchHub watches, Runnable defragmentation, Optional<CallTraces> traces) throws StartFailure {
-    MemberConfig.Logins logins = config.requests().logins();
-    Optional<SignedTokens> signed = signedTokens(logins.tokens());
-    ConfirmedReads reads =
-        new ConfirmedReads(
-            metrics.requests().aroundReads(replica.reads()::whenReady), standing, threads.loops());
+  /// @throws StartupException if the token signing keys are unusable
+  ListenerSpec.GrpcServices bind(
+      WatchHub watches, Runnable defragmentation, Optional<TracingInterceptor> traces)
+      throws StartupException {
+    MemberConfig.AuthConfig authOptions = config.requests().auth();
+    Optional<JwtTokenProvider> signed = signedTokens(authOptions.tokens());
+    ReadIndexBarrier reads =
+        new ReadIndexBarrier(
+            metrics.requests().instrumentReads(replica.reads()::whenReady),
+            memberStatus,
+            threads.loops());
     AccessControl access =
         new AccessControl(
             store,
-            signed.<Tokens>map(tokens -> tokens).orElse(replica.applier().tokens()),
-            logins.acceptsCertificates(),
+            signed.<TokenProvider>map(tokens -> tokens).orElse(replica.applier().tokens()),
+            authOptions.clientCertAuth(),
             reads);
-    Writes.Commands commands = metrics.requests().around(admitted(access));
+    WriteExecutor.Submitter submitter = metrics.requests().instrument(writePipeline(access));
     List<ServerInterceptor> interceptors = new ArrayList<>();
     if (traces.isPresent()) {
-      commands = traces.get().around(commands);
+      submitter = traces.get().instrument(submitter);
       interceptors.add(traces.get()); // first, so that rejected calls are also traced
     }
     ClientServices services =
         new ClientServices(
             config.requests().sizes(),
-            standing,
+            memberStatus,
             leaderStreams,
-            new CallStart(access, replica.reads()::whenReady, threads.loops()),
+            new CallStarter(access, replica.reads()::whenReady, threads.loops()),
             threads.inflaters(),
             metrics.calls(),
             threads.nanoClock());
-    Writes writes = new Writes(commands, quota, headers, threads.loops(), replica.self(), access);
-    interceptors.add(services.portGate());
-    LargeReads large = new LargeReads(access, threads.reads(), budget, new PairBuffers());
-    KvService keys = keys(access, writes, reads, large);
-    LeaseService leases = leases(access, writes, large);
-    CallerStores stores =
-        new CallerStores(List.of(keys, leases), writes, watches, access, threads.loops());
-    return new ListenPoint.GrpcCalls(
+    WriteExecutor writeExecutor =
+        new WriteExecutor(submitter, quota, headers, threads.loops(), replica.self(), access);
+    interceptors.add(services.portInterceptor());
+    ReadExecutor largeReads =
+        new ReadExecutor(access, threads.reads(), budget, new ReadBufferPool());
+    KvService keys = kvService(access, writeExecutor, reads, largeReads);
+    LeaseService leases = leaseService(access, writeExecutor, largeReads);
+    CallerStoreFactory stores =
+        new CallerStoreFactory(
+            List.of(keys, leases), writeExecutor, watches, access, threads.loops());
+    return new ListenerSpec.GrpcServices(
         services.bind(
             List.of(
                 keys,
-                watches(access, watches),
+                watchService(access, watches),
                 leases,
                 new LockService(stores),
                 new ElectionService(stores),
-                members(writes, reads),
-                maintenance(writes, defragmentation),
+                members(writeExecutor, reads),
+                maintenanceService(writeExecutor, defragmentation),
                 new AuthService(
-                    writes,
+                    writeExecutor,
                     reads,
                     headers,
                     access,
                     threads.loops(),
-                    new Passwords(threads.passwords(), logins.bcryptCost()),
+                    new PasswordHasher(threads.passwords(), authOptions.bcryptCost()),
                     signed))),
         interceptors,
-        List.of(ClientServices.resets(), metrics.messageSizes()),
-        services::decoding);
+        List.of(ClientServices.resetTracerFactory(), metrics.messageSizes()),
+        services::withDecodingLimits);
   }
 
   /// Builds the write pipeline for client commands: authorization, then fair admission control.
-  private Writes.Commands admitted(AccessControl access) {
-    Proposals proposals = replica.proposals();
-    return new WriteAuthorization(
-        new WriteAdmission(
-            proposals::submit,
-            access::areShort,
+  private WriteExecutor.Submitter writePipeline(AccessControl access) {
+    ProposalTracker proposalTracker = replica.proposals();
+    return new WriteAuthorizer(
+        new WriteAdmissionController(
+            proposalTracker::submit,
+            access::canReadInline,
             config.consensus().requestTimeout(),
             threads.nanoClock()),
         access,
         replica.reads()::whenReady,
-        (requester, command) ->
-            !replica.clusterState().alarms().isEmpty() || proposals.isTooLarge(requester, command));
+        (principal, command) ->
+            !replica.clusterState().alarms().isEmpty()
+                || proposalTracker.isTooLarge(principal, command));
   }
 
-  private static Optional<SignedTokens> signedTokens(TokenKind kind) throws StartFailure {
+  private static Optional<JwtTokenProvider> signedTokens(TokenKind kind) throws StartupException {
     try {
-      return kind instanceof TokenKind.Signed signed
-          ? Optional.of(SignedTokens.start(signed, () -> Instant.now().getEpochSecond()))
+      return kind instanceof TokenKind.Jwt jwt
+          ? Optional.of(JwtTokenProvider.create(jwt, () -> Instant.now().getEpochSecond()))
           : Optional.empty();
     } catch (IOException e) {
-      throw new StartFailure(e);
+      throw new StartupException(e);
     }
   }
 
-  private KvService keys(
-      AccessControl access, Writes writes, ConfirmedReads confirmed, LargeReads large) {
-    KvReads reads =
-        new KvReads(
+  private KvService kvService(
+      AccessControl access,
+      WriteExecutor writeExecutor,
+      ReadIndexBarrier confirmed,
+      ReadExecutor largeReads) {
+    KvReadHandler reads =
+        new KvReadHandler(
             confirmed,
             headers,
-            large,
-            new RangeStreams(
+            largeReads,
+            new RangeStreamFactory(
                 access,
                 threads.reads().bulk(),
                 headers,
@@ -232,55 +242,57 @@ final class ClientApi {
                 budget,
                 config.requests().sizes().requestBytes()),
             metrics.reads());
-    Compactions compactions =
-        new Compactions(
-            writes,
+    CompactionHandler compactionHandler =
+        new CompactionHandler(
+            writeExecutor,
             headers,
             threads.loops(),
             () -> store.compactPhysically(store.compactedRevision()));
-    return new KvService(config.requests().maxTxnOperations(), writes, reads, compactions);
+    return new KvService(
+        config.requests().maxTxnOperations(), writeExecutor, reads, compactionHandler);
   }
 
-  private WatchService watches(AccessControl access, WatchHub watches) {
+  private WatchService watchService(AccessControl access, WatchHub watches) {
     Random jitter = new Random(threads.nanoClock().getAsLong());
     WatchService service =
         new WatchService(
             watches,
             headers,
             threads.loops(),
-            new ProgressTimers(
+            new ProgressNotifyScheduler(
                 threads.clock(), jitter::nextDouble, config.requests().watchProgressInterval()),
-            WatchService.Sending.of(config.requests(), threads.nanoClock()),
+            WatchService.SendOptions.of(config.requests(), threads.nanoClock()),
             access);
-    threads.every(TICK_MILLIS, nowNanos -> service.tick());
+    threads.scheduleEvery(TICK_MILLIS, nowNanos -> service.tick());
     return service;
   }
 
-  private LeaseService leases(AccessControl access, Writes writes, LargeReads large) {
+  private LeaseService leaseService(
+      AccessControl access, WriteExecutor writeExecutor, ReadExecutor largeReads) {
     long minTtlSeconds = (3 * config.consensus().electionTimeout().toMillis() + 1999) / 2000;
     long maxLeases = HeapLimits.ofProcess().maxLeases();
     FairLessor lessor =
         new FairLessor(cluster.lessor(), config.consensus().requestTimeout(), threads.nanoClock());
-    threads.every(TICK_MILLIS, lessor::tick);
+    threads.scheduleEvery(TICK_MILLIS, lessor::tick);
     return new LeaseService(
-        writes,
-        metrics.requests().around(lessor),
+        writeExecutor,
+        metrics.requests().instrument(lessor),
         headers,
         access,
         threads.loops(),
-        new LeaseService.LeaseGrants(
+        new LeaseService.GrantPolicy(
             minTtlSeconds,
             new Random(threads.nanoClock().getAsLong()),
             () -> store.leaseCount() >= maxLeases),
         new LeaseService.KeyScans(
-            new LeaseKeyReads(access, large), threads.leaseChecks(), threads.reads().bulk()));
+            new LeaseKeyReader(access, largeReads), threads.leaseChecks(), threads.reads().bulk()));
   }
 
-  private ClusterService members(Writes writes, ConfirmedReads reads) {
+  private ClusterService members(WriteExecutor writeExecutor, ReadIndexBarrier reads) {
     return new ClusterService(
         this::members,
         cluster.reconfiguration(),
-        writes,
+        writeExecutor,
         reads,
         headers,
         () -> Instant.now().getEpochSecond());
@@ -300,67 +312,70 @@ final class ClientApi {
         .toList();
   }
 
-  private MaintenanceService maintenance(Writes writes, Runnable defragmentation) {
-    SnapshotDownloads snapshots =
-        new SnapshotDownloads(
+  private MaintenanceService maintenanceService(
+      WriteExecutor writeExecutor, Runnable defragmentation) {
+    SnapshotDownloadManager snapshots =
+        new SnapshotDownloadManager(
             backups, threads.backups(), threads.loops(), threads.nanoClock(), metrics.backups());
-    threads.every(SLOW_TICK_MILLIS, nowNanos -> snapshots.tick());
+    threads.scheduleEvery(SLOW_TICK_MILLIS, nowNanos -> snapshots.tick());
     return new MaintenanceService(
-        writes,
-        new StatusReport(
+        writeExecutor,
+        new StatusReporter(
             store,
             quota,
             replica.raft()::status,
-            standing,
+            memberStatus,
             replica::clusterState,
             config.reportedVersion()),
-        new StoreChores(store, cluster.hashes(), snapshots, threads.background(), defragmentation),
-        cluster.moves(),
+        new StoreMaintenance(
+            store, cluster.hashes(), snapshots, threads.background(), defragmentation),
+        cluster.leadershipTransfers(),
         headers,
         threads.loops());
   }
 
   /// Starts the services' periodic tasks and any configured auto-compaction and scheduled backups.
   void startTimers() {
-    threads.every(
+    threads.scheduleEvery(
         config.consensus().electionTimeout().toMillis(),
-        nowNanos -> leaderStreams.electionTimeoutElapsed());
-    threads.every(TICK_MILLIS, nowNanos -> budget.tick());
+        nowNanos -> leaderStreams.onElectionTimeout());
+    threads.scheduleEvery(TICK_MILLIS, nowNanos -> budget.tick());
     config.storage().backups().ifPresent(this::scheduleBackups);
     compactionSchedule()
         .ifPresent(
             schedule -> {
-              ScheduledCompactions compactions =
-                  new ScheduledCompactions(
+              AutoCompactor compactions =
+                  new AutoCompactor(
                       schedule,
-                      store::head,
+                      store::currentRevision,
                       () -> status().role() == RoleKind.LEADER,
                       replica.proposals());
-              threads.every(TICK_MILLIS, compactions::tick);
+              threads.scheduleEvery(TICK_MILLIS, compactions::tick);
             });
   }
 
   private void scheduleBackups(MemberConfig.Backups settings) {
-    ScheduledBackups schedule =
-        new ScheduledBackups(
+    BackupScheduler schedule =
+        new BackupScheduler(
             settings.interval(),
-            new BackupFiles(settings.directory(), config.identity().name(), settings.kept()),
+            new BackupDirectory(
+                settings.directory(), config.identity().name(), settings.retainCount()),
             backups,
-            file -> BackupCheck.of(file, DigestRule.DEMANDED),
+            file -> BackupVerifier.verify(file, DigestPolicy.REQUIRED),
             threads.backups(),
             InstantSource.system());
-    metrics.observe(schedule);
-    threads.every(TICK_MILLIS, schedule::tick);
+    metrics.register(schedule);
+    threads.scheduleEvery(TICK_MILLIS, schedule::tick);
   }
 
-  private Optional<CompactionSchedule> compactionSchedule() {
+  private Optional<CompactionPolicy> compactionSchedule() {
     long nowNanos = threads.nanoClock().getAsLong();
     return switch (config.storage().compaction()) {
       case MemberConfig.AutoCompaction.Off() -> Optional.empty();
       case MemberConfig.AutoCompaction.Periodic(var retention) ->
-          Optional.of(new CompactionSchedule.ByTime(retention, nowNanos));
+          Optional.of(new CompactionPolicy.Periodic(retention, nowNanos));
       case MemberConfig.AutoCompaction.Revisions(var revisions) ->
-          Optional.of(new CompactionSchedule.ByRevision(revisions, nowNanos));
+          Optional.of(new CompactionPolicy.ByRevision(revisions, nowNanos));
     };
   }
 }

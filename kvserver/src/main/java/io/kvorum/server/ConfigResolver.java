@@ -8,7 +8,7 @@ import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.AutoCompaction;
-import io.kvorum.server.config.MemberConfig.DataChecks;
+import io.kvorum.server.config.MemberConfig.CorruptionCheckConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Listeners;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -97,7 +97,7 @@ final class ConfigResolver {
         Stream.concat(listeners.clientUrls().stream(), listeners.httpUrls().stream()).toList();
     checkSchemes(settings.clientTls, clientUrls, false);
     check(
-        settings.clientTls.hasCertificate() || !listeners.isEncryptedForClients(),
+        settings.clientTls.hasCertificate() || !listeners.hasClientTls(),
         "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
     checkSchemes(settings.peerTls, listeners.peerUrls(), true);
     check(
@@ -165,7 +165,7 @@ final class ConfigResolver {
         discovery,
         settings.forceNewCluster
             ? MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
-            : MemberConfig.BootstrapMode.ORDINARY);
+            : MemberConfig.BootstrapMode.NORMAL);
   }
 
   /// Returns the members that are known before discovery has run.
@@ -267,7 +267,7 @@ final class ConfigResolver {
         new RequestSizes(settings.maxRequestBytes),
         settings.maxConcurrentStreams,
         progressInterval,
-        new MemberConfig.Logins(
+        new MemberConfig.AuthConfig(
             settings.tokens, settings.bcryptCost, settings.clientTls.clientCertAuth()),
         settings.readMemoryBytes,
         settings.networkMemoryBytes);
@@ -283,8 +283,8 @@ final class ConfigResolver {
     return MIN_PROGRESS_INTERVAL;
   }
 
-  private MemberConfig.Observation observation() {
-    return new MemberConfig.Observation(
+  private MemberConfig.Observability observation() {
+    return new MemberConfig.Observability(
         settings.extensiveMetrics
             ? MemberConfig.MetricsDetail.EXTENSIVE
             : MemberConfig.MetricsDetail.BASIC,
@@ -296,13 +296,13 @@ final class ConfigResolver {
                     t.address(), t.serviceName(), t.instanceId(), t.samplesPerMillion())));
   }
 
-  private DataChecks checks() {
-    return new DataChecks(
-        settings.featureGates.isOn("InitialCorruptCheck")
-            ? DataChecks.AtStart.COMPARED
-            : DataChecks.AtStart.TRUSTED,
+  private CorruptionCheckConfig checks() {
+    return new CorruptionCheckConfig(
+        settings.featureGates.isEnabled("InitialCorruptCheck")
+            ? CorruptionCheckConfig.InitialCheck.ENABLED
+            : CorruptionCheckConfig.InitialCheck.DISABLED,
         settings.corruptCheckTime,
-        settings.featureGates.isOn("CompactHashCheck")
+        settings.featureGates.isEnabled("CompactHashCheck")
             ? settings.compactHashCheckTime
             : Duration.ZERO);
   }

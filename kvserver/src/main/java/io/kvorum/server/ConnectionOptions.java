@@ -4,8 +4,8 @@ import static io.kvorum.server.ConfigException.check;
 import static io.kvorum.server.ConfigException.checkPositive;
 
 import io.kvorum.client.Endpoint;
-import io.kvorum.server.config.MemberConfig.Discovery.AskedCluster;
-import io.kvorum.server.config.MemberConfig.Discovery.KnownUser;
+import io.kvorum.server.config.MemberConfig.Discovery.ClientConfig;
+import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +22,7 @@ public final class ConnectionOptions {
   private Optional<Duration> requestTimeout = Optional.empty();
   private Optional<Path> trustedCa = Optional.empty();
   private Optional<TlsConfig.KeyPair> certificate = Optional.empty();
-  private Optional<KnownUser> user = Optional.empty();
+  private Optional<UserCredentials> user = Optional.empty();
   private boolean insecureSkipVerify;
 
   private ConnectionOptions(List<String> endpoints) {
@@ -36,12 +36,12 @@ public final class ConnectionOptions {
 
   /// Authenticates with a user name and a password, instead of a token.
   public ConnectionOptions withUser(String name, String password) {
-    return with(copy -> copy.user = Optional.of(new KnownUser.WithPassword(name, password)));
+    return with(copy -> copy.user = Optional.of(new UserCredentials.WithPassword(name, password)));
   }
 
   /// Authenticates with an existing token, such as a JWT, instead of a password.
   public ConnectionOptions withToken(String token) {
-    return with(copy -> copy.user = Optional.of(new KnownUser.WithToken(token)));
+    return with(copy -> copy.user = Optional.of(new UserCredentials.WithToken(token)));
   }
 
   /// Trusts only the CAs in the given PEM file.
@@ -86,21 +86,21 @@ public final class ConnectionOptions {
     }
   }
 
-  AskedCluster resolveForDiscovery() {
+  ClientConfig resolveForDiscovery() {
     Duration timeout = requestTimeout.orElse(Duration.ofSeconds(5));
-    return new AskedCluster(endpoints, timeout, trustedCa, certificate, insecureSkipVerify, user);
+    return new ClientConfig(endpoints, timeout, trustedCa, certificate, insecureSkipVerify, user);
   }
 
   /// Falls back to the member's client TLS settings. The default timeout exceeds the 7 seconds that
   /// a member needs to report a failed membership change.
-  AskedCluster resolveForJoin(TlsConfig clientTls) {
+  ClientConfig resolveForJoin(TlsConfig clientTls) {
     // A self-signed certificate does not exist yet, and the cluster could not verify it anyway.
     boolean isSelfSigned = clientTls.selfSigned().isPresent();
-    return new AskedCluster(
+    return new ClientConfig(
         endpoints,
         requestTimeout.orElse(Duration.ofSeconds(10)),
-        trustedCa.or(clientTls.trust()::authorities),
-        isSelfSigned ? certificate : certificate.or(clientTls::presentedWhenDialling),
+        trustedCa.or(clientTls.trust()::caFile),
+        isSelfSigned ? certificate : certificate.or(clientTls::clientCertificate),
         isSelfSigned || insecureSkipVerify,
         user);
   }

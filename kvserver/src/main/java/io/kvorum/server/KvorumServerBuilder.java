@@ -6,7 +6,7 @@ import static io.kvorum.server.ConfigException.checkPositive;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.kvorum.replica.limits.MemoryShares;
+import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.FeatureGates;
@@ -56,7 +56,7 @@ public final class KvorumServerBuilder {
       Pattern.compile("localhost|[0-9]{1,3}(\\.[0-9]{1,3}){3}|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(%.+)?");
 
   // The settings and their defaults. ConfigResolver reads them.
-  final MemoryShares memory = MemoryShares.ofMachine();
+  final MemoryDefaults memory = MemoryDefaults.detect();
   String name = "default";
   Optional<Path> dataDir = Optional.empty();
   Optional<Path> walDir = Optional.empty();
@@ -115,7 +115,7 @@ public final class KvorumServerBuilder {
   Duration warningUnaryRequestDuration = Duration.ofMillis(300);
   Duration warningApplyDuration = Duration.ofMillis(100);
   Optional<TracingOptions> tracing = Optional.empty();
-  FeatureGates featureGates = FeatureGates.initial();
+  FeatureGates featureGates = FeatureGates.defaults();
   String etcdVersion = "3.7.0";
 
   private Consumer<Throwable> failureListener =
@@ -131,14 +131,14 @@ public final class KvorumServerBuilder {
   /// If this method throws, no threads are left running and no files are left open.
   ///
   /// @throws ConfigException if settings contradict each other
-  /// @throws StartFailure if a port or the data directory is unusable, the cluster rejects the
+  /// @throws StartupException if a port or the data directory is unusable, the cluster rejects the
   ///   member, or the calling thread is interrupted
-  public KvorumServer start() throws StartFailure {
+  public KvorumServer start() throws StartupException {
     try (PortReservations ports = new PortReservations()) {
       MemberConfig config = new ConfigResolver(this).resolve(ports::assignPort);
       return new KvorumServer(config, Member.start(config, failureListener, removalListener));
     } catch (UncheckedIOException e) {
-      throw new StartFailure(e);
+      throw new StartupException(e);
     }
   }
 
@@ -444,7 +444,7 @@ public final class KvorumServerBuilder {
   /// Issues JSON Web Tokens instead of [simple tokens][#simpleTokens].
   @CanIgnoreReturnValue
   public KvorumServerBuilder jwtTokens(JwtOptions jwt) {
-    tokens = new TokenKind.Signed(jwt.algorithm(), jwt.publicKey(), jwt.privateKey(), jwt.ttl());
+    tokens = new TokenKind.Jwt(jwt.algorithm(), jwt.publicKey(), jwt.privateKey(), jwt.ttl());
     return this;
   }
 
@@ -537,12 +537,12 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxRequestBytes(int bytes) {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    long max = RequestSizes.mostRequestBytes(heapBytes);
+    long max = RequestSizes.maxRequestBytes(heapBytes);
     checkPositive("max-request-bytes", bytes);
     check(
-        bytes <= RequestSizes.MOST_REQUEST_BYTES,
+        bytes <= RequestSizes.MAX_REQUEST_BYTES,
         "--max-request-bytes must be at most %d",
-        RequestSizes.MOST_REQUEST_BYTES);
+        RequestSizes.MAX_REQUEST_BYTES);
     check(
         bytes <= max,
         "--max-request-bytes must be at most %d with a heap of %d bytes (set to %d); set"
@@ -647,13 +647,13 @@ public final class KvorumServerBuilder {
   /// overrides.
   @CanIgnoreReturnValue
   public KvorumServerBuilder featureGates(Map<String, Boolean> gates) {
-    FeatureGates defaults = FeatureGates.initial();
+    FeatureGates defaults = FeatureGates.defaults();
     for (String gate : gates.keySet()) {
       check(defaults.states().containsKey(gate), "unrecognized feature gate: %s", gate);
     }
     FeatureGates changed = defaults.with(gates);
     check(
-        changed.isOn("LeaseCheckpoint") || !changed.isOn("LeaseCheckpointPersist"),
+        changed.isEnabled("LeaseCheckpoint") || !changed.isEnabled("LeaseCheckpointPersist"),
         "setting LeaseCheckpointPersist requires LeaseCheckpoint to be on");
     featureGates = changed;
     return this;
@@ -705,8 +705,8 @@ public final class KvorumServerBuilder {
     List<ListenUrl> urls = new ArrayList<>();
     for (URI uri : uris) {
       try {
-        urls.addAll(ListenUrl.listOf(uri.toString()));
-      } catch (ListenUrl.BadUrl e) {
+        urls.addAll(ListenUrl.parseList(uri.toString()));
+      } catch (ListenUrl.InvalidUrlException e) {
         throw new ConfigException(String.valueOf(e.getMessage()));
       }
     }
@@ -717,7 +717,7 @@ public final class KvorumServerBuilder {
     List<ListenUrl> urls = parse(uris);
     for (ListenUrl url : urls) {
       check(
-          url.scheme().isSocketFile() || BINDABLE_HOST.matcher(url.host()).matches(),
+          url.scheme().isUnixSocket() || BINDABLE_HOST.matcher(url.host()).matches(),
           "expected IP in URL for binding (%s), please set --%s to an IP",
           url,
           flag);
@@ -735,7 +735,7 @@ public final class KvorumServerBuilder {
   }
 
   private static long checkMemory(String flag, long bytes) {
-    long min = MemoryShares.MIN_BUDGET_BYTES;
+    long min = MemoryDefaults.MIN_BUDGET_BYTES;
     check(bytes >= min, "--%s must be at least %d (set to %d)", flag, min, bytes);
     return bytes;
   }

@@ -2,11 +2,11 @@ package io.kvorum.server;
 
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.replica.data.DataFailure;
-import io.kvorum.replica.data.MemberFiles;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.server.bootstrap.Bootstrapper;
-import io.kvorum.server.bootstrap.Promotion;
+import io.kvorum.server.bootstrap.LearnerPromoter;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.logging.StartupWait;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /// A running cluster member. The constructor creates its components in this order:
 ///
-/// files → [MemberThreads] → [Replica] → [ClusterSide] → [ClientSide]
+/// files → [MemberThreads] → [Replica] → [ClusterServices] → [ApiServer]
 ///
 /// They are closed in reverse order, including when startup fails partway. All of them get their
 /// monotonic clock from this class.
@@ -33,18 +33,18 @@ import org.slf4j.LoggerFactory;
 final class Member implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Member.class);
   private static final LongSupplier CLOCK = System::nanoTime;
-  private static final long TICK_MILLIS = 100;
+  private static final long TICK_INTERVAL_MILLIS = 100;
 
   private final MemberConfig config;
-  private final Lifetime lifetime;
+  private final Lifecycle lifecycle;
   private final ServerMetrics metrics;
-  private final MemberFiles files;
+  private final MemberStorage files;
   private final MemberThreads threads;
   private final WatchHub watches;
   private final Replica replica;
-  private final ClusterSide cluster;
-  private final StartChecks startChecks;
-  private final ClientSide clients;
+  private final ClusterServices cluster;
+  private final StartupChecks startupChecks;
+  private final ApiServer apiServer;
   private final AtomicBoolean isClosing = new AtomicBoolean();
 
   /// Starts a member and blocks until it is serving clients, which may require waiting for a
@@ -53,23 +53,23 @@ final class Member implements AutoCloseable {
   /// Both callbacks run on one of the member's threads. [#close] joins that thread, so it must be
   /// called from a different one.
   ///
-  /// @param failed called once with the cause of a storage failure or an internal error. The member
-  ///   then stops participating in the cluster, acknowledges nothing, and should be closed. A
-  ///   failure during startup also makes this method throw
-  /// @param removed called once when the member has been permanently removed from the cluster; it
+  /// @param onFailure called once with the cause of a storage failure or an internal error. The
+  ///   member then stops participating in the cluster, acknowledges nothing, and should be closed.
+  ///   A failure during startup also makes this method throw
+  /// @param onRemoved called once when the member has been permanently removed from the cluster; it
   ///   should then be closed
-  /// @throws StartFailure if the configuration or environment prevents startup; nothing is left
+  /// @throws StartupException if the configuration or environment prevents startup; nothing is left
   ///   running
-  static Member start(MemberConfig config, Consumer<Throwable> failed, Runnable removed)
-      throws StartFailure {
-    return start(config, new Lifetime(failed, removed));
+  static Member start(MemberConfig config, Consumer<Throwable> onFailure, Runnable onRemoved)
+      throws StartupException {
+    return start(config, new Lifecycle(onFailure, onRemoved));
   }
 
-  /// Starts a member managed by `lifetime`.
+  /// Starts a member managed by `lifecycle`.
   ///
-  /// @param lifetime each component is registered with it as soon as the component holds threads,
+  /// @param lifecycle each component is registered with it as soon as the component holds threads,
   ///   files or native memory
-  static Member start(MemberConfig config, Lifetime lifetime) throws StartFailure {
+  static Member start(MemberConfig config, Lifecycle lifecycle) throws StartupException {
     log.atInfo()
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.identity().dataDirectory())
@@ -78,50 +78,51 @@ final class Member implements AutoCloseable {
         .addKeyValue("snapshot-catchup-entries", config.storage().catchUpEntries())
         .log("starting an etcd server");
     try {
-      Member member = new Member(config, lifetime);
-      member.startChecks.refuseTwin();
-      member.takePart();
-      member.announce();
-      member.startChecks.refuseInconsistency();
+      Member member = new Member(config, lifecycle);
+      member.startupChecks.checkNotAlreadyRunning();
+      member.startReplica();
+      member.publishAttributes();
+      member.startupChecks.checkInitialHash();
       member.serve();
       return member;
     } catch (Throwable failure) {
-      closeAfter(failure, config, lifetime);
+      closeAfterFailure(failure, config, lifecycle);
       throw failure;
     }
   }
 
-  private static void closeAfter(Throwable failure, MemberConfig config, Lifetime lifetime) {
+  private static void closeAfterFailure(
+      Throwable failure, MemberConfig config, Lifecycle lifecycle) {
     try {
-      close(config, lifetime);
-    } catch (IllegalStateException incomplete) {
-      failure.addSuppressed(incomplete);
+      close(config, lifecycle);
+    } catch (IllegalStateException closeFailure) {
+      failure.addSuppressed(closeFailure);
     }
   }
 
-  private Member(MemberConfig config, Lifetime lifetime) throws StartFailure {
+  private Member(MemberConfig config, Lifecycle lifecycle) throws StartupException {
     this.config = config;
-    this.lifetime = lifetime;
-    this.metrics = new ServerMetrics(config.observation(), CLOCK);
-    this.files = lifetime.add(openFiles());
-    files.store().onFailure(lifetime::fail);
-    this.threads = new MemberThreads(lifetime, CLOCK);
+    this.lifecycle = lifecycle;
+    this.metrics = new ServerMetrics(config.observability(), CLOCK);
+    this.files = lifecycle.add(openFiles());
+    files.store().onFailure(lifecycle::fail);
+    this.threads = new MemberThreads(lifecycle, CLOCK);
     this.watches =
-        lifetime.add(
+        lifecycle.add(
             new WatchHub(
                 files.store(), HeapLimits.ofProcess().watches(), threads.background(), CLOCK));
-    this.replica = new Replica(config, files, watches, metrics, CLOCK, lifetime);
-    this.cluster = new ClusterSide(config, replica, CLOCK, lifetime);
-    this.startChecks = new StartChecks(config, replica, cluster.peerHashes(), lifetime);
-    this.clients = new ClientSide(config, replica, cluster, metrics, threads);
+    this.replica = new Replica(config, files, watches, metrics, CLOCK, lifecycle);
+    this.cluster = new ClusterServices(config, replica, CLOCK, lifecycle);
+    this.startupChecks = new StartupChecks(config, replica, cluster.peerHashes(), lifecycle);
+    this.apiServer = new ApiServer(config, replica, cluster, metrics, threads);
   }
 
-  private MemberFiles openFiles() throws StartFailure {
+  private MemberStorage openFiles() throws StartupException {
     StartupWait wait = StartupWait.begin("the data directory to be opened or bootstrapped");
     try (wait) {
       return Bootstrapper.open(config, logOptions());
-    } catch (DataFailure e) {
-      throw new StartFailure(e);
+    } catch (DataDirectoryException e) {
+      throw new StartupException(e);
     }
   }
 
@@ -135,30 +136,32 @@ final class Member implements AutoCloseable {
   }
 
   /// Replays the log, then connects to the peers.
-  private void takePart() throws StartFailure {
-    lifetime.add(threads::endClock);
-    replica.start(new RaftEvents(replica, cluster.moves(), metrics, lifetime));
-    lifetime.add(cluster);
-    lifetime.add(clients);
-    lifetime.add(this::stepBack);
+  private void startReplica() throws StartupException {
+    lifecycle.add(threads::stopClock);
+    replica.start(
+        new RaftEventDispatcher(replica, cluster.leadershipTransfers(), metrics, lifecycle));
+    lifecycle.add(cluster);
+    lifecycle.add(apiServer);
+    lifecycle.add(this::beginShutdown);
     StartupWait wait = StartupWait.begin("the log to be replayed");
     try (wait) {
       replica.awaitCommitted();
     }
-    replica.open(cluster.answers());
-    threads.every(TICK_MILLIS, this::tick);
+    replica.open(cluster.peerHandler());
+    threads.scheduleEvery(TICK_INTERVAL_MILLIS, this::tick);
   }
 
   /// The first step of shutdown: transfers leadership to another member. A failed member is no
   /// longer the leader, so it only fails its pending requests.
-  private void stepBack() {
-    if (lifetime.hasFailed()) {
+  private void beginShutdown() {
+    if (lifecycle.hasFailed()) {
       cluster.close();
-      replica.refuseRequests();
+      replica.rejectRequests();
     } else {
       cluster
-          .moves()
-          .handOver(config.consensus().electionTimeout(), config.consensus().heartbeatInterval());
+          .leadershipTransfers()
+          .transferBeforeShutdown(
+              config.consensus().electionTimeout(), config.consensus().heartbeatInterval());
     }
   }
 
@@ -169,9 +172,9 @@ final class Member implements AutoCloseable {
 
   /// Publishes this member's attributes and waits until it has applied everything committed before
   /// them.
-  private void announce() throws StartFailure {
-    Announcement announcement =
-        new Announcement(
+  private void publishAttributes() throws StartupException {
+    AttributePublisher attributePublisher =
+        new AttributePublisher(
             config,
             replica.self().value(),
             replica.proposals(),
@@ -181,32 +184,32 @@ final class Member implements AutoCloseable {
             });
     StartupWait wait = StartupWait.begin("a leader, and for this member to catch up with it");
     try (wait) {
-      awaitJoined(lifetime.orFailure(announcement.make()));
+      awaitJoined(lifecycle.orFailure(attributePublisher.publish()));
     } catch (ExecutionException e) {
-      throw new StartFailure(e);
+      throw new StartupException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartFailure("interrupted while joining the cluster", e);
+      throw new StartupException("interrupted while joining the cluster", e);
     }
   }
 
   /// Waits for the attributes to be published, reporting any peer rejections in the meantime.
   private void awaitJoined(CompletableFuture<Void> joined)
-      throws StartFailure, ExecutionException, InterruptedException {
+      throws StartupException, ExecutionException, InterruptedException {
     while (true) {
       try {
-        joined.get(TICK_MILLIS, TimeUnit.MILLISECONDS);
+        joined.get(TICK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         return;
-      } catch (TimeoutException stillWaiting) {
-        clients.reportRejections();
+      } catch (TimeoutException ignored) {
+        apiServer.reportRejections();
       }
     }
   }
 
-  private void serve() throws StartFailure {
-    clients.serve(watches);
+  private void serve() throws StartupException {
+    apiServer.serve(watches);
     if (config.identity().discovery() instanceof Discovery.Join join && isLearner()) {
-      lifetime.add(Promotion.seek(replica.self(), join, this::isLearner));
+      lifecycle.add(LearnerPromoter.start(replica.self(), join, this::isLearner));
     }
   }
 
@@ -222,13 +225,13 @@ final class Member implements AutoCloseable {
   @Override
   public void close() {
     if (isClosing.compareAndSet(false, true)) {
-      close(config, lifetime);
+      close(config, lifecycle);
     }
   }
 
-  private static void close(MemberConfig config, Lifetime lifetime) {
+  private static void close(MemberConfig config, Lifecycle lifecycle) {
     log.atInfo().addKeyValue("name", config.identity().name()).log("closing etcd server");
-    lifetime.close();
+    lifecycle.close();
     log.atInfo().addKeyValue("name", config.identity().name()).log("closed etcd server");
   }
 }

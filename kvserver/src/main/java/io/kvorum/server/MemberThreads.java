@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
-import io.kvorum.server.kv.ReadThreads;
+import io.kvorum.server.kv.ReadPools;
 import io.kvorum.server.net.NettyEventLoops;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -16,57 +16,57 @@ import java.util.function.LongSupplier;
 /// The thread pools shared by a member's components. Threads that own state are managed by their
 /// components.
 final class MemberThreads {
-  private static final long END_SECONDS = 5;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   /// Small reads are mostly I/O-bound, so the pool can be larger than the core count.
   private static final int MIN_SMALL_READ_THREADS = 4;
 
   private final NettyEventLoops loops;
   private final ExecutorService background;
-  private final ReadThreads reads;
+  private final ReadPools reads;
   private final Executor leaseChecks;
   private final Executor inflaters;
   private final Executor passwords;
   private final ExecutorService backups;
   private final ScheduledExecutorService clock;
-  private final Lifetime lifetime;
+  private final Lifecycle lifecycle;
   private final LongSupplier nanoClock;
 
-  /// Creates the pools. `lifetime` shuts down all of them except the `clock` thread, which is
-  /// stopped by [#endClock].
-  MemberThreads(Lifetime lifetime, LongSupplier nanoClock) {
+  /// Creates the pools. `lifecycle` shuts down all of them except the `clock` thread, which is
+  /// stopped by [#stopClock].
+  MemberThreads(Lifecycle lifecycle, LongSupplier nanoClock) {
     int cores = Runtime.getRuntime().availableProcessors();
-    this.lifetime = lifetime;
+    this.lifecycle = lifecycle;
     this.nanoClock = nanoClock;
-    this.loops = lifetime.add(NettyEventLoops.start(NettyEventLoops.loopsFor(cores)));
-    this.background = Executors.newCachedThreadPool(named("background"));
-    lifetime.add(() -> end(background));
+    this.loops = lifecycle.add(NettyEventLoops.start(NettyEventLoops.loopCountFor(cores)));
+    this.background = Executors.newCachedThreadPool(threadFactory("background"));
+    lifecycle.add(() -> shutdown(background));
     this.reads =
-        new ReadThreads(
+        new ReadPools(
             fairPool("small-read", Math.max(MIN_SMALL_READ_THREADS, cores)),
             fairPool("bulk-read", Math.max(2, cores - 1)),
             fairPool("streamed-read", ReadBudget.MAX_STREAMED));
     this.leaseChecks = fairPool("lease-check", 2);
     this.inflaters = fairPool("inflate", Math.max(2, cores / 2));
     this.passwords = fairPool("password", Math.max(2, cores / 2));
-    this.clock = Executors.newSingleThreadScheduledExecutor(named("clock"));
-    this.backups = Executors.newCachedThreadPool(named("backups"));
-    lifetime.add(() -> end(backups));
+    this.clock = Executors.newSingleThreadScheduledExecutor(threadFactory("clock"));
+    this.backups = Executors.newCachedThreadPool(threadFactory("backups"));
+    lifecycle.add(() -> shutdown(backups));
   }
 
   /// Returns a pool that is shared fairly among clients. Threads start on demand. Every pool has at
   /// least two, so that one long task cannot block all others.
   private Executor fairPool(String name, int count) {
-    ExecutorService threads = Executors.newFixedThreadPool(count, named(name));
-    lifetime.add(() -> end(threads));
+    ExecutorService threads = Executors.newFixedThreadPool(count, threadFactory(name));
+    lifecycle.add(() -> shutdown(threads));
     return new FairExecutor(threads, nanoClock);
   }
 
-  private ThreadFactory named(String name) {
+  private ThreadFactory threadFactory(String name) {
     return Thread.ofPlatform()
         .name(name + "-", 0)
         .daemon(true)
-        .uncaughtExceptionHandler(lifetime)
+        .uncaughtExceptionHandler(lifecycle)
         .factory();
   }
 
@@ -80,7 +80,7 @@ final class MemberThreads {
     return background;
   }
 
-  ReadThreads reads() {
+  ReadPools reads() {
     return reads;
   }
 
@@ -113,30 +113,30 @@ final class MemberThreads {
     return nanoClock;
   }
 
-  /// Calls `body` with the current time every `millis` milliseconds on the `clock` thread. An
+  /// Calls `task` with the current time every `millis` milliseconds on the `clock` thread. An
   /// exception is fatal to the member.
-  void every(long millis, LongConsumer body) {
+  void scheduleEvery(long millis, LongConsumer task) {
     Runnable guarded =
         () -> {
           try {
-            body.accept(nanoClock.getAsLong());
+            task.accept(nanoClock.getAsLong());
           } catch (RuntimeException | Error e) {
-            lifetime.fail(e);
+            lifecycle.fail(e);
           }
         };
     var unused = clock.scheduleAtFixedRate(guarded, millis, millis, TimeUnit.MILLISECONDS);
   }
 
-  void endClock() {
-    end(clock);
+  void stopClock() {
+    shutdown(clock);
   }
 
   /// Interrupts running tasks and waits a few seconds for them to finish. Defragmentation can take
   /// minutes, but closing the store waits for it anyway.
-  private static void end(ExecutorService threads) {
+  private static void shutdown(ExecutorService threads) {
     threads.shutdownNow();
     try {
-      threads.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
+      threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -24,7 +24,7 @@ final class PortReservations implements AutoCloseable {
   ///
   /// @throws UncheckedIOException if the address cannot be bound
   ListenUrl assignPort(ListenUrl url) {
-    if (url.port() != 0 || url.scheme().isSocketFile()) {
+    if (url.port() != 0 || url.scheme().isUnixSocket()) {
       return url;
     }
     Socket socket = new Socket();

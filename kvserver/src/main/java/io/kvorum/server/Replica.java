@@ -6,8 +6,8 @@ import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.StartRefused;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftNode;
@@ -18,17 +18,17 @@ import io.kvorum.replica.apply.ApplyListener;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.DiskMonitor;
-import io.kvorum.replica.data.FlushSchedule;
-import io.kvorum.replica.data.MemberFiles;
-import io.kvorum.replica.data.MemberSnapshots;
+import io.kvorum.replica.data.FlushScheduler;
+import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.data.SnapshotCoordinator;
 import io.kvorum.replica.limits.HeapLimits;
-import io.kvorum.replica.membership.ChangeRoute;
-import io.kvorum.replica.membership.LeaderChanges;
-import io.kvorum.replica.membership.Removal;
+import io.kvorum.replica.membership.ChangeRouter;
+import io.kvorum.replica.membership.MemberChangeProposer;
+import io.kvorum.replica.membership.MemberRemovalHandler;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
@@ -38,7 +38,7 @@ import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.metrics.PeerMetrics;
 import io.kvorum.server.metrics.ServerMetrics;
-import io.kvorum.server.peer.PeerSide;
+import io.kvorum.server.peer.PeerService;
 import io.kvorum.server.tls.PeerTls;
 import java.io.IOException;
 import java.util.List;
@@ -57,29 +57,29 @@ import java.util.stream.Collectors;
 /// LinearizableReads ------+-- peer transport <--> other members
 /// ```
 ///
-/// [ClusterSide] and [ClientSide] are built on top of it.
+/// [ClusterServices] and [ApiServer] are built on top of it.
 final class Replica {
   private static final long APPLIED_POLL_MILLIS = 5;
   private static final int BOOT_EPOCH_SHIFT = 32;
 
   private final MemberConfig config;
-  private final MemberFiles files;
-  private final Lifetime lifetime;
+  private final MemberStorage files;
+  private final Lifecycle lifecycle;
   private final WatchHub watches;
   private final RaftNode raft;
   private final AppliedIndex appliedIndex;
-  private final Proposals proposals;
+  private final ProposalTracker proposalTracker;
   private final LinearizableReads reads;
   private final Applier applier;
-  private final FlushSchedule flushes;
+  private final FlushScheduler flushes;
   private final DiskMonitor disk;
-  private final Removal removal;
-  private final PeerMetrics meter;
-  private final PeerSide peers;
-  private final LeaderChanges leaderChanges;
-  private final ChangeRoute changes;
-  private final MemberSnapshots snapshots;
-  private final Object following = new Object();
+  private final MemberRemovalHandler removal;
+  private final PeerMetrics peerMetrics;
+  private final PeerService peers;
+  private final MemberChangeProposer leaderChanges;
+  private final ChangeRouter changes;
+  private final SnapshotCoordinator snapshots;
+  private final Object membershipLock = new Object();
 
   @GuardedBy("membershipLock")
   private boolean isOpen;
@@ -87,35 +87,35 @@ final class Replica {
   /// Creates the components without starting them; see [#start].
   ///
   /// @param watches delivers applied changes to watchers
-  /// @throws StartFailure if the log and the store are inconsistent
+  /// @throws StartupException if the log and the store are inconsistent
   Replica(
       MemberConfig config,
-      MemberFiles files,
+      MemberStorage files,
       WatchHub watches,
       ServerMetrics metrics,
       LongSupplier nanoClock,
-      Lifetime lifetime)
-      throws StartFailure {
+      Lifecycle lifecycle)
+      throws StartupException {
     MemberConfig.Consensus consensus = config.consensus();
     long bootEpoch = files.identity().bootEpoch();
     this.config = config;
     this.files = files;
-    this.lifetime = lifetime;
+    this.lifecycle = lifecycle;
     this.raft = raftNode(nanoClock);
     this.watches = watches;
-    this.proposals =
-        new Proposals(
+    this.proposalTracker =
+        new ProposalTracker(
             new ProposalId.Proposer(self(), bootEpoch),
             ProposalLimits.of(consensus.electionTimeout()).withSizes(config.requests().sizes()),
-            new Log(),
+            new ProposalRouter(),
             new ApplyBacklog(),
             nanoClock);
     this.applier =
-        lifetime.add(
+        lifecycle.add(
             new Applier(
                 files.store(),
-                proposals,
-                new Applied(),
+                proposalTracker,
+                new ApplyEventDispatcher(),
                 metrics.applied(),
                 applyLimits(),
                 nanoClock));
@@ -128,31 +128,36 @@ final class Replica {
             nanoClock,
             bootEpoch << BOOT_EPOCH_SHIFT);
     this.flushes =
-        new FlushSchedule(
+        new FlushScheduler(
             config.storage().snapshotEntries(),
             appliedIndex::get,
-            files.store()::flushSoon,
+            files.store()::flushAsync,
             files.store().appliedIndex(),
             nanoClock);
     this.disk =
         new DiskMonitor(
-            new DiskMonitor.Raft(
-                raft::diskLatency, raft::stateStoreBlocked, raft::stateStoreResumed),
+            new DiskMonitor.RaftHooks(
+                raft::diskLatency, raft::reportStateStoreBlocked, raft::reportStateStoreResumed),
             files.store()::pendingWrite,
             consensus.heartbeatInterval().multipliedBy(electionTimeoutTicks()));
-    this.removal = new Removal(nanoClock, lifetime::removed);
-    this.meter = metrics.peersOf(self());
-    PeerTls encryption = lifetime.add(encryption(metrics));
+    this.removal = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
+    this.peerMetrics = metrics.peerMetrics(self());
+    PeerTls encryption = lifecycle.add(startPeerTls(metrics));
     this.peers =
-        lifetime.add(
-            new PeerSide(files.identity(), encryption, raft, new Ending(), meter, nanoClock));
-    this.leaderChanges = new LeaderChanges(raft);
+        lifecycle.add(
+            new PeerService(
+                files.identity(), encryption, raft, new ShutdownHandler(), peerMetrics, nanoClock));
+    this.leaderChanges = new MemberChangeProposer(raft);
     this.changes =
-        new ChangeRoute(
-            raft::status, leaderChanges, peers.calls(), proposals, consensus.requestTimeout());
+        new ChangeRouter(
+            raft::status,
+            leaderChanges,
+            peers.calls(),
+            proposalTracker,
+            consensus.requestTimeout());
     this.snapshots =
-        lifetime.add(
-            new MemberSnapshots(
+        lifecycle.add(
+            new SnapshotCoordinator(
                 files,
                 config.storage().catchUpEntries(),
                 peers.snapshots(),
@@ -164,30 +169,30 @@ final class Replica {
   private ApplyLimits applyLimits() {
     MemberConfig.Consensus consensus = config.consensus();
     ApplyLimits limits = ApplyLimits.of(consensus.electionTimeout(), consensus.requestTimeout());
-    return config.requests().logins().tokens() instanceof TokenKind.Simple(var life)
-        ? limits.withTokenTtl(life)
+    return config.requests().auth().tokens() instanceof TokenKind.Simple(var ttl)
+        ? limits.withTokenTtl(ttl)
         : limits;
   }
 
-  private RaftNode raftNode(LongSupplier nanoClock) throws StartFailure {
+  private RaftNode raftNode(LongSupplier nanoClock) throws StartupException {
     try {
       return new RaftNode(
           raftOptions(),
-          files.recovery().log(),
-          files.recovery().recovered(),
+          files.openedLog().log(),
+          files.openedLog().recovered(),
           files.applied(),
           nanoClock,
           new Random(self().value() ^ files.identity().bootEpoch()));
-    } catch (StartRefused e) {
-      throw new StartFailure(e);
+    } catch (RaftRecoveryException e) {
+      throw new StartupException(e);
     }
   }
 
-  private PeerTls encryption(ServerMetrics metrics) throws StartFailure {
+  private PeerTls startPeerTls(ServerMetrics metrics) throws StartupException {
     try {
-      return PeerTls.start(config.encryption().members(), metrics::observe);
+      return PeerTls.start(config.encryption().peers(), metrics::register);
     } catch (IOException e) {
-      throw new StartFailure(e);
+      throw new StartupException(e);
     }
   }
 
@@ -214,7 +219,7 @@ final class Replica {
     return files.self();
   }
 
-  MemberFiles files() {
+  MemberStorage files() {
     return files;
   }
 
@@ -226,8 +231,8 @@ final class Replica {
     return disk;
   }
 
-  Proposals proposals() {
-    return proposals;
+  ProposalTracker proposals() {
+    return proposalTracker;
   }
 
   LinearizableReads reads() {
@@ -243,32 +248,32 @@ final class Replica {
     return applier.clusterState();
   }
 
-  PeerSide peers() {
+  PeerService peers() {
     return peers;
   }
 
   /// Returns the component that proposes membership changes while this member is the leader.
-  LeaderChanges leaderChanges() {
+  MemberChangeProposer leaderChanges() {
     return leaderChanges;
   }
 
-  MemberSnapshots snapshots() {
+  SnapshotCoordinator snapshots() {
     return snapshots;
   }
 
   /// Starts Raft and the `apply` thread. No peers are connected yet.
-  void start(RaftEvents events) {
-    lifetime.haltedBy(raft::halt);
-    lifetime.add(raft).start(events, peers);
-    lifetime.add(reads);
-    lifetime.add(proposals);
-    lifetime.add(peers.calls());
+  void start(RaftEventDispatcher events) {
+    lifecycle.setHaltAction(raft::halt);
+    lifecycle.add(raft).start(events, peers);
+    lifecycle.add(reads);
+    lifecycle.add(proposalTracker);
+    lifecycle.add(peers.calls());
     files
         .store()
         .onDurable(
             index -> {
-              flushes.stateDurable(index);
-              snapshots.stateDurable(index);
+              flushes.onStateDurable(index);
+              snapshots.onStateDurable(index);
             });
     applier.start();
   }
@@ -276,58 +281,58 @@ final class Replica {
   /// Waits until this member has applied every configuration known to be committed. It must not
   /// connect to peers before that: members of an older configuration may have been forcibly
   /// removed, and their messages would conflict with what this member has committed.
-  void awaitCommitted() throws StartFailure {
+  void awaitCommitted() throws StartupException {
     try {
-      while (appliedIndex.get() < files.recovery().recovered().committedConfiguration()) {
-        lifetime.requireNoFailure();
+      while (appliedIndex.get() < files.openedLog().recovered().committedConfiguration()) {
+        lifecycle.requireNoFailure();
         Thread.sleep(APPLIED_POLL_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartFailure("interrupted while applying the log", e);
+      throw new StartupException("interrupted while applying the log", e);
     }
   }
 
   /// Opens the peer port and connects to the other members.
   ///
-  /// @param answers handles peer requests
-  /// @throws StartFailure if the port cannot be opened
-  void open(PeerHandler answers) throws StartFailure {
+  /// @param handler handles peer requests
+  /// @throws StartupException if the port cannot be opened
+  void open(PeerHandler handler) throws StartupException {
     try {
-      peers.listen(config, files.knownPeers(), this::clusterState, answers, snapshots.inbox());
+      peers.listen(config, files.knownPeers(), this::clusterState, handler, snapshots.inbox());
     } catch (IOException e) {
-      throw new StartFailure(e);
+      throw new StartupException(e);
     }
-    synchronized (following) {
+    synchronized (membershipLock) {
       isOpen = true;
     }
-    follow();
+    syncMembership();
   }
 
   /// Updates the peer set from the last applied membership and checks whether this member has been
   /// removed. Does nothing before [#open].
-  private void follow() {
+  private void syncMembership() {
     ClusterState state;
-    synchronized (following) {
+    synchronized (membershipLock) {
       if (!isOpen) {
         return;
       }
       state = clusterState();
-      reads.clusterHas(state.membership().getMembersCount());
-      peers.follow(state);
-      meter.follow(
+      reads.setClusterSize(state.membership().getMembersCount());
+      peers.updatePeers(state);
+      peerMetrics.updateMembers(
           state.membership().getMembersList().stream()
               .map(member -> new MemberId(member.getId()))
               .collect(Collectors.toSet()));
     }
     if (state.isRemoved(self())) {
-      removal.applied();
+      removal.onRemovalApplied();
     }
   }
 
   /// Fails all pending and future requests that depend on Raft.
-  void refuseRequests() {
-    try (proposals;
+  void rejectRequests() {
+    try (proposalTracker;
         reads) {
       peers.calls().close();
     }
@@ -335,21 +340,21 @@ final class Replica {
 
   /// Fails timed-out requests and runs the other periodic tasks. Called a few times per second.
   void tick(long nowNanos) {
-    proposals.tick(nowNanos);
+    proposalTracker.tick(nowNanos);
     reads.tick(nowNanos);
     leaderChanges.tick();
     peers.calls().tick(nowNanos);
     flushes.tick(nowNanos);
     disk.tick();
-    removal.endIfDue(nowNanos);
+    removal.maybeShutDown(nowNanos);
   }
 
   /// Routes commands to the local Raft node and membership changes to the leader.
-  private final class Log implements Proposals.Log {
+  private final class ProposalRouter implements ProposalTracker.Log {
     @Override
     public boolean propose(long token, EntryKind kind, ByteString payload) {
       return switch (kind) {
-        case NORMAL -> raft.proposeQuietly(token, payload);
+        case NORMAL -> raft.proposeWithoutWakeup(token, payload);
         case CONFIGURATION -> changes.propose(token, payload);
       };
     }
@@ -370,38 +375,38 @@ final class Replica {
   }
 
   /// Stops this member when peers report its removal or the peer transport fails.
-  private final class Ending implements PeerSide.Ending {
+  private final class ShutdownHandler implements PeerService.ShutdownListener {
     @Override
     public void removed(MemberId by, Set<MemberId> voters) {
-      removal.refusedBy(by, voters);
+      removal.onRejectedBy(by, voters);
     }
 
     @Override
     public void failed(Throwable cause) {
-      lifetime.fail(cause);
+      lifecycle.fail(cause);
     }
   }
 
   /// Forwards events from the `apply` thread to Raft, the watchers and the peer transport.
-  private final class Applied implements ApplyListener {
+  private final class ApplyEventDispatcher implements ApplyListener {
     @Override
-    public void changed(List<ChangeSet> changes, long head, long compacted) {
+    public void onChanges(List<ChangeSet> changes, long head, long compacted) {
       watches.publish(changes, head, compacted);
     }
 
     @Override
-    public void configured(long index, Configuration configuration) {
-      raft.configurationApplied(index, configuration);
+    public void onConfigurationApplied(long index, Configuration configuration) {
+      raft.reportConfigurationApplied(index, configuration);
     }
 
     @Override
-    public void membershipChanged(ClusterState state) {
-      follow();
+    public void onMembershipChanged(ClusterState state) {
+      syncMembership();
     }
 
     @Override
-    public void applied(long index) {
-      raft.applied(index);
+    public void onApplied(long index) {
+      raft.reportApplied(index);
     }
 
     @Override
@@ -411,8 +416,8 @@ final class Replica {
     }
 
     @Override
-    public void failed(Throwable cause) {
-      lifetime.fail(cause);
+    public void onFailure(Throwable cause) {
+      lifecycle.fail(cause);
     }
   }
 }

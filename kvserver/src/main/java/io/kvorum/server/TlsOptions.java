@@ -157,7 +157,7 @@ public final class TlsOptions {
             : certificate;
     List<String> hosts =
         urls.stream()
-            .filter(url -> !url.scheme().isSocketFile())
+            .filter(url -> !url.scheme().isUnixSocket())
             .map(ListenUrl::host)
             .distinct()
             .toList();

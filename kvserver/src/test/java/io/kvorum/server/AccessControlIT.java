@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.proto.auth.Permission.Type.WRITE;
-import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -59,27 +59,27 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AccessControlIT {
   private static final long LEASE = 7;
 
-  private final ApiForm form;
+  private final ApiProtocol form;
   @TempDir private Path directory;
-  private ServedMember member;
+  private RunningMember member;
   private Channel client;
   private KVBlockingStub kv;
 
-  AccessControlIT(ApiForm form) {
+  AccessControlIT(ApiProtocol form) {
     this.form = form;
   }
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, builder -> builder.bcryptCost(4));
+    member = new RunningMember(directory, builder -> builder.bcryptCost(4));
     client = member.channel(form);
     kv = KVGrpc.newBlockingStub(client);
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(client);
     for (String name : List.of("root", "alice", "bob")) {
       var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
     }
-    addRole(auth, "reader", may(READ, "a", ""));
-    addRole(auth, "writer", may(WRITE, "b", ""));
+    addRole(auth, "reader", allow(READ, "a", ""));
+    addRole(auth, "writer", allow(WRITE, "b", ""));
     var _ = auth.userGrantRole(grant("root", "root"));
     var _ = auth.userGrantRole(grant("alice", "reader"));
     var _ = auth.userGrantRole(grant("bob", "writer"));
@@ -122,10 +122,11 @@ class AccessControlIT {
   }
 
   private static void assertDenied(Runnable call) {
-    StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, call::run);
+    StatusRuntimeException rejection =
+        catchThrowableOfType(StatusRuntimeException.class, call::run);
 
-    assertThat(refusal).as("a refusal").isNotNull();
-    assertThat(refusal.getStatus().getDescription()).isEqualTo("etcdserver: permission denied");
+    assertThat(rejection).as("a refusal").isNotNull();
+    assertThat(rejection.getStatus().getDescription()).isEqualTo("etcdserver: permission denied");
   }
 
   private static WatchRequest watch(String key, String rangeEnd) {
@@ -137,9 +138,9 @@ class AccessControlIT {
 
   /// GHSA-xg4h-6gfc-h4m8: etcd checked a different range than the one it watched.
   @Test
-  void watchOfAllKeys_withTheRightForOne_isDenied() throws Exception {
-    try (OpenCall<WatchRequest, WatchResponse> watch =
-        new OpenCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
+  void watchOfAllKeys_withPermissionForOne_isDenied() throws Exception {
+    try (BlockingCall<WatchRequest, WatchResponse> watch =
+        new BlockingCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
       watch.send(watch("a", "\0"));
       watch.send(watch("a", ""));
 
@@ -152,11 +153,11 @@ class AccessControlIT {
   }
 
   @Test
-  void watch_rightRevoked_endsBeforeTheNextEvent() throws Exception {
+  void watch_permissionRevoked_isCanceledBeforeNextEvent() throws Exception {
     KVBlockingStub root = as("root", kv);
     PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).build();
-    try (OpenCall<WatchRequest, WatchResponse> watch =
-        new OpenCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
+    try (BlockingCall<WatchRequest, WatchResponse> watch =
+        new BlockingCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
       watch.send(watch("a", ""));
       assertThat(watch.next().orElseThrow().getCreated()).isTrue();
       var _ = root.put(put);
@@ -181,9 +182,9 @@ class AccessControlIT {
 
   /// The old password may have been compromised.
   @Test
-  void watch_passwordChanged_ends() throws Exception {
-    try (OpenCall<WatchRequest, WatchResponse> watch =
-        new OpenCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
+  void watch_passwordChanged_isCanceled() throws Exception {
+    try (BlockingCall<WatchRequest, WatchResponse> watch =
+        new BlockingCall<>(client, WatchGrpc.getWatchMethod(), as("alice"))) {
       watch.send(watch("a", ""));
       assertThat(watch.next().orElseThrow().getCreated()).isTrue();
 
@@ -196,20 +197,20 @@ class AccessControlIT {
                       .build());
 
       assertThat(watch.next()).isEmpty();
-      assertThat(watch.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-      assertThat(watch.end().getDescription()).isEqualTo("etcdserver: invalid auth token");
+      assertThat(watch.closeStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(watch.closeStatus().getDescription()).isEqualTo("etcdserver: invalid auth token");
     }
   }
 
   /// CVE-2026-33343: etcd did not check nested transactions.
   @Test
-  void transaction_withAForeignKeyAnywhere_isDenied() {
+  void transaction_withForbiddenKeyAnywhere_isDenied() {
     KVBlockingStub alice = as("alice", kv);
 
-    for (TxnRequest txn : transactionsWith(reading("a"))) {
+    for (TxnRequest txn : transactionsWith(rangeOp("a"))) {
       assertThat(alice.txn(txn).getHeader().getRevision()).isPositive();
     }
-    for (RequestOp foreign : List.of(reading("b"), deleting("a"), putting(put("a")))) {
+    for (RequestOp foreign : List.of(rangeOp("b"), deleteOp("a"), putOp(put("a")))) {
       for (TxnRequest txn : transactionsWith(foreign)) {
         assertDenied(() -> alice.txn(txn));
       }
@@ -228,19 +229,19 @@ class AccessControlIT {
         TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestTxn(reached)).build());
   }
 
-  private static RequestOp reading(String key) {
+  private static RequestOp rangeOp(String key) {
     return RequestOp.newBuilder()
         .setRequestRange(RangeRequest.newBuilder().setKey(bytes(key)))
         .build();
   }
 
-  private static RequestOp deleting(String key) {
+  private static RequestOp deleteOp(String key) {
     return RequestOp.newBuilder()
         .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)))
         .build();
   }
 
-  private static RequestOp putting(PutRequest.Builder put) {
+  private static RequestOp putOp(PutRequest.Builder put) {
     return RequestOp.newBuilder().setRequestPut(put).build();
   }
 
@@ -250,7 +251,7 @@ class AccessControlIT {
 
   /// etcd 21681: in transactions, etcd required only write permission on the key.
   @Test
-  void put_showingTheOldPairOrUsingALeaseWithOtherKeys_needsMoreThanToWriteItsKey() {
+  void put_withPrevKvOrSharedLease_needsMoreThanWritePermission() {
     var _ =
         as("root", LeaseGrpc.newBlockingStub(client))
             .leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(9_000).build());
@@ -259,18 +260,18 @@ class AccessControlIT {
 
     for (PutRequest.Builder put : List.of(put("b").setPrevKv(true), put("b").setLease(LEASE))) {
       assertDenied(() -> bob.put(put.build()));
-      for (TxnRequest txn : transactionsWith(putting(put))) {
+      for (TxnRequest txn : transactionsWith(putOp(put))) {
         assertDenied(() -> bob.txn(txn));
       }
     }
-    for (TxnRequest txn : transactionsWith(putting(put("b")))) {
+    for (TxnRequest txn : transactionsWith(putOp(put("b")))) {
       assertThat(bob.txn(txn).getSucceeded()).isTrue();
     }
   }
 
   /// etcd 22386: while the store was full, anyone could delete keys and disable auth.
   @Test
-  void noSpaceLeft_whatFreesSpaceRequested_needsTheSameRights() {
+  void noSpaceAlarm_requestsThatFreeSpace_stillNeedPermission() {
     var _ =
         as("root", MaintenanceGrpc.newBlockingStub(client))
             .alarm(
@@ -279,20 +280,20 @@ class AccessControlIT {
                     .setAlarm(AlarmType.NOSPACE)
                     .build());
     KVBlockingStub bob = as("bob", kv);
-    AuthBlockingStub authOfBob = as("bob", AuthGrpc.newBlockingStub(client));
+    AuthBlockingStub bobAuth = as("bob", AuthGrpc.newBlockingStub(client));
 
-    assertDenied(() -> bob.deleteRange(deleting("a").getRequestDeleteRange()));
-    assertDenied(() -> authOfBob.authDisable(AuthDisableRequest.getDefaultInstance()));
-    assertThat(bob.deleteRange(deleting("b").getRequestDeleteRange()).getDeleted()).isZero();
+    assertDenied(() -> bob.deleteRange(deleteOp("a").getRequestDeleteRange()));
+    assertDenied(() -> bobAuth.authDisable(AuthDisableRequest.getDefaultInstance()));
+    assertThat(bob.deleteRange(deleteOp("b").getRequestDeleteRange()).getDeleted()).isZero();
   }
 
   @Test
-  void role_shownToItsUser_hasItsPermissions() {
+  void role_readByItsUser_includesPermissions() {
     List<Permission> permissions =
         as("alice", AuthGrpc.newBlockingStub(client))
             .roleGet(AuthRoleGetRequest.newBuilder().setRole("reader").build())
             .getPermList();
 
-    assertThat(permissions).containsExactly(may(READ, "a", ""));
+    assertThat(permissions).containsExactly(allow(READ, "a", ""));
   }
 }

@@ -24,7 +24,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void netty_used_onlyByTheTransportAndItsEncryption() {
+  void netty_isUsedOnlyByTransportAndTls() {
     noClasses()
         .that()
         .resideOutsideOfPackages("io.kvorum.server.net..", "io.kvorum.server.tls..")
@@ -35,12 +35,12 @@ class ArchitectureTest {
   }
 
   @Test
-  void rocksDb_used_byTheStoreAlone() {
+  void rocksDb_isUsedOnlyByStore() {
     noClasses().should().dependOnClassesThat().resideInAPackage("org.rocksdb..").check(CLASSES);
   }
 
   @Test
-  void openTelemetry_used_onlyByTheTraces() {
+  void openTelemetry_isUsedOnlyByTracing() {
     noClasses()
         .that()
         .haveNameNotMatching("io\\.kvorum\\.server\\.rpc\\.(CallTraces|RequestSpans)(\\$.*)?")

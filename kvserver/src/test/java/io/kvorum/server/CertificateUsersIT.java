@@ -1,7 +1,7 @@
 package io.kvorum.server;
 
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
-import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -26,7 +26,7 @@ import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -46,30 +46,30 @@ import org.junit.jupiter.api.io.TempDir;
 class CertificateUsersIT {
   @TempDir private Path directory;
   private final List<ManagedChannel> channels = new ArrayList<>();
-  private TestAuthority authority;
-  private EmbeddedMember place;
+  private TestCa ca;
+  private EmbeddedMember embedded;
   private @Nullable KvorumServer member;
 
   @BeforeEach
-  void createAuthority() throws Exception {
-    authority = new TestAuthority(directory.resolve("certificates"));
-    place = EmbeddedMember.in(directory, "alone");
+  void createCa() throws Exception {
+    ca = new TestCa(directory.resolve("certificates"));
+    embedded = EmbeddedMember.in(directory, "alone");
   }
 
   /// Starts a member that trusts the CA.
   private void start() throws Exception {
-    TlsConfig.KeyPair server = authority.issue("server", "127.0.0.1");
-    start(TlsOptions.of(server.certificate(), server.key()).withTrustedCa(authority.certificate()));
+    TlsConfig.KeyPair server = ca.issue("server", "127.0.0.1");
+    start(TlsOptions.of(server.certificate(), server.key()).withTrustedCa(ca.certificate()));
   }
 
   private void start(TlsOptions tls) throws Exception {
     member =
-        place
-            .builder(List.of(place))
-            .listenClientUrls(URI.create("https://127.0.0.1:" + place.clientPort()))
+        embedded
+            .builder(List.of(embedded))
+            .listenClientUrls(URI.create("https://127.0.0.1:" + embedded.clientPort()))
             .clientTls(tls.withClientCertAuth(true))
             .start();
-    turnOn(AuthGrpc.newBlockingStub(connect("root")));
+    enableAuth(AuthGrpc.newBlockingStub(connect("root")));
   }
 
   @AfterEach
@@ -78,10 +78,10 @@ class CertificateUsersIT {
     if (member != null) {
       member.close();
     }
-    assertThat(place.halts()).isEmpty();
+    assertThat(embedded.halts()).isEmpty();
   }
 
-  private static void turnOn(AuthBlockingStub auth) {
+  private static void enableAuth(AuthBlockingStub auth) {
     for (String name : List.of("root", "alice")) {
       var _ =
           auth.userAdd(
@@ -95,7 +95,7 @@ class CertificateUsersIT {
         auth.roleGrantPermission(
             AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("writer")
-                .setPerm(may(READWRITE, "a", ""))
+                .setPerm(allow(READWRITE, "a", ""))
                 .build());
     var _ =
         auth.userGrantRole(
@@ -107,11 +107,11 @@ class CertificateUsersIT {
   }
 
   private Channel connect(String commonName) throws Exception {
-    TlsConfig.KeyPair own = authority.issue(commonName);
+    TlsConfig.KeyPair own = ca.issue(commonName);
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(
                 "127.0.0.1",
-                place.clientPort(),
+                embedded.clientPort(),
                 TlsChannelCredentials.newBuilder()
                     .trustManager(InsecureTrustManagerFactory.INSTANCE.getTrustManagers())
                     .keyManager(own.certificate().toFile(), own.key().toFile())
@@ -127,7 +127,7 @@ class CertificateUsersIT {
             .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
-  private static String refusal(Channel channel, String key) {
+  private static String putError(Channel channel, String key) {
     return String.valueOf(
         catchThrowableOfType(StatusRuntimeException.class, () -> put(channel, key))
             .getStatus()
@@ -135,19 +135,19 @@ class CertificateUsersIT {
   }
 
   @Test
-  void clients_withCertificates_haveTheRightsOfTheirUsers() throws Exception {
+  void clients_withCertificates_haveTheirUsersPermissions() throws Exception {
     start();
 
     put(connect("root"), "b");
     put(connect("alice"), "a");
 
-    assertThat(refusal(connect("alice"), "b")).isEqualTo("etcdserver: permission denied");
-    assertThat(refusal(connect("stranger"), "a")).isEqualTo("etcdserver: permission denied");
+    assertThat(putError(connect("alice"), "b")).isEqualTo("etcdserver: permission denied");
+    assertThat(putError(connect("stranger"), "a")).isEqualTo("etcdserver: permission denied");
   }
 
   /// The certificate identifies the gateway, not its client.
   @Test
-  void callThroughAGateway_withTheGatewaysCertificate_isOfNobody() throws Exception {
+  void callThroughGateway_withGatewayCertificate_isAnonymous() throws Exception {
     start();
     Metadata ofGateway = new Metadata();
     ofGateway.put(Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER), "*/*");
@@ -155,24 +155,23 @@ class CertificateUsersIT {
         ClientInterceptors.intercept(
             connect("root"), MetadataUtils.newAttachHeadersInterceptor(ofGateway));
 
-    assertThat(refusal(gateway, "a")).isEqualTo("etcdserver: user name is empty");
+    assertThat(putError(gateway, "a")).isEqualTo("etcdserver: user name is empty");
   }
 
   /// The client must learn that the gateway does not authenticate by certificate.
   @Test
-  void gateway_calledWithACertificate_refuses() throws Exception {
+  void gateway_calledWithCertificate_rejectsCall() throws Exception {
     start();
-    URI uri = URI.create("https://127.0.0.1:" + place.clientPort() + "/v3/kv/range");
-    try (HttpClient http =
-        HttpClient.newBuilder().sslContext(authority.contextOf("alice")).build()) {
-      HttpResponse<String> answer =
+    URI uri = URI.create("https://127.0.0.1:" + embedded.clientPort() + "/v3/kv/range");
+    try (HttpClient http = HttpClient.newBuilder().sslContext(ca.contextOf("alice")).build()) {
+      HttpResponse<String> response =
           http.send(
               HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.noBody()).build(),
               HttpResponse.BodyHandlers.ofString());
 
-      assertThat(answer.version()).isEqualTo(HttpClient.Version.HTTP_2);
-      assertThat(answer.statusCode()).isEqualTo(400);
-      assertThat(answer.body())
+      assertThat(response.version()).isEqualTo(HttpClient.Version.HTTP_2);
+      assertThat(response.statusCode()).isEqualTo(400);
+      assertThat(response.body())
           .startsWith("CommonName of client sending a request against gateway");
     }
   }
@@ -188,8 +187,8 @@ class CertificateUsersIT {
             AuthUserGrantRoleRequest.newBuilder().setUser("bob").setRole("writer").build());
     try (JsonChannel json =
         new JsonChannel(
-            HttpClient.newBuilder().sslContext(authority.contextOf("")).build(),
-            "127.0.0.1:" + place.clientPort(),
+            HttpClient.newBuilder().sslContext(ca.contextOf("")).build(),
+            "127.0.0.1:" + embedded.clientPort(),
             "s")) {
       Metadata headers = new Metadata();
       headers.put(
@@ -203,16 +202,16 @@ class CertificateUsersIT {
 
       put(bob, "a");
 
-      assertThat(refusal(bob, "b")).isEqualTo("etcdserver: permission denied");
-      assertThat(refusal(json, "a")).isEqualTo("etcdserver: user name is empty");
+      assertThat(putError(bob, "b")).isEqualTo("etcdserver: permission denied");
+      assertThat(putError(json, "a")).isEqualTo("etcdserver: user name is empty");
     }
   }
 
   /// With `--auto-tls`, a member accepts any certificate, including self-signed ones.
   @Test
-  void certificateWithTheNameOfRoot_checkedByNobody_identifiesNobody() throws Exception {
+  void unverifiedCertificate_namedRoot_isAnonymous() throws Exception {
     start(TlsOptions.selfSigned());
 
-    assertThat(refusal(connect("root"), "a")).isEqualTo("etcdserver: user name is empty");
+    assertThat(putError(connect("root"), "a")).isEqualTo("etcdserver: user name is empty");
   }
 }

@@ -49,11 +49,11 @@ class ClientAdmissionIT {
           .build();
 
   @TempDir private Path directory;
-  private ServedMember served;
+  private RunningMember served;
 
   @BeforeEach
   void start() throws Exception {
-    served = new ServedMember(directory, builder -> builder.bcryptCost(4));
+    served = new RunningMember(directory, builder -> builder.bcryptCost(4));
   }
 
   @AfterEach
@@ -62,7 +62,7 @@ class ClientAdmissionIT {
   }
 
   @Test
-  void streamOfCompressedMessages_inflatedOnAPool_keepsItsOrderAndItsEnd() throws Exception {
+  void compressedStream_inflatedOnPool_preservesOrderAndHalfClose() throws Exception {
     var stream =
         LeaseGrpc.newBlockingV2Stub(served.channel()).withCompression("gzip").leaseKeepAlive();
     List<Long> ids = LongStream.rangeClosed(1, 600).boxed().toList();
@@ -80,7 +80,7 @@ class ClientAdmissionIT {
   }
 
   @Test
-  void manyKindsOfRequests_allEnded_leaveNothingCharged() throws Exception {
+  void manyKindsOfRequests_allCompleted_leaveNothingCharged() throws Exception {
     var kv = KVGrpc.newBlockingStub(served.channel());
     var _ = kv.put(LARGE_PUT);
     double idleBytes = metric("kvorum_client_memory_bytes");
@@ -167,7 +167,7 @@ class ClientAdmissionIT {
   }
 
   @Test
-  void manyScrapes_atOnce_allGetTheMetrics() throws Exception {
+  void manyConcurrentScrapes_allGetMetrics() throws Exception {
     Callable<String> scrape = () -> served.get("/metrics");
 
     try (ExecutorService scrapers = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import java.net.URI;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class Ed25519ClientIT {
   @Test
   void javaClient_onlyItsKeyIsEd25519_firstCallSucceeds(@TempDir Path directory) throws Exception {
-    TestAuthority ca = new TestAuthority(directory.resolve("certificates"));
+    TestCa ca = new TestCa(directory.resolve("certificates"));
     TlsConfig.KeyPair served = ca.issue("member", "127.0.0.1");
     TlsConfig.KeyPair own =
         ca.issue("client", new CertificateBuilder().algorithm(Algorithm.ed25519));
@@ -36,7 +36,7 @@ class Ed25519ClientIT {
         Client client =
             Client.builder(url)
                 .callTimeout(Duration.ofMinutes(1))
-                .trustedAuthorities(ca.certificate())
+                .trustedCertificates(ca.certificate())
                 .certificate(own.certificate(), own.key())
                 .build()) {
       assertThat(client.kv().get("key").join().getCount()).isZero();

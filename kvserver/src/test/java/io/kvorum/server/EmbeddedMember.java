@@ -43,7 +43,7 @@ public record EmbeddedMember(
         .onRemoval(() -> halts.add(0));
   }
 
-  KvorumServer start(List<EmbeddedMember> initialMembers) throws StartFailure {
+  KvorumServer start(List<EmbeddedMember> initialMembers) throws StartupException {
     return builder(initialMembers).start();
   }
 

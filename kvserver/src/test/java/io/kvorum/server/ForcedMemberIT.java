@@ -24,9 +24,9 @@ import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
-import io.kvorum.replica.command.Requester;
-import io.kvorum.replica.data.MemberFiles;
+import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.server.bootstrap.Bootstrapper;
@@ -89,16 +89,16 @@ class ForcedMemberIT {
     return EmbeddedMember.resolve(builder().forceNewCluster(true));
   }
 
-  private interface Look {
-    void at(MemberFiles files) throws IOException;
+  private interface StorageAction {
+    void run(MemberStorage files) throws IOException;
   }
 
-  private void open(MemberConfig config, Look look) throws Exception {
-    MemberFiles files = Bootstrapper.open(config, LogOptions.defaults(System::nanoTime));
+  private void open(MemberConfig config, StorageAction storageAction) throws Exception {
+    MemberStorage files = Bootstrapper.open(config, LogOptions.defaults(System::nanoTime));
     try {
-      look.at(files);
+      storageAction.run(files);
     } finally {
-      files.recovery().log().close();
+      files.openedLog().log().close();
       files.close();
     }
   }
@@ -125,12 +125,12 @@ class ForcedMemberIT {
   private static Entry entry(long index, EntryKind kind, LogCommand.Builder command) {
     ProposalId id = new ProposalId(new ProposalId.Proposer(LEADER, 1), index);
     return new Entry(
-        new EntryId(2, index), kind, CommandCodec.encode(Requester.MEMBER, command, id));
+        new EntryId(2, index), kind, CommandCodec.encode(Principal.MEMBER, command, id));
   }
 
   private void append(HardState state, Entry... entries) throws Exception {
     Persist command = new Persist(1, Optional.of(state), List.of(entries), Optional.empty());
-    open(config(), files -> files.recovery().log().append(List.of(command)));
+    open(config(), files -> files.openedLog().log().append(List.of(command)));
   }
 
   /// Starts the member, checks that it applied the put from [#writeUncommittedTail], and returns
@@ -166,7 +166,7 @@ class ForcedMemberIT {
     open(
         forced(),
         files -> {
-          RecoveredLog recovered = files.recovery().recovered();
+          RecoveredLog recovered = files.openedLog().recovered();
           Ballot ownTerm = new Ballot(3, Optional.of(files.self()));
           assertThat(recovered.last()).isEqualTo(new EntryId(3, 4));
           assertThat(recovered.hardState()).isEqualTo(new HardState(ownTerm, 4));
@@ -198,7 +198,7 @@ class ForcedMemberIT {
   }
 
   @Test
-  void logAppliedAgain_afterForcing_doesNotConnectToOldMembers() throws Exception {
+  void logReplayed_afterForcing_doesNotConnectToOldMembers() throws Exception {
     writeUncommittedTail();
     open(forced(), _ -> {});
 
@@ -225,9 +225,9 @@ class ForcedMemberIT {
   }
 
   @Test
-  void newDirectory_forced_isFoundedAsUsual() throws Exception {
+  void newDirectory_forced_bootstrapsNormally() throws Exception {
     open(
         forced(),
-        files -> assertThat(files.recovery().recovered().last()).isEqualTo(new EntryId(1, 1)));
+        files -> assertThat(files.openedLog().recovered().last()).isEqualTo(new EntryId(1, 1)));
   }
 }

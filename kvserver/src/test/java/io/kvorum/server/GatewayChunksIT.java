@@ -34,14 +34,14 @@ class GatewayChunksIT {
   private static final String RESULT = "{\"result\":";
 
   @TempDir private Path directory;
-  private ServedMember member;
+  private RunningMember member;
   private KVBlockingStub kv;
   private Socket socket;
   private InputStream in;
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, builder -> builder.maxTxnOps(1000));
+    member = new RunningMember(directory, builder -> builder.maxTxnOps(1000));
     kv = KVGrpc.newBlockingStub(member.channel());
     socket = member.connect();
     socket.setSoTimeout(60_000);

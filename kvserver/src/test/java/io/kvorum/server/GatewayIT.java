@@ -38,12 +38,12 @@ class GatewayIT {
   private static final Pattern MOD_REVISION = Pattern.compile("\"mod_revision\":\"(\\d+)\"");
 
   @TempDir private Path directory;
-  private ServedMember member;
+  private RunningMember member;
   private KVBlockingStub kv;
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, builder -> builder.maxRequestBytes(8_000_000));
+    member = new RunningMember(directory, builder -> builder.maxRequestBytes(8_000_000));
     kv = KVGrpc.newBlockingStub(member.channel()).withMaxInboundMessageSize(8_000_000);
   }
 
@@ -63,7 +63,7 @@ class GatewayIT {
   }
 
   @Test
-  void key_writtenAndRead_hasTheFormOfEtcd() throws Exception {
+  void key_writtenAndRead_usesEtcdFormat() throws Exception {
     HttpResponse<String> put = member.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
     HttpResponse<String> range = member.post("/v3beta/kv/range", "{\"key\":\"YQ==\"}");
 
@@ -97,12 +97,12 @@ class GatewayIT {
         "/v3/auth/status|##|200|{}",
         "/v3/auth/status|{} and more|200|{}",
       })
-  void request_answered_hasTheStatusOfItsOutcome(
+  void request_completed_hasMatchingHttpStatus(
       String path, String json, int status, String expected) throws Exception {
-    HttpResponse<String> answer = member.post(path, json);
+    HttpResponse<String> response = member.post(path, json);
 
-    assertThat(answer.statusCode()).isEqualTo(status);
-    assertThat(withoutHeader(answer.body()).replaceAll("\"authRevision\":\"1\"", ""))
+    assertThat(response.statusCode()).isEqualTo(status);
+    assertThat(withoutHeader(response.body()).replaceAll("\"authRevision\":\"1\"", ""))
         .isEqualTo(expected.replace("\\n", "\n"));
   }
 
@@ -113,11 +113,11 @@ class GatewayIT {
   }
 
   @Test
-  void answerThatNeverComes_withATimeout_failsInTime() throws Exception {
-    HttpResponse<String> answer = member.post("/v3/watch", "{}", "Grpc-Timeout", "20m");
+  void blockedCall_withTimeout_failsOnTime() throws Exception {
+    HttpResponse<String> response = member.post("/v3/watch", "{}", "Grpc-Timeout", "20m");
 
-    assertThat(answer.statusCode()).isEqualTo(504);
-    assertThat(answer.body())
+    assertThat(response.statusCode()).isEqualTo(504);
+    assertThat(response.body())
         .isEqualTo("{\"error\":{\"code\":4,\"message\":\"context deadline exceeded\"}}\n");
     assertThat(member.post("/v3/watch", "{}", "Grpc-Timeout", "soon").body())
         .isEqualTo("{\"code\":3,\"message\":\"invalid grpc-timeout: soon\"}");
@@ -125,7 +125,7 @@ class GatewayIT {
 
   /// An error after the first response is sent as the last line.
   @Test
-  void keepAlives_sentInOneBody_areAnsweredInLines() throws Exception {
+  void keepAlives_sentInOneBody_getOneResponseLineEach() throws Exception {
     assertThat(member.post("/v3/lease/keepalive", "{\"ID\":7}\n{\"ID\":\"8\"}").body().lines())
         .extracting(GatewayIT::withoutHeader)
         .containsExactly("{\"result\":{\"ID\":\"7\"}}", "{\"result\":{\"ID\":\"8\"}}");
@@ -142,12 +142,12 @@ class GatewayIT {
             .setRangeEnd(ByteString.copyFromUtf8("l"))
             .build();
 
-    RangeResponse.Builder answer = RangeResponse.newBuilder();
+    RangeResponse.Builder response = RangeResponse.newBuilder();
     JsonFormat.parser()
-        .merge(member.post("/v3/kv/range", JsonFormat.printer().print(all)).body(), answer);
+        .merge(member.post("/v3/kv/range", JsonFormat.printer().print(all)).body(), response);
 
-    assertThat(answer.build()).isEqualTo(kv.range(all));
-    assertThat(answer.getKvsCount()).isEqualTo(50);
+    assertThat(response.build()).isEqualTo(kv.range(all));
+    assertThat(response.getKvsCount()).isEqualTo(50);
   }
 
   /// Watches the prefix `a` from the first revision. Returns the lines after the created response.
@@ -178,7 +178,7 @@ class GatewayIT {
 
   /// Unread events stay in the store instead of being buffered in memory.
   @Test
-  void watcher_readsNothingForAWhile_costsNoMemoryAndGetsAllEvents() throws Exception {
+  void stalledWatcher_usesNoMemoryAndGetsAllEvents() throws Exception {
     int events = 50;
     long before = PlatformDependent.usedDirectMemory();
     try (Socket socket = member.connect()) {

@@ -51,7 +51,7 @@ class GrpcHealthIT {
   private EmbeddedMember two;
 
   @BeforeEach
-  void choosePlaces() throws IOException {
+  void choosePorts() throws IOException {
     one = EmbeddedMember.in(directory, "one");
     two = EmbeddedMember.in(directory, "two");
   }
@@ -96,14 +96,14 @@ class GrpcHealthIT {
     return end;
   }
 
-  private CompletableFuture<KvorumServer> startElsewhere(EmbeddedMember member) {
+  private CompletableFuture<KvorumServer> startAsync(EmbeddedMember member) {
     CompletableFuture<KvorumServer> started = new CompletableFuture<>();
     Thread.ofPlatform()
         .start(
             () -> {
               try {
                 started.complete(member.start(List.of(one, two)));
-              } catch (StartFailure e) {
+              } catch (StartupException e) {
                 started.completeExceptionally(e);
               }
             });
@@ -111,8 +111,8 @@ class GrpcHealthIT {
   }
 
   @Test
-  void peerStopsAndThereIsNoLeader_isServingAndAnswersSerializableReads() throws Exception {
-    CompletableFuture<KvorumServer> peer = startElsewhere(two);
+  void peerStopsAndLeaderIsLost_isServingAndAllowsSerializableReads() throws Exception {
+    CompletableFuture<KvorumServer> peer = startAsync(two);
     try (KvorumServer _ = one.start(List.of(one, two))) {
       ManagedChannel channel = connect(one);
       var keys = KVGrpc.newBlockingStub(channel);
@@ -133,7 +133,7 @@ class GrpcHealthIT {
   }
 
   @Test
-  void defragmentationWithTheFeatureGate_isNotServingUntilItEnds() throws Exception {
+  void defragmentationWithFeatureGate_isNotServingUntilDone() throws Exception {
     Map<String, Boolean> gates = Map.of("StopGRPCServiceOnDefrag", true);
     try (KvorumServer _ = one.builder(List.of(one)).featureGates(gates).start()) {
       ManagedChannel channel = connect(one);
@@ -151,7 +151,7 @@ class GrpcHealthIT {
 
   /// A learner serves few request types, so health-checking clients should pick another member.
   @Test
-  void learner_doesNotTell() throws Exception {
+  void learner_rejectsHealthChecks() throws Exception {
     try (KvorumServer _ = one.start(List.of(one))) {
       var _ =
           ClusterGrpc.newBlockingStub(connect(one))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.Client;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,26 +36,26 @@ class HostNamesIT {
   static final class TlsCluster implements HostsFileJvm.Scenario {
     @Override
     public void run(Path directory) throws Exception {
-      TestAuthority authority = new TestAuthority(directory.resolve("certificates"));
-      TlsConfig.KeyPair keys = authority.issue("member", FIRST, "*.app_default", "127.0.0.1");
+      TestCa ca = new TestCa(directory.resolve("certificates"));
+      TlsConfig.KeyPair keys = ca.issue("member", FIRST, "*.app_default", "127.0.0.1");
       EmbeddedMember first = EmbeddedMember.in(directory, "first");
       EmbeddedMember second = EmbeddedMember.in(directory, "second");
       Map<String, List<URI>> cluster = new TreeMap<>();
       cluster.put("first", List.of(uri(FIRST, first.peerPort())));
 
-      var _ = start(first, FIRST, authority, keys, cluster);
-      try (Client client = client(authority, url(FIRST, first.clientPort()))) {
+      var _ = start(first, FIRST, ca, keys, cluster);
+      try (Client client = client(ca, url(FIRST, first.clientPort()))) {
         var _ = client.kv().put("key", "value").join();
         var _ = client.members().add(List.of(url(SECOND, second.peerPort()))).join();
       }
       cluster.put("second", List.of(uri(SECOND, second.peerPort())));
-      var _ = start(second, SECOND, authority, keys, cluster);
+      var _ = start(second, SECOND, ca, keys, cluster);
 
       String unknown = url("unknown_host", second.clientPort());
-      try (Client client = client(authority, unknown, url(SECOND, second.clientPort()))) {
+      try (Client client = client(ca, unknown, url(SECOND, second.clientPort()))) {
         assertThat(client.kv().get("key").join().getCount()).isEqualTo(1);
       }
-      try (Client client = client(authority, url(UNCERTIFIED, first.clientPort()))) {
+      try (Client client = client(ca, url(UNCERTIFIED, first.clientPort()))) {
         assertThatThrownBy(() -> client.kv().get("key").join())
             .hasMessageContaining("the server's certificate is not accepted")
             .hasMessageContaining(UNCERTIFIED);
@@ -65,10 +65,10 @@ class HostNamesIT {
     private static KvorumServer start(
         EmbeddedMember member,
         String host,
-        TestAuthority authority,
+        TestCa ca,
         TlsConfig.KeyPair keys,
         Map<String, List<URI>> cluster)
-        throws StartFailure {
+        throws StartupException {
       TlsOptions tls = TlsOptions.of(keys.certificate(), keys.key());
       return member
           .builder(List.of(member))
@@ -80,14 +80,14 @@ class HostNamesIT {
           .existingCluster(cluster.size() > 1)
           .electionTimeout(Duration.ofSeconds(1))
           .clientTls(tls)
-          .peerTls(tls.withTrustedCa(authority.certificate()))
+          .peerTls(tls.withTrustedCa(ca.certificate()))
           .start();
     }
 
-    private static Client client(TestAuthority authority, String... urls) {
+    private static Client client(TestCa ca, String... urls) {
       return Client.builder(urls)
           .callTimeout(Duration.ofSeconds(60))
-          .trustedAuthorities(authority.certificate())
+          .trustedCertificates(ca.certificate())
           .build();
     }
 

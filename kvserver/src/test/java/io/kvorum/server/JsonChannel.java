@@ -83,24 +83,24 @@ final class JsonChannel extends Channel implements AutoCloseable {
         try {
           socket = Optional.of(builder.buildAsync(URI.create("ws" + target), this).join());
         } catch (CompletionException e) {
-          end(
-              e.getCause() instanceof WebSocketHandshakeException refusal
-                  ? unknown(refusal.getResponse())
+          closeCall(
+              e.getCause() instanceof WebSocketHandshakeException rejection
+                  ? unknown(rejection.getResponse())
                   : Status.UNAVAILABLE.withCause(e));
         }
       }
     }
 
-    private void addHeaders(BiConsumer<String, String> adding) {
+    private void addHeaders(BiConsumer<String, String> addHeader) {
       for (String name : headers.keys()) {
         String value = headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
-        adding.accept("Grpc-Metadata-" + name, Objects.requireNonNull(value));
+        addHeader.accept("Grpc-Metadata-" + name, Objects.requireNonNull(value));
       }
     }
 
     /// Returns the status a client reports for a non-JSON response.
-    private static Status unknown(HttpResponse<?> answer) {
-      return Status.UNKNOWN.withDescription("HTTP " + answer.statusCode());
+    private static Status unknown(HttpResponse<?> response) {
+      return Status.UNKNOWN.withDescription("HTTP " + response.statusCode());
     }
 
     @Override
@@ -123,21 +123,21 @@ final class JsonChannel extends Channel implements AutoCloseable {
         var _ =
             client
                 .sendAsync(post.build(), HttpResponse.BodyHandlers.ofString())
-                .thenAccept(this::answered)
+                .thenAccept(this::onResponse)
                 .exceptionally(
                     failure -> {
-                      end(Status.UNAVAILABLE.withCause(failure));
+                      closeCall(Status.UNAVAILABLE.withCause(failure));
                       return null;
                     });
       }
     }
 
-    private void answered(HttpResponse<String> answer) {
-      if (answer.statusCode() == 200) {
-        respond(answer.body());
-        end(Status.OK);
+    private void onResponse(HttpResponse<String> response) {
+      if (response.statusCode() == 200) {
+        respond(response.body());
+        closeCall(Status.OK);
       } else {
-        end(answer.body().startsWith("{") ? error(answer.body()) : unknown(answer));
+        closeCall(response.body().startsWith("{") ? error(response.body()) : unknown(response));
       }
     }
 
@@ -149,7 +149,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
         if (line.indexOf("{\"result\"") == 0) {
           respond(json);
         } else {
-          end(error(json));
+          closeCall(error(json));
         }
         line.setLength(0);
       }
@@ -161,17 +161,17 @@ final class JsonChannel extends Channel implements AutoCloseable {
       var marshaller = (PrototypeMarshaller<A>) method.getResponseMarshaller();
       Message prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
       @SuppressWarnings("unchecked") // the prototype has the type of the responses
-      A response = (A) parsed(json, prototype.newBuilderForType());
+      A response = (A) parse(json, prototype.newBuilderForType());
       executor.execute(() -> listener.onMessage(response));
     }
 
     private static Status error(String json) {
-      Struct error = (Struct) parsed(json, Struct.newBuilder());
+      Struct error = (Struct) parse(json, Struct.newBuilder());
       return Status.fromCodeValue((int) error.getFieldsOrThrow("code").getNumberValue())
           .withDescription(error.getFieldsOrThrow("message").getStringValue());
     }
 
-    private static Message parsed(String json, Message.Builder message) {
+    private static Message parse(String json, Message.Builder message) {
       try {
         JsonFormat.parser().merge(json, message);
         return message.build();
@@ -180,7 +180,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
       }
     }
 
-    private void end(Status status) {
+    private void closeCall(Status status) {
       executor.execute(() -> listener.onClose(status, new Metadata()));
     }
 

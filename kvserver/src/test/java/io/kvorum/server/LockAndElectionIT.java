@@ -61,13 +61,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the `Lock` and `Election` services on a real member (spec/api.md §3.8). Leases 1 to 4
 /// belong to four clients.
 class LockAndElectionIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ByteString NAME = ByteString.copyFromUtf8("shared");
   private static final ByteString QUEUE = ByteString.copyFromUtf8("shared/");
   private static final ByteString QUEUE_END = ByteString.copyFromUtf8("shared0");
 
   @TempDir private Path directory;
-  private ServedMember member;
+  private RunningMember member;
   private KVBlockingStub kv;
   private LeaseBlockingStub leases;
   private LockBlockingStub locks;
@@ -75,7 +75,7 @@ class LockAndElectionIT {
 
   @BeforeEach
   void start() throws Exception {
-    member = new ServedMember(directory, builder -> builder.bcryptCost(4));
+    member = new RunningMember(directory, builder -> builder.bcryptCost(4));
     kv = KVGrpc.newBlockingStub(member.channel());
     leases = LeaseGrpc.newBlockingStub(member.channel());
     locks = LockGrpc.newBlockingStub(member.channel());
@@ -110,7 +110,7 @@ class LockAndElectionIT {
     return LeaderRequest.newBuilder().setName(NAME).build();
   }
 
-  private static <A> CompletableFuture<A> later(Supplier<A> call) {
+  private static <A> CompletableFuture<A> async(Supplier<A> call) {
     return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
   }
 
@@ -136,24 +136,24 @@ class LockAndElectionIT {
   }
 
   private static void awaitKeys(KVBlockingStub reader, String... expected) throws Exception {
-    long begunNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     while (!keys(reader).equals(List.of(expected))) {
-      assertThat(System.nanoTime() - begunNanos).isLessThan(PATIENCE.toNanos());
+      assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       TimeUnit.MILLISECONDS.sleep(5);
     }
   }
 
   private static <A> A result(CompletableFuture<A> call) {
-    assertThat(call).succeedsWithin(PATIENCE);
+    assertThat(call).succeedsWithin(TIMEOUT);
     return call.join();
   }
 
   @Test
-  void threeClients_lockTheSame_getItInTheOrderOfArrival() throws Exception {
+  void threeClients_contendForLock_acquireInFifoOrder() throws Exception {
     LockResponse first = locks.lock(lock(3));
-    CompletableFuture<LockResponse> second = later(() -> locks.lock(lock(1)));
+    CompletableFuture<LockResponse> second = async(() -> locks.lock(lock(1)));
     awaitKeys(kv, "shared/1", "shared/3");
-    CompletableFuture<LockResponse> third = later(() -> locks.lock(lock(2)));
+    CompletableFuture<LockResponse> third = async(() -> locks.lock(lock(2)));
     awaitKeys(kv, "shared/1", "shared/2", "shared/3");
 
     assertThat(first.getKey().toStringUtf8()).isEqualTo("shared/3");
@@ -167,9 +167,9 @@ class LockAndElectionIT {
   }
 
   @Test
-  void callCancelled_whileItWaits_leavesTheQueue() throws Exception {
+  void callCanceled_whileWaiting_leavesQueue() throws Exception {
     var _ = locks.lock(lock(1));
-    Context.CancellableContext call = begin(lock(2));
+    Context.CancellableContext call = startLockCall(lock(2));
     awaitKeys(kv, "shared/1", "shared/2");
 
     call.cancel(null);
@@ -179,11 +179,11 @@ class LockAndElectionIT {
 
   /// Makes a call that is canceled with the context.
   @Test
-  void callCancelled_whileItsKeyIsBeingWritten_stillDeletesIt() throws Exception {
+  void callCanceled_whileKeyIsBeingWritten_stillDeletesIt() throws Exception {
     var _ = locks.lock(lock(1));
 
     for (int i = 0; i < 50; i++) {
-      Context.CancellableContext call = begin(lock(2));
+      Context.CancellableContext call = startLockCall(lock(2));
       var _ = queue(); // the member has received the call
       call.cancel(null);
       var _ = kv.put(PutRequest.newBuilder().setKey(NAME).build()); // and has applied its write
@@ -192,20 +192,22 @@ class LockAndElectionIT {
     }
   }
 
-  private Context.CancellableContext begin(LockRequest request) {
+  private Context.CancellableContext startLockCall(LockRequest request) {
     Context.CancellableContext call = Context.current().withCancellation();
     call.run(
-        () -> LockGrpc.newStub(member.channel()).lock(request, new Answers<>(new ArrayList<>())));
+        () ->
+            LockGrpc.newStub(member.channel())
+                .lock(request, new ResponseCollector<>(new ArrayList<>())));
     return call;
   }
 
   /// Only the watch can detect this: neither the predecessor nor the client does anything.
   @Test
-  void leaseRevoked_whileItsCallWaits_endsTheCallAtOnce() throws Exception {
+  void leaseRevoked_whileCallWaits_failsCallImmediately() throws Exception {
     var _ = locks.lock(lock(1));
-    CompletableFuture<Status> waiting = later(() -> failureOf(() -> locks.lock(lock(2))));
+    CompletableFuture<Status> waiting = async(() -> failureOf(() -> locks.lock(lock(2))));
     CompletableFuture<Status> candidate =
-        later(() -> failureOf(() -> elections.campaign(campaign(3, "me"))));
+        async(() -> failureOf(() -> elections.campaign(campaign(3, "me"))));
     awaitKeys(kv, "shared/1", "shared/2", "shared/3");
 
     var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(2).build());
@@ -217,7 +219,7 @@ class LockAndElectionIT {
   }
 
   @Test
-  void requestsThatCannotWork_refused_haveEtcdsTextsAndNoCodes() {
+  void invalidRequests_failWithEtcdMessagesAndNoCodes() {
     assertThat(
             List.of(
                 failureOf(() -> locks.lock(lock(99))),
@@ -236,7 +238,7 @@ class LockAndElectionIT {
   }
 
   @Test
-  void leader_speaksAndResigns_untilItsTermIsOver() {
+  void leader_canProclaimAndResign_onlyWhileLeading() {
     CampaignResponse won = elections.campaign(campaign(1, "first"));
     var _ = elections.campaign(campaign(1, "second"));
     assertThat(elections.leader(leader()).getKv().getValue().toStringUtf8()).isEqualTo("second");
@@ -258,11 +260,11 @@ class LockAndElectionIT {
   }
 
   @Test
-  void observer_hearsOfEveryLeaderAndValue_howeverShort() throws Exception {
+  void observer_seesEveryLeaderAndValue_evenShortLivedOnes() throws Exception {
     CampaignResponse before = elections.campaign(campaign(4, "before"));
-    BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
-    ElectionGrpc.newStub(member.channel()).observe(leader(), new Answers<>(arrived));
-    assertThat(nextValue(arrived)).isEqualTo("before");
+    BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+    ElectionGrpc.newStub(member.channel()).observe(leader(), new ResponseCollector<>(received));
+    assertThat(nextValue(received)).isEqualTo("before");
     var _ = elections.resign(ResignRequest.newBuilder().setLeader(before.getLeader()).build());
 
     List<String> expected = new ArrayList<>();
@@ -279,24 +281,24 @@ class LockAndElectionIT {
     }
 
     for (String value : expected) {
-      assertThat(nextValue(arrived)).isEqualTo(value);
+      assertThat(nextValue(received)).isEqualTo(value);
     }
   }
 
-  private static String nextValue(BlockingQueue<Object> arrived) throws InterruptedException {
-    Object next = Objects.requireNonNull(arrived.poll(60, TimeUnit.SECONDS), "no answer");
+  private static String nextValue(BlockingQueue<Object> received) throws InterruptedException {
+    Object next = Objects.requireNonNull(received.poll(60, TimeUnit.SECONDS), "no answer");
     return ((LeaderResponse) next).getKv().getValue().toStringUtf8();
   }
 
   /// The first call's connection breaks, and its member notices late.
   @Test
-  void callCancelled_whenAnotherWithTheSameLeaseHasCome_leavesTheKeyToIt() throws Exception {
+  void callCanceled_afterRetryWithSameLease_leavesKeyForRetry() throws Exception {
     LockResponse held = locks.lock(lock(1));
-    Context.CancellableContext early = begin(lock(2));
+    Context.CancellableContext early = startLockCall(lock(2));
     awaitKeys(kv, "shared/1", "shared/2");
-    CompletableFuture<LockResponse> late = later(() -> locks.lock(lock(2)));
+    CompletableFuture<LockResponse> late = async(() -> locks.lock(lock(2)));
     awaitVersion("shared/2", 2);
-    Context.CancellableContext last = begin(lock(3));
+    Context.CancellableContext last = startLockCall(lock(3));
     awaitKeys(kv, "shared/1", "shared/2", "shared/3");
 
     early.cancel(null);
@@ -309,20 +311,20 @@ class LockAndElectionIT {
 
   private void awaitVersion(String key, long version) throws InterruptedException {
     RangeRequest request = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-    long begunNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
     while (kv.range(request).getKvs(0).getVersion() != version) {
-      assertThat(System.nanoTime() - begunNanos).isLessThan(PATIENCE.toNanos());
+      assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       TimeUnit.MILLISECONDS.sleep(5);
     }
   }
 
   /// The token was valid when the call presented it.
   @Test
-  void tokenEnds_whileItsCallWaits_theCallStillGetsTheLock() throws Exception {
-    AuthBlockingStub root = withUsers();
+  void tokenInvalidated_whileCallWaits_callStillAcquiresLock() throws Exception {
+    AuthBlockingStub root = enableAuth();
     LockResponse held = as("root", locks).lock(lock(1));
-    Metadata token = login("alice");
-    CompletableFuture<LockResponse> waiting = later(() -> with(token, locks).lock(lock(2)));
+    Metadata token = authenticate("alice");
+    CompletableFuture<LockResponse> waiting = async(() -> with(token, locks).lock(lock(2)));
     awaitKeys(as("root", kv), "shared/1", "shared/2");
 
     var _ = root.authDisable(AuthDisableRequest.getDefaultInstance());
@@ -337,11 +339,11 @@ class LockAndElectionIT {
 
   /// Otherwise the lock would be unavailable until the lease expires.
   @Test
-  void rightTaken_whileItsCallWaits_theCallFailsAndItsKeyIsDeleted() throws Exception {
-    AuthBlockingStub root = withUsers();
+  void permissionRevoked_whileCallWaits_callFailsAndKeyIsDeleted() throws Exception {
+    AuthBlockingStub root = enableAuth();
     LockResponse held = as("root", locks).lock(lock(1));
     CompletableFuture<Status> waiting =
-        later(() -> failureOf(() -> as("alice", locks).lock(lock(2))));
+        async(() -> failureOf(() -> as("alice", locks).lock(lock(2))));
     awaitKeys(as("root", kv), "shared/1", "shared/2");
 
     var _ =
@@ -356,7 +358,7 @@ class LockAndElectionIT {
   }
 
   /// Enables auth and lets Alice use the lock.
-  private AuthBlockingStub withUsers() {
+  private AuthBlockingStub enableAuth() {
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel());
     for (String name : List.of("root", "alice")) {
       var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
@@ -383,14 +385,14 @@ class LockAndElectionIT {
   }
 
   private <S extends AbstractStub<S>> S as(String user, S stub) {
-    return with(login(user), stub);
+    return with(authenticate(user), stub);
   }
 
   private static <S extends AbstractStub<S>> S with(Metadata token, S stub) {
     return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(token));
   }
 
-  private Metadata login(String user) {
+  private Metadata authenticate(String user) {
     Metadata headers = new Metadata();
     headers.put(
         Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
@@ -401,15 +403,15 @@ class LockAndElectionIT {
   }
 
   /// Collects a call's responses and its error, if any.
-  private record Answers<A>(Collection<Object> arrived) implements StreamObserver<A> {
+  private record ResponseCollector<A>(Collection<Object> received) implements StreamObserver<A> {
     @Override
-    public void onNext(A answer) {
-      arrived.add(answer);
+    public void onNext(A response) {
+      received.add(response);
     }
 
     @Override
     public void onError(Throwable failure) {
-      arrived.add(failure);
+      received.add(failure);
     }
 
     @Override

@@ -25,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// Starts and stops members inside a long-lived process. No failure may leak a thread, file, lock
 /// or socket.
 class MemberLifecycleIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /// Process-wide threads owned by Netty, gRPC and the JDK. The JDK has more in other thread
   /// groups.
-  private static final List<String> OF_THE_PROCESS =
+  private static final List<String> SHARED_THREADS =
       List.of("globalEventExecutor", "grpc-", "ForkJoinPool", "CompletableFuture");
 
   @TempDir private Path directory;
@@ -41,23 +41,23 @@ class MemberLifecycleIT {
   }
 
   @AfterEach
-  void noFileIsLeftOpen() throws IOException {
+  void assertNoLeakedFiles() throws IOException {
     assertThat(openFiles()).noneMatch(file -> file.startsWith(directory.toString()));
     assertThat(member.halts()).isEmpty();
   }
 
-  private Member start() throws StartFailure {
-    return start(new Lifetime(_ -> member.halts().add(1), () -> member.halts().add(0)));
+  private Member start() throws StartupException {
+    return start(new Lifecycle(_ -> member.halts().add(1), () -> member.halts().add(0)));
   }
 
-  private Member start(Lifetime lifetime) throws StartFailure {
-    return Member.start(member.config(List.of(member)), lifetime);
+  private Member start(Lifecycle lifecycle) throws StartupException {
+    return Member.start(member.config(List.of(member)), lifecycle);
   }
 
   /// The process's threads and the number of event loops with native handles.
-  private record Holdings(Set<Thread> threads, long eventLoops) {
-    static Holdings now() throws IOException {
-      return new Holdings(
+  private record ResourceSnapshot(Set<Thread> threads, long eventLoops) {
+    static ResourceSnapshot now() throws IOException {
+      return new ResourceSnapshot(
           liveThreads(), openFiles().stream().filter(file -> file.endsWith("[eventpoll]")).count());
     }
   }
@@ -66,7 +66,7 @@ class MemberLifecycleIT {
     ThreadGroup own = Thread.currentThread().getThreadGroup();
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> own.equals(thread.getThreadGroup()))
-        .filter(thread -> OF_THE_PROCESS.stream().noneMatch(thread.getName()::contains))
+        .filter(thread -> SHARED_THREADS.stream().noneMatch(thread.getName()::contains))
         .collect(Collectors.toSet());
   }
 
@@ -83,15 +83,15 @@ class MemberLifecycleIT {
     return open;
   }
 
-  private static void assertNothingIsLeftSince(Holdings before) throws Exception {
-    assertThreadsHaveEndedSince(before.threads());
-    assertThat(Holdings.now().eventLoops()).isLessThanOrEqualTo(before.eventLoops());
+  private static void assertNoLeaksSince(ResourceSnapshot before) throws Exception {
+    assertNoNewThreadsSince(before.threads());
+    assertThat(ResourceSnapshot.now().eventLoops()).isLessThanOrEqualTo(before.eventLoops());
   }
 
-  private static void assertThreadsHaveEndedSince(Set<Thread> before) throws InterruptedException {
+  private static void assertNoNewThreadsSince(Set<Thread> before) throws InterruptedException {
     for (Thread thread : liveThreads()) {
       if (!before.contains(thread)) {
-        assertThat(thread.join(PATIENCE)).as("%s exits", thread).isTrue();
+        assertThat(thread.join(TIMEOUT)).as("%s exits", thread).isTrue();
       }
     }
   }
@@ -105,12 +105,12 @@ class MemberLifecycleIT {
   }
 
   /// Injects a fault at the given component, counting from 1.
-  private final class FaultyLifetime extends Lifetime {
+  private final class FaultyLifecycle extends Lifecycle {
     private final Fault fault;
     private final int faulty;
-    private int parts;
+    private int components;
 
-    FaultyLifetime(Fault fault, int faulty) {
+    FaultyLifecycle(Fault fault, int faulty) {
       super(_ -> member.halts().add(1), () -> member.halts().add(0));
       this.fault = fault;
       this.faulty = faulty;
@@ -118,8 +118,8 @@ class MemberLifecycleIT {
 
     @Override
     <T extends AutoCloseable> T add(T part) {
-      parts++;
-      boolean isFaulty = parts == faulty;
+      components++;
+      boolean isFaulty = components == faulty;
       super.add(
           () -> {
             part.close();
@@ -135,40 +135,40 @@ class MemberLifecycleIT {
   }
 
   /// Starts and stops a member without faults and returns its number of components.
-  private int countParts() throws StartFailure {
-    FaultyLifetime lifetime = new FaultyLifetime(Fault.NONE, 0);
+  private int countComponents() throws StartupException {
+    FaultyLifecycle lifetime = new FaultyLifecycle(Fault.NONE, 0);
     start(lifetime).close();
-    return lifetime.parts;
+    return lifetime.components;
   }
 
   @Test
-  void start_failsAfterEachPartInTurn_leavesNothing() throws Exception {
-    int parts = countParts();
-    Holdings before = Holdings.now();
+  void start_failsAfterEachComponent_leaksNothing() throws Exception {
+    int components = countComponents();
+    ResourceSnapshot before = ResourceSnapshot.now();
 
-    for (int part = 1; part <= parts; part++) {
-      FaultyLifetime lifetime = new FaultyLifetime(Fault.START, part);
+    for (int part = 1; part <= components; part++) {
+      FaultyLifecycle lifetime = new FaultyLifecycle(Fault.START, part);
       assertThatThrownBy(() -> start(lifetime)).hasMessageStartingWith("cannot go on after");
-      assertNothingIsLeftSince(before);
+      assertNoLeaksSince(before);
     }
   }
 
   @Test
-  void close_eachPartFailsInTurn_closesAllOthers() throws Exception {
-    int parts = countParts();
-    Holdings before = Holdings.now();
+  void close_eachComponentFails_closesAllOthers() throws Exception {
+    int components = countComponents();
+    ResourceSnapshot before = ResourceSnapshot.now();
 
-    for (int part = 1; part <= parts; part++) {
-      Member running = start(new FaultyLifetime(Fault.CLOSE, part));
+    for (int part = 1; part <= components; part++) {
+      Member running = start(new FaultyLifecycle(Fault.CLOSE, part));
       assertThatThrownBy(running::close)
           .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
-      assertNothingIsLeftSince(before);
+      assertNoLeaksSince(before);
     }
   }
 
   @Test
-  void clientPortIsTaken_started_leavesNothing() throws Exception {
-    countParts();
+  void clientPortInUse_started_leaksNothing() throws Exception {
+    countComponents();
 
     try (ServerSocket _ = new ServerSocket(member.clientPort())) {
       assertStartFails(String.valueOf(member.clientPort()));
@@ -176,8 +176,8 @@ class MemberLifecycleIT {
   }
 
   @Test
-  void peerPortIsTaken_started_leavesNothing() throws Exception {
-    countParts();
+  void peerPortInUse_started_leaksNothing() throws Exception {
+    countComponents();
 
     try (ServerSocket _ = new ServerSocket(member.peerPort())) {
       assertStartFails(String.valueOf(member.peerPort()));
@@ -185,7 +185,7 @@ class MemberLifecycleIT {
   }
 
   @Test
-  void dataDirectoryIsInUse_started_leavesTheOtherMemberAlone() throws Exception {
+  void dataDirectoryInUse_started_doesNotAffectOtherMember() throws Exception {
     try (Member _ = start()) {
       assertStartFails(member.data().toString());
     }
@@ -193,44 +193,46 @@ class MemberLifecycleIT {
 
   /// An embedding process can give up waiting for the other members.
   @Test
-  void otherMemberIsAbsent_startIsInterrupted_leavesNothing() throws Exception {
+  void otherMemberAbsent_startInterrupted_leaksNothing() throws Exception {
     EmbeddedMember joining = EmbeddedMember.in(directory, "joining");
     EmbeddedMember absent = EmbeddedMember.in(directory, "absent");
     Set<Thread> before = liveThreads();
 
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    try (ServerSocket dialled = new ServerSocket(absent.peerPort())) {
+    try (ServerSocket listener = new ServerSocket(absent.peerPort())) {
       Thread starter =
           Thread.ofPlatform()
               .start(
                   () ->
                       failure.complete(
                           catchThrowable(() -> joining.start(List.of(joining, absent)))));
-      while (asksOverHttp(dialled)) {
+      while (receivesHttpRequest(listener)) {
         // It first asks over HTTP whether the cluster already knows it, then sends Raft messages.
       }
       starter.interrupt();
 
-      assertThat(failure.get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
-          .isInstanceOf(StartFailure.class)
+      assertThat(failure.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+          .isInstanceOf(StartupException.class)
           .hasMessage("interrupted while joining the cluster");
     }
 
-    assertThreadsHaveEndedSince(before);
+    assertNoNewThreadsSince(before);
     assertThat(joining.halts()).isEmpty();
   }
 
-  private static boolean asksOverHttp(ServerSocket dialled) throws IOException {
-    try (Socket connection = dialled.accept()) {
+  private static boolean receivesHttpRequest(ServerSocket listener) throws IOException {
+    try (Socket connection = listener.accept()) {
       return connection.getInputStream().read() == 'G';
     }
   }
 
   private void assertStartFails(String where) throws Exception {
-    Holdings before = Holdings.now();
+    ResourceSnapshot before = ResourceSnapshot.now();
 
-    assertThatThrownBy(() -> start()).isInstanceOf(StartFailure.class).hasMessageContaining(where);
+    assertThatThrownBy(() -> start())
+        .isInstanceOf(StartupException.class)
+        .hasMessageContaining(where);
 
-    assertNothingIsLeftSince(before);
+    assertNoLeaksSince(before);
   }
 }

@@ -48,7 +48,7 @@ class MemberMetricsIT {
 
   /// Counters that need not change here: the member is healthy and standalone, never fsyncs, and is
   /// not defragmented or backed up.
-  private static final Set<String> MAY_STAY_THE_SAME =
+  private static final Set<String> IDLE_COUNTERS =
       Set.of(
           "etcd_debugging_server_lease_expired_total",
           "etcd_disk_backend_defrag_duration_seconds_count",
@@ -66,7 +66,7 @@ class MemberMetricsIT {
           "kvorum_client_rejections_total");
 
   /// Metrics that are monotonic but typed as gauges, as in etcd.
-  private static final Set<String> RISING_GAUGES =
+  private static final Set<String> MONOTONIC_GAUGES =
       Set.of(
           "etcd_debugging_mvcc_compact_revision",
           "etcd_debugging_mvcc_current_revision",
@@ -76,14 +76,14 @@ class MemberMetricsIT {
           "etcd_server_proposals_committed_total");
 
   @TempDir private Path directory;
-  private ServedMember served;
+  private RunningMember served;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
     // A write that outlasts the election timeout would fail the health checks.
     served =
-        new ServedMember(
+        new RunningMember(
             directory,
             builder -> builder.extensiveMetrics(true).electionTimeout(Duration.ofSeconds(10)));
     channel = served.channel();
@@ -95,8 +95,8 @@ class MemberMetricsIT {
   }
 
   @Test
-  void memberInUse_scraped_hasAllThatTheSpecificationLists() throws Exception {
-    useEverything();
+  void activeMember_scraped_exposesAllSpecifiedMetrics() throws Exception {
+    sendAllRequestTypes();
     List<String> lines = served.get("/metrics").lines().toList();
     Map<String, String> types = new TreeMap<>();
     for (String line : lines) {
@@ -106,10 +106,10 @@ class MemberMetricsIT {
       }
     }
 
-    Map<String, String> listed = listed();
+    Map<String, String> specifiedMetrics = specifiedMetrics();
 
-    assertThat(listed).hasSizeGreaterThan(60);
-    assertThat(types).containsAllEntriesOf(listed);
+    assertThat(specifiedMetrics).hasSizeGreaterThan(60);
+    assertThat(types).containsAllEntriesOf(specifiedMetrics);
     assertThat(lines)
         .contains(
             "etcd_cluster_version{cluster_version=\"3.7\"} 1",
@@ -119,7 +119,7 @@ class MemberMetricsIT {
 
   /// Returns the types of the metrics in spec/operations.md §3.1 and §3.2, except peer metrics,
   /// because this member has no peers.
-  private static Map<String, String> listed() throws IOException {
+  private static Map<String, String> specifiedMetrics() throws IOException {
     String page = Files.readString(Path.of("..", "docs", "spec", "operations.md"));
     Map<String, String> types = new TreeMap<>();
     String tables = page.substring(page.indexOf("### 3.1"), page.indexOf("### 3.3"));
@@ -144,19 +144,19 @@ class MemberMetricsIT {
   }
 
   @Test
-  void memberInUse_garbageIsCollectedBetweenScrapes_allCountersStillRise() throws Exception {
-    useEverything();
+  void activeMember_gcBetweenScrapes_allCountersStillIncrease() throws Exception {
+    sendAllRequestTypes();
     Scrape before = scrape();
 
     collectGarbage();
-    useEverything();
+    sendAllRequestTypes();
     Scrape after = scrape();
 
     assertThat(after.samples().keySet()).containsAll(before.samples().keySet());
     assertThat(after.samples()).doesNotContainValue(Double.NaN);
     Set<String> unchanged = new TreeSet<>(before.counters());
     unchanged.removeIf(counter -> after.total(counter) > before.total(counter));
-    assertThat(unchanged).isSubsetOf(MAY_STAY_THE_SAME);
+    assertThat(unchanged).isSubsetOf(IDLE_COUNTERS);
   }
 
   /// Blocks until all weakly reachable objects have been collected.
@@ -168,8 +168,8 @@ class MemberMetricsIT {
   }
 
   /// Sends every kind of request, each with an effect.
-  private void useEverything() throws Exception {
-    Received<WatchResponse> watched = new Received<>();
+  private void sendAllRequestTypes() throws Exception {
+    MessageCollector<WatchResponse> watched = new MessageCollector<>();
     StreamObserver<WatchRequest> watch = WatchGrpc.newStub(channel).watch(watched);
     watch.onNext(
         WatchRequest.newBuilder()
@@ -192,7 +192,7 @@ class MemberMetricsIT {
     var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build());
     var _ =
         kv.compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
-    useLeases();
+    sendLeaseRequests();
     var maintenance = MaintenanceGrpc.newBlockingStub(channel);
     var _ = maintenance.hash(HashRequest.getDefaultInstance());
     var _ = maintenance.hashKV(HashKVRequest.getDefaultInstance());
@@ -200,10 +200,10 @@ class MemberMetricsIT {
     var _ = served.get("/readyz");
   }
 
-  private void useLeases() throws Exception {
+  private void sendLeaseRequests() throws Exception {
     var leases = LeaseGrpc.newBlockingStub(channel);
     long lease = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()).getID();
-    Received<LeaseKeepAliveResponse> renewed = new Received<>();
+    MessageCollector<LeaseKeepAliveResponse> renewed = new MessageCollector<>();
     StreamObserver<LeaseKeepAliveRequest> keepAlives =
         LeaseGrpc.newStub(channel).leaseKeepAlive(renewed);
     keepAlives.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
@@ -213,7 +213,7 @@ class MemberMetricsIT {
   }
 
   /// Collects the messages of one stream.
-  private static final class Received<M> implements StreamObserver<M> {
+  private static final class MessageCollector<M> implements StreamObserver<M> {
     private final BlockingQueue<M> messages = new LinkedBlockingQueue<>();
 
     M next() throws InterruptedException {
@@ -247,7 +247,7 @@ class MemberMetricsIT {
 
   private Scrape scrape() throws Exception {
     Map<String, Double> samples = new TreeMap<>();
-    Set<String> counters = new TreeSet<>(RISING_GAUGES);
+    Set<String> counters = new TreeSet<>(MONOTONIC_GAUGES);
     for (String line : served.get("/metrics").lines().toList()) {
       String[] words = line.split(" ", -1);
       if (line.startsWith("# TYPE ") && words[3].equals("counter")) {

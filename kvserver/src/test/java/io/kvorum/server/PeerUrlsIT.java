@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -47,7 +47,7 @@ class PeerUrlsIT {
     return member.builder(List.of(member));
   }
 
-  private void start(EmbeddedMember member, KvorumServerBuilder builder) throws StartFailure {
+  private void start(EmbeddedMember member, KvorumServerBuilder builder) throws StartupException {
     running.put(member, builder.start());
   }
 
@@ -82,7 +82,7 @@ class PeerUrlsIT {
     }
   }
 
-  private static String deadUrl() throws IOException {
+  private static String unreachableUrl() throws IOException {
     return "http://127.0.0.1:" + Ports.free();
   }
 
@@ -91,9 +91,9 @@ class PeerUrlsIT {
   }
 
   @Test
-  void memberAtADeadUrl_takesPartInACluster() throws Exception {
+  void memberWithUnreachableUrl_participatesInCluster() throws Exception {
     EmbeddedMember hidden = EmbeddedMember.in(directory, "hidden");
-    String dead = deadUrl();
+    String dead = unreachableUrl();
     var initial =
         Map.ofEntries(
             entry(first, first.peerUrl()), entry(second, second.peerUrl()), entry(hidden, dead));
@@ -115,10 +115,10 @@ class PeerUrlsIT {
   }
 
   @Test
-  void memberAtADeadUrl_joins_getsTheDataAsASnapshot() throws Exception {
+  void memberWithUnreachableUrl_joins_receivesSnapshot() throws Exception {
     start(first, builder(first));
     put(first, "old");
-    String dead = deadUrl();
+    String dead = unreachableUrl();
     try (Client client = clientOf(first)) {
       var _ = client.members().add(List.of(dead)).join();
     }
@@ -136,32 +136,32 @@ class PeerUrlsIT {
   }
 
   @Test
-  void encryptedUrls_memberJoins_getsTheData() throws Exception {
+  void tlsUrls_memberJoins_receivesData() throws Exception {
     joinAt(encrypted(first.peerPort()), encrypted(second.peerPort()));
   }
 
   @Test
-  void encryptedSocketFiles_memberJoins_getsTheData() throws Exception {
+  void tlsUnixSockets_memberJoins_receivesData() throws Exception {
     joinAt("unixs://" + directory.resolve("a.sock"), "unixs://" + directory.resolve("b.sock"));
   }
 
-  private void joinAt(String ofFirst, String ofSecond) throws Exception {
+  private void joinAt(String firstUrl, String secondUrl) throws Exception {
     TlsOptions certificates = certificates();
     start(
         first,
-        atUrl(first, ofFirst)
+        flagsForUrl(first, firstUrl)
             .peerTls(certificates)
-            .initialCluster(Map.ofEntries(entry(first, ofFirst))));
+            .initialCluster(Map.ofEntries(entry(first, firstUrl))));
     put(first, "old");
     try (Client client = clientOf(first)) {
-      var _ = client.members().add(List.of(ofSecond)).join();
+      var _ = client.members().add(List.of(secondUrl)).join();
     }
 
     start(
         second,
-        atUrl(second, ofSecond)
+        flagsForUrl(second, secondUrl)
             .peerTls(certificates)
-            .initialCluster(Map.ofEntries(entry(first, ofFirst), entry(second, ofSecond)))
+            .initialCluster(Map.ofEntries(entry(first, firstUrl), entry(second, secondUrl)))
             .existingCluster(true));
 
     assertThat(get(second)).isEqualTo("old");
@@ -171,22 +171,27 @@ class PeerUrlsIT {
   }
 
   @Test
-  void membersThatMakeTheirCertificates_formACluster() throws Exception {
-    String ofFirst = encrypted(first.peerPort());
-    String ofSecond = encrypted(second.peerPort());
-    var initial = Map.ofEntries(entry(first, ofFirst), entry(second, ofSecond));
+  void autoTlsMembers_formCluster() throws Exception {
+    String firstUrl = encrypted(first.peerPort());
+    String secondUrl = encrypted(second.peerPort());
+    var initial = Map.ofEntries(entry(first, firstUrl), entry(second, secondUrl));
 
     startTogether(
         Map.of(
-            first, atUrl(first, ofFirst).peerTls(TlsOptions.selfSigned()).initialCluster(initial),
+            first,
+                flagsForUrl(first, firstUrl)
+                    .peerTls(TlsOptions.selfSigned())
+                    .initialCluster(initial),
             second,
-                atUrl(second, ofSecond).peerTls(TlsOptions.selfSigned()).initialCluster(initial)));
+                flagsForUrl(second, secondUrl)
+                    .peerTls(TlsOptions.selfSigned())
+                    .initialCluster(initial)));
 
     put(first, "value");
     assertThat(get(second)).isEqualTo("value");
   }
 
-  private static KvorumServerBuilder atUrl(EmbeddedMember member, String peerUrl) {
+  private static KvorumServerBuilder flagsForUrl(EmbeddedMember member, String peerUrl) {
     return builder(member).listenPeerUrls(URI.create(peerUrl));
   }
 
@@ -200,7 +205,7 @@ class PeerUrlsIT {
 
   /// Restarts the members and changes their URLs one at a time.
   @Test
-  void runningCluster_isSwitchedToEncryptedUrls() throws Exception {
+  void runningCluster_migratesToTlsUrls() throws Exception {
     List<EmbeddedMember> both = List.of(first, second);
     startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
     TlsOptions certificates = certificates();
@@ -220,7 +225,7 @@ class PeerUrlsIT {
     encrypted.forEach(PeerUrlsIT::changeUrls);
     for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
       stop(one.getKey());
-      start(one.getKey(), atUrl(one.getKey(), one.getValue()).peerTls(certificates));
+      start(one.getKey(), flagsForUrl(one.getKey(), one.getValue()).peerTls(certificates));
     }
 
     put(first, "encrypted");
@@ -245,8 +250,8 @@ class PeerUrlsIT {
 
   /// All members here use the same certificate.
   private TlsOptions certificates() throws Exception {
-    TestAuthority authority = new TestAuthority(directory.resolve("certificates"));
-    TlsConfig.KeyPair issued = authority.issue("member", "127.0.0.1", "localhost");
-    return TlsOptions.of(issued.certificate(), issued.key()).withTrustedCa(authority.certificate());
+    TestCa ca = new TestCa(directory.resolve("certificates"));
+    TlsConfig.KeyPair issued = ca.issue("member", "127.0.0.1", "localhost");
+    return TlsOptions.of(issued.certificate(), issued.key()).withTrustedCa(ca.certificate());
   }
 }

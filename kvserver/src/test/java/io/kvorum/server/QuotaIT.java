@@ -25,12 +25,12 @@ class QuotaIT {
   @TempDir private Path directory;
 
   @Test
-  void quotaUsedUp_putRefused_healthStatusAndMetricsAgree() throws Exception {
-    try (ServedMember served =
-        new ServedMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
+  void quotaExceeded_putRejected_healthStatusAndMetricsAgree() throws Exception {
+    try (RunningMember served =
+        new RunningMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
       MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
 
-      int puts = putUntilRefused(KVGrpc.newBlockingStub(served.channel()));
+      int puts = putUntilRejected(KVGrpc.newBlockingStub(served.channel()));
 
       String health = served.get("/health");
       StatusResponse status = maintenance.status(StatusRequest.getDefaultInstance());
@@ -51,7 +51,7 @@ class QuotaIT {
   }
 
   /// Puts the same key until a put is rejected, and returns the number of successful puts.
-  private static int putUntilRefused(KVBlockingStub kv) {
+  private static int putUntilRejected(KVBlockingStub kv) {
     PutRequest put =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))

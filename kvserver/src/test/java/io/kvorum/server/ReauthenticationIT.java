@@ -24,8 +24,8 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
-import io.kvorum.replica.command.Requester;
-import io.kvorum.server.auth.SignedTokens;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.server.auth.JwtTokenProvider;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,17 +44,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReauthenticationIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("election/1");
   private static final String NO_USER = "etcdserver: user name is empty";
-  private static final String OUTDATED = "etcdserver: revision of auth store is old";
+  private static final String OLD_AUTH_REVISION = "etcdserver: revision of auth store is old";
 
   @TempDir private Path directory;
-  private ServedMember member;
+  private RunningMember member;
   private AuthBlockingStub auth;
 
   @BeforeEach
   void start() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "signs the tokens of this test");
     member =
-        new ServedMember(
+        new RunningMember(
             directory,
             builder ->
                 builder.bcryptCost(4).jwtTokens(JwtOptions.of("HS256").withPrivateKey(secret)));
@@ -71,7 +71,7 @@ class ReauthenticationIT {
   }
 
   @Test
-  void watch_authEnabled_endsAndCanBeResumed() throws Exception {
+  void watch_authEnabled_isClosedAndCanBeResumed() throws Exception {
     long missed;
     try (var watch = watchStream(new Metadata())) {
       create(watch, 0);
@@ -99,12 +99,12 @@ class ReauthenticationIT {
       resetPassword();
       var _ = put(authenticate());
 
-      assertRetryable(watch, OUTDATED);
+      assertRetryable(watch, OLD_AUTH_REVISION);
     }
   }
 
   @Test
-  void watch_tokenOutdatedByAnUnrelatedChange_continuesButCreatesNoWatchers() throws Exception {
+  void watch_tokenStaleAfterUnrelatedChange_continuesButCreatesNoWatchers() throws Exception {
     enableAuth();
     try (var watch = watchStream(authenticate())) {
       create(watch, 0);
@@ -112,7 +112,7 @@ class ReauthenticationIT {
       var _ =
           with(authenticate(), auth).roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
       watch.send(createRequest(0));
-      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OUTDATED);
+      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OLD_AUTH_REVISION);
       var _ = put(authenticate());
 
       assertThat(watch.next().orElseThrow().getEventsCount()).isEqualTo(1);
@@ -120,7 +120,7 @@ class ReauthenticationIT {
   }
 
   @Test
-  void createRequest_rightAfterAuthEnable_endsTheStreamInsteadOfBeingDenied() throws Exception {
+  void createRequest_rightAfterAuthEnable_closesStreamInsteadOfBeingDenied() throws Exception {
     try (var watch = watchStream(new Metadata())) {
       create(watch, 0);
 
@@ -132,7 +132,7 @@ class ReauthenticationIT {
   }
 
   @Test
-  void goClient_tokenOutdatedRightAfterItWasIssued_isToldToRetry() throws Exception {
+  void goClient_tokenStaleRightAfterIssue_getsRetryableError() throws Exception {
     enableAuth();
     Metadata headers = asGoClient(authenticate());
     var _ =
@@ -141,56 +141,58 @@ class ReauthenticationIT {
     try (var watch = watchStream(headers)) {
       watch.send(createRequest(0));
 
-      assertRetryable(watch, OUTDATED);
+      assertRetryable(watch, OLD_AUTH_REVISION);
     }
   }
 
   /// The second case is a token from another issuer, with a longer TTL than the member's.
   @ParameterizedTest
   @ValueSource(longs = {-120, 86_400})
-  void goClient_fixedOutdatedToken_isDenied(long issuedInSeconds) throws Exception {
+  void goClient_fixedStaleToken_isDenied(long issuedInSeconds) throws Exception {
     enableAuth();
     long issuedAt = Instant.now().getEpochSecond() + issuedInSeconds;
     var kind =
-        new TokenKind.Signed(
+        new TokenKind.Jwt(
             "HS256",
             Optional.empty(),
             Optional.of(directory.resolve("secret")),
             Duration.ofMinutes(5));
     String token =
-        SignedTokens.start(kind, () -> issuedAt).issue(new Requester.User("root", 1)).orElseThrow();
+        JwtTokenProvider.create(kind, () -> issuedAt)
+            .issue(new Principal.User("root", 1))
+            .orElseThrow();
 
     try (var watch = watchStream(asGoClient(headersWith(token)))) {
       watch.send(createRequest(0));
 
-      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OUTDATED);
+      assertThat(watch.next().orElseThrow().getCancelReason()).endsWith(OLD_AUTH_REVISION);
     }
   }
 
   @Test
-  void observe_passwordChanged_endsWithRetryableStatus() throws Exception {
+  void observe_passwordChanged_isClosedWithRetryableStatus() throws Exception {
     enableAuth();
     var _ = put(authenticate());
-    try (OpenCall<LeaderRequest, LeaderResponse> observe =
-        new OpenCall<>(member.channel(), ElectionGrpc.getObserveMethod(), authenticate())) {
+    try (BlockingCall<LeaderRequest, LeaderResponse> observe =
+        new BlockingCall<>(member.channel(), ElectionGrpc.getObserveMethod(), authenticate())) {
       observe.send(LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("election")).build());
       assertThat(observe.next().orElseThrow().getKv().getKey()).isEqualTo(KEY);
 
       resetPassword();
       var _ = put(authenticate());
 
-      assertRetryable(observe, OUTDATED);
+      assertRetryable(observe, OLD_AUTH_REVISION);
     }
   }
 
-  private static void assertRetryable(OpenCall<?, ?> call, String reason) throws Exception {
+  private static void assertRetryable(BlockingCall<?, ?> call, String reason) throws Exception {
     assertThat(call.next()).isEmpty();
-    assertThat(call.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-    assertThat(call.end().getDescription()).isEqualTo(reason);
+    assertThat(call.closeStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(call.closeStatus().getDescription()).isEqualTo(reason);
   }
 
-  private OpenCall<WatchRequest, WatchResponse> watchStream(Metadata headers) {
-    return new OpenCall<>(member.channel(), WatchGrpc.getWatchMethod(), headers);
+  private BlockingCall<WatchRequest, WatchResponse> watchStream(Metadata headers) {
+    return new BlockingCall<>(member.channel(), WatchGrpc.getWatchMethod(), headers);
   }
 
   private static WatchRequest createRequest(long startRevision) {
@@ -200,7 +202,7 @@ class ReauthenticationIT {
         .build();
   }
 
-  private static void create(OpenCall<WatchRequest, WatchResponse> watch, long startRevision)
+  private static void create(BlockingCall<WatchRequest, WatchResponse> watch, long startRevision)
       throws Exception {
     watch.send(createRequest(startRevision));
     assertThat(watch.next().orElseThrow().getCanceled()).isFalse();

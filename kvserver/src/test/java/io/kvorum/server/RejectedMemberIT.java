@@ -3,13 +3,13 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.backup.BackupRestore;
-import io.kvorum.backup.DigestRule;
+import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.TestBackup;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.Foundation;
 import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -39,7 +39,7 @@ class RejectedMemberIT {
 
   @TempDir private Path directory;
   private final List<Thread> running = new ArrayList<>();
-  private final List<StartFailure> failures = new CopyOnWriteArrayList<>();
+  private final List<StartupException> failures = new CopyOnWriteArrayList<>();
   private HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private String scheme = "http";
   private EmbeddedMember a;
@@ -77,7 +77,7 @@ class RejectedMemberIT {
   private void run(KvorumServerBuilder member) {
     try (KvorumServer _ = member.start()) {
       new CountDownLatch(1).await();
-    } catch (StartFailure e) {
+    } catch (StartupException e) {
       failures.add(e);
     } catch (InterruptedException stopped) {
       // The test is done with this member.
@@ -100,7 +100,7 @@ class RejectedMemberIT {
             member.data(),
             Optional.empty());
     var _ =
-        new BackupRestore(file, DigestRule.DEMANDED, 0, target)
+        new BackupRestore(file, DigestPolicy.REQUIRED, 0, target)
             .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
@@ -129,7 +129,7 @@ class RejectedMemberIT {
   }
 
   @Test
-  void memberWithAReplacedStore_started_hasCauseAndRemedyInReadyz() throws Exception {
+  void memberWithReplacedStore_started_reportsCauseAndFixInReadyz() throws Exception {
     restore(a, "1");
     restore(b, "1");
     start(a, b);
@@ -166,7 +166,7 @@ class RejectedMemberIT {
   }
 
   @Test
-  void memberThatGotItsStateFromASnapshot_peerFromAnotherBackup_rejectsIt() throws Exception {
+  void memberRestoredFromSnapshot_peerFromAnotherBackup_rejectsIt() throws Exception {
     EmbeddedMember empty = EmbeddedMember.in(directory, "empty");
     cluster = List.of(a, b, empty);
     restore(a, "1");
@@ -188,10 +188,10 @@ class RejectedMemberIT {
   }
 
   @ParameterizedTest
-  @EnumSource(TestAuthority.Engine.class)
-  void rejectedMemberWithTls_clientOffersHttp2Too_hasTheCauseInReadyz(TestAuthority.Engine engine)
+  @EnumSource(TestCa.Engine.class)
+  void rejectedMemberWithTls_clientAlsoOffersHttp2_reportsCauseInReadyz(TestCa.Engine engine)
       throws Exception {
-    TestAuthority ca = new TestAuthority(directory.resolve("ca"), engine);
+    TestCa ca = new TestCa(directory.resolve("ca"), engine);
     TlsConfig.KeyPair keys = ca.issue("b", "127.0.0.1");
     http.shutdownNow();
     http = HttpClient.newBuilder().sslContext(ca.contextOf("client")).build();

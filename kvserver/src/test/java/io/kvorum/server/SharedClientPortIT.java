@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.Client;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -24,8 +24,8 @@ class SharedClientPortIT {
   @Test
   void bothSchemesOnOnePort_clientsConnect_eachGetsTheRulesOfItsScheme(@TempDir Path directory)
       throws Exception {
-    TestAuthority authority = new TestAuthority(directory.resolve("certificates"));
-    TlsConfig.KeyPair keys = authority.issue("member", "127.0.0.1");
+    TestCa ca = new TestCa(directory.resolve("certificates"));
+    TlsConfig.KeyPair keys = ca.issue("member", "127.0.0.1");
     EmbeddedMember member = EmbeddedMember.in(directory, "alone");
     int port = member.clientPort();
     String http = "http://127.0.0.1:" + port;
@@ -37,7 +37,7 @@ class SharedClientPortIT {
                 .listenClientUrls(URI.create(http), URI.create(https))
                 .clientTls(
                     TlsOptions.of(keys.certificate(), keys.key())
-                        .withTrustedCa(authority.certificate())
+                        .withTrustedCa(ca.certificate())
                         .withClientCertAuth(true))
                 .hostWhitelist(List.of("allowed"))
                 .start();
@@ -45,11 +45,10 @@ class SharedClientPortIT {
         Client encrypted =
             Client.builder(https)
                 .callTimeout(TIMEOUT)
-                .trustedAuthorities(authority.certificate())
+                .trustedCertificates(ca.certificate())
                 .certificate(keys.certificate(), keys.key())
                 .build();
-        Client anonymous =
-            Client.builder(https).trustedAuthorities(authority.certificate()).build()) {
+        Client anonymous = Client.builder(https).trustedCertificates(ca.certificate()).build()) {
       var _ = plaintext.kv().put("key", "value").join();
 
       assertThat(encrypted.kv().get("key").join().getCount()).isEqualTo(1);
@@ -58,7 +57,7 @@ class SharedClientPortIT {
       // The host whitelist applies to plaintext connections only.
       assertThat(get(SocketFactory.getDefault(), port, "allowed")).startsWith("HTTP/1.1 200 ");
       assertThat(get(SocketFactory.getDefault(), port, "other")).startsWith("HTTP/1.1 421 ");
-      assertThat(get(authority.contextOf("client").getSocketFactory(), port, "other"))
+      assertThat(get(ca.contextOf("client").getSocketFactory(), port, "other"))
           .startsWith("HTTP/1.1 200 ");
     }
   }

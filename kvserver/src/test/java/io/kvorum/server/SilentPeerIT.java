@@ -6,7 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.kvorum.server.bootstrap.RemoteCluster;
+import io.kvorum.server.bootstrap.RemoteClusterClient;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,9 +39,9 @@ class SilentPeerIT {
   }
 
   @Test
-  void firstPeerIsSilent_membersAreFetched_nextPeerIsAskedMeanwhile() throws Exception {
+  void firstPeerUnresponsive_fetchMembers_queriesNextPeerConcurrently() throws Exception {
     EmbeddedMember running = EmbeddedMember.in(directory, "running");
-    TlsConfig tls = running.config(List.of(running)).encryption().members();
+    TlsConfig tls = running.config(List.of(running)).encryption().peers();
     try (KvorumServer _ = running.start(List.of(running));
         ExecutorService executor = Executors.newCachedThreadPool();
         ServerSocket first = silentPeer();
@@ -53,8 +53,8 @@ class SilentPeerIT {
               .addPeerUrls(running.peerUrl())
               .build();
 
-      Future<Optional<RemoteCluster.Known>> known =
-          executor.submit(() -> RemoteCluster.of(List.of(peers), tls).ask());
+      Future<Optional<RemoteClusterClient.ClusterInfo>> known =
+          executor.submit(() -> RemoteClusterClient.of(List.of(peers), tls).fetchClusterInfo());
 
       // The first request is still open when the second one arrives.
       try (Socket toFirst = first.accept();
@@ -72,7 +72,7 @@ class SilentPeerIT {
     TlsConfig tls =
         EmbeddedMember.resolve(joiner.builder(List.of(joiner)).peerTls(TlsOptions.selfSigned()))
             .encryption()
-            .members();
+            .peers();
     try (ExecutorService executor = Executors.newCachedThreadPool();
         ServerSocket peer = silentPeer()) {
       io.kvorum.replica.proto.storage.Member member =
@@ -80,10 +80,11 @@ class SilentPeerIT {
               .addPeerUrls("https://127.0.0.1:" + peer.getLocalPort())
               .build();
 
-      var _ = executor.submit(() -> RemoteCluster.of(List.of(member), tls).ask());
+      var _ =
+          executor.submit(() -> RemoteClusterClient.of(List.of(member), tls).fetchClusterInfo());
 
       try (Socket _ = peer.accept()) {
-        assertThat(tls.presented().orElseThrow().certificate()).isNotEmptyFile();
+        assertThat(tls.serverCertificate().orElseThrow().certificate()).isNotEmptyFile();
       }
     }
   }

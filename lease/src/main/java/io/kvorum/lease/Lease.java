@@ -32,8 +32,8 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
 
   /// Returns a copy with the given remaining TTL, clamped between 1 ms and the full TTL.
   Lease withRemaining(long millis) {
-    long noted = Math.clamp(millis, 1, fullMillis(ttlSeconds));
-    return new Lease(id, ttlSeconds, generation, noted);
+    long clamped = Math.clamp(millis, 1, fullMillis(ttlSeconds));
+    return new Lease(id, ttlSeconds, generation, clamped);
   }
 
   /// Returns a copy with the full TTL.

@@ -29,14 +29,14 @@ public final class LeaseDeadlines {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  private static final Comparator<RunningLease> BY_DEADLINE =
-      Comparator.<RunningLease>comparingLong(lease -> lease.deadlineNanos)
-          .thenComparing(RunningLease::id);
+  private static final Comparator<ActiveLease> BY_DEADLINE =
+      Comparator.<ActiveLease>comparingLong(lease -> lease.deadlineNanos)
+          .thenComparing(ActiveLease::id);
 
   private final LeaseLimits limits;
-  private final Map<LeaseId, RunningLease> running = new HashMap<>(); // only list() iterates
-  private final DueTimes expiries = new DueTimes();
-  private final DueTimes ttlWrites = new DueTimes();
+  private final Map<LeaseId, ActiveLease> active = new HashMap<>(); // only list() iterates
+  private final LeaseTimerQueue expiries = new LeaseTimerQueue();
+  private final LeaseTimerQueue checkpoints = new LeaseTimerQueue();
 
   private LeaseDeadlines(LeaseLimits limits) {
     this.limits = limits;
@@ -45,65 +45,71 @@ public final class LeaseDeadlines {
   /// Initializes the deadlines on promotion to leader. Each lease gets its checkpointed or full
   /// TTL, plus the promotion grace period. Deadlines are spread out as needed to respect the expiry
   /// rate limit.
-  public static LeaseDeadlines promoted(Leases leases, LeaseLimits limits, long nowNanos) {
+  public static LeaseDeadlines onPromotion(
+      LeaseRegistry leaseRegistry, LeaseLimits limits, long nowNanos) {
     LeaseDeadlines deadlines = new LeaseDeadlines(limits);
-    long base = later(nowNanos, limits.promotionGrace().toNanos());
-    List<RunningLease> order = new ArrayList<>(leases.size());
-    for (Lease lease : leases.all()) {
-      order.add(new RunningLease(lease, later(base, lease.remainingMillis() * NANOS_PER_MILLI)));
+    long base = saturatedAdd(nowNanos, limits.promotionGrace().toNanos());
+    List<ActiveLease> order = new ArrayList<>(leaseRegistry.size());
+    for (Lease lease : leaseRegistry.all()) {
+      order.add(
+          new ActiveLease(lease, saturatedAdd(base, lease.remainingMillis() * NANOS_PER_MILLI)));
     }
     order.sort(BY_DEADLINE);
     for (int i = 0; i < order.size(); i++) {
-      RunningLease lease = order.get(i);
+      ActiveLease lease = order.get(i);
       if (i >= limits.expiriesPerSecond()) {
-        RunningLease aSecondBefore = order.get(i - limits.expiriesPerSecond());
+        ActiveLease windowStart = order.get(i - limits.expiriesPerSecond());
         lease.deadlineNanos =
-            Math.max(lease.deadlineNanos, later(aSecondBefore.deadlineNanos, NANOS_PER_SECOND));
+            Math.max(
+                lease.deadlineNanos, saturatedAdd(windowStart.deadlineNanos, NANOS_PER_SECOND));
       }
       deadlines.add(lease);
-      boolean unattended = lease.lease.hasReducedTtl();
-      long quietNanos = unattended ? deadlines.interval(lease) : deadlines.waitForRenewal(lease);
-      deadlines.ttlWrites.schedule(lease.ttlWrite, later(nowNanos, quietNanos));
+      boolean hasCheckpoint = lease.lease.hasReducedTtl();
+      long delayNanos =
+          hasCheckpoint
+              ? deadlines.checkpointInterval(lease)
+              : deadlines.firstCheckpointDelay(lease);
+      deadlines.checkpoints.schedule(lease.ttlWrite, saturatedAdd(nowNanos, delayNanos));
     }
     return deadlines;
   }
 
   /// Starts tracking a newly granted lease.
-  public void granted(Lease lease, long nowNanos) {
-    RunningLease started = new RunningLease(lease, later(nowNanos, fullNanos(lease)));
+  public void onGranted(Lease lease, long nowNanos) {
+    ActiveLease started = new ActiveLease(lease, saturatedAdd(nowNanos, fullNanos(lease)));
     add(started);
-    ttlWrites.schedule(started.ttlWrite, later(nowNanos, interval(started)));
+    checkpoints.schedule(started.ttlWrite, saturatedAdd(nowNanos, checkpointInterval(started)));
   }
 
   /// Stops tracking a revoked lease.
-  public void revoked(LeaseId id) {
-    RunningLease lease = running.remove(id);
+  public void onRevoked(LeaseId id) {
+    ActiveLease lease = active.remove(id);
     if (lease != null) {
       expiries.cancel(lease.expiry);
-      ttlWrites.cancel(lease.ttlWrite);
+      checkpoints.cancel(lease.ttlWrite);
     }
   }
 
   /// Renews a lease for its full TTL, unless it has expired. The result indicates what must happen
   /// before the renewal is acknowledged.
-  public Renewal renew(LeaseId id, long nowNanos) {
-    RunningLease lease = running.get(id);
+  public RenewalResult renew(LeaseId id, long nowNanos) {
+    ActiveLease lease = active.get(id);
     if (lease == null) {
-      return new Renewal.Unknown();
+      return new RenewalResult.NotFound();
     }
     if (lease.isExpired(nowNanos)) {
-      return new Renewal.Expired();
+      return new RenewalResult.Expired();
     }
-    lease.deadlineNanos = later(nowNanos, fullNanos(lease.lease));
+    lease.deadlineNanos = saturatedAdd(nowNanos, fullNanos(lease.lease));
     expiries.schedule(lease.expiry, lease.deadlineNanos);
-    ttlWrites.schedule(lease.ttlWrite, later(nowNanos, waitForRenewal(lease)));
+    checkpoints.schedule(lease.ttlWrite, saturatedAdd(nowNanos, firstCheckpointDelay(lease)));
     return switch (lease.storedTtl) {
-      case FULL -> new Renewal.Renewed(lease.lease);
+      case FULL -> new RenewalResult.Renewed(lease.lease);
       case REMAINING -> {
-        lease.storedTtl = RunningLease.StoredTtl.CLEARING;
-        yield new Renewal.ClearFirst(lease.lease);
+        lease.storedTtl = ActiveLease.StoredTtl.CLEARING;
+        yield new RenewalResult.ClearRequired(lease.lease);
       }
-      case CLEARING -> new Renewal.ClearPending(lease.lease);
+      case CLEARING -> new RenewalResult.ClearPending(lease.lease);
     };
   }
 
@@ -111,8 +117,9 @@ public final class LeaseDeadlines {
   /// retry interval is returned again.
   public List<Lease> takeExpired(long nowNanos, int max) {
     List<Lease> expired = new ArrayList<>();
-    for (RunningLease lease : expiries.take(nowNanos, max)) {
-      expiries.schedule(lease.expiry, later(nowNanos, limits.expiryRetry().toNanos()));
+    for (ActiveLease lease : expiries.pollDue(nowNanos, max)) {
+      expiries.schedule(
+          lease.expiry, saturatedAdd(nowNanos, limits.expiryRetryInterval().toNanos()));
       expired.add(lease.lease);
     }
     return expired;
@@ -120,14 +127,14 @@ public final class LeaseDeadlines {
 
   /// Returns up to `max` checkpoints to propose. Any later renewal of these leases must clear the
   /// checkpoint first, even if the proposal fails.
-  public List<RemainingTtl> takeRemainingTtls(long nowNanos, int max) {
+  public List<RemainingTtl> takeCheckpoints(long nowNanos, int max) {
     List<RemainingTtl> due = new ArrayList<>();
-    for (RunningLease lease : ttlWrites.take(nowNanos, max)) {
-      ttlWrites.schedule(lease.ttlWrite, later(nowNanos, interval(lease)));
+    for (ActiveLease lease : checkpoints.pollDue(nowNanos, max)) {
+      checkpoints.schedule(lease.ttlWrite, saturatedAdd(nowNanos, checkpointInterval(lease)));
       long remainingMillis = lease.remainingNanos(nowNanos) / NANOS_PER_MILLI;
-      boolean hasNews = remainingMillis > 0 && remainingMillis < lease.lease.remainingMillis();
-      if (hasNews && lease.storedTtl != RunningLease.StoredTtl.CLEARING) {
-        lease.storedTtl = RunningLease.StoredTtl.REMAINING;
+      boolean hasDecreased = remainingMillis > 0 && remainingMillis < lease.lease.remainingMillis();
+      if (hasDecreased && lease.storedTtl != ActiveLease.StoredTtl.CLEARING) {
+        lease.storedTtl = ActiveLease.StoredTtl.REMAINING;
         due.add(new RemainingTtl(lease.id(), lease.lease.generation(), remainingMillis));
       }
     }
@@ -135,8 +142,8 @@ public final class LeaseDeadlines {
   }
 
   /// Updates a lease whose checkpoint has changed.
-  public void remainingTtlChanged(Lease changed) {
-    RunningLease lease = running.get(changed.id());
+  public void onCheckpointChanged(Lease changed) {
+    ActiveLease lease = active.get(changed.id());
     if (lease != null) {
       lease.lease = changed;
     }
@@ -145,19 +152,19 @@ public final class LeaseDeadlines {
   /// Called when a checkpoint clear has been applied. If a renewal was waiting for it, renewals are
   /// acknowledged immediately again. Otherwise the clear is stale, and a newer checkpoint may
   /// follow it in the log.
-  public void cleared(LeaseId id) {
-    endClearing(id, RunningLease.StoredTtl.FULL);
+  public void onCheckpointCleared(LeaseId id) {
+    finishClear(id, ActiveLease.StoredTtl.FULL);
   }
 
   /// Called when a checkpoint clear failed or its outcome is unknown. The next renewal proposes
   /// another.
-  public void clearFailed(LeaseId id) {
-    endClearing(id, RunningLease.StoredTtl.REMAINING);
+  public void onClearFailed(LeaseId id) {
+    finishClear(id, ActiveLease.StoredTtl.REMAINING);
   }
 
   /// Returns a lease's remaining TTL in seconds, rounded down, or 0 if it has expired.
   public OptionalLong remainingSeconds(LeaseId id, long nowNanos) {
-    RunningLease lease = running.get(id);
+    ActiveLease lease = active.get(id);
     return lease == null
         ? OptionalLong.empty()
         : OptionalLong.of(lease.remainingNanos(nowNanos) / NANOS_PER_SECOND);
@@ -165,46 +172,46 @@ public final class LeaseDeadlines {
 
   /// Returns a lease's granted TTL.
   public OptionalLong grantedSeconds(LeaseId id) {
-    RunningLease lease = running.get(id);
+    ActiveLease lease = active.get(id);
     return lease == null ? OptionalLong.empty() : OptionalLong.of(lease.lease.ttlSeconds());
   }
 
   /// Returns all leases, unordered. Sorting is far more expensive than this copy, so the caller
   /// does it on another thread.
   public List<ListedLease> list() {
-    return running.values().stream()
+    return active.values().stream()
         .map(lease -> new ListedLease(lease.id(), lease.deadlineNanos))
         .toList();
   }
 
-  private void add(RunningLease lease) {
-    running.put(lease.id(), lease);
+  private void add(ActiveLease lease) {
+    active.put(lease.id(), lease);
     expiries.schedule(lease.expiry, lease.deadlineNanos);
   }
 
-  private void endClearing(LeaseId id, RunningLease.StoredTtl next) {
-    RunningLease lease = running.get(id);
-    if (lease != null && lease.storedTtl == RunningLease.StoredTtl.CLEARING) {
+  private void finishClear(LeaseId id, ActiveLease.StoredTtl next) {
+    ActiveLease lease = active.get(id);
+    if (lease != null && lease.storedTtl == ActiveLease.StoredTtl.CLEARING) {
       lease.storedTtl = next;
     }
   }
 
-  private long interval(RunningLease lease) {
-    return limits.ttlIntervalNanos(lease.lease);
+  private long checkpointInterval(ActiveLease lease) {
+    return limits.checkpointIntervalNanos(lease.lease);
   }
 
   /// Returns how long a lease can go without a renewal before it is checkpointed.
-  private long waitForRenewal(RunningLease lease) {
-    return Math.max(fullNanos(lease.lease) / 2, interval(lease));
+  private long firstCheckpointDelay(ActiveLease lease) {
+    return Math.max(fullNanos(lease.lease) / 2, checkpointInterval(lease));
   }
 
   private static long fullNanos(Lease lease) {
     return lease.ttlSeconds() * NANOS_PER_SECOND;
   }
 
-  /// Returns the sum, or [DueTimes#NEVER] on overflow.
-  private static long later(long nanos, long plusNanos) {
+  /// Returns the sum, or [LeaseTimerQueue#NEVER] on overflow.
+  private static long saturatedAdd(long nanos, long plusNanos) {
     long sum = nanos + plusNanos;
-    return sum < 0 ? DueTimes.NEVER : sum;
+    return sum < 0 ? LeaseTimerQueue.NEVER : sum;
   }
 }

@@ -8,29 +8,29 @@ import java.time.Duration;
 ///   election timeout, because clients could not renew during the election
 /// @param expiriesPerSecond the maximum expiry rate after a promotion; excess expiries are delayed
 ///   so that their revocations do not flood the log
-/// @param expiryRetry how long the leader waits before proposing an expired lease's revocation
-///   again
-/// @param shortestTtlInterval the minimum interval between checkpoints of a lease's remaining TTL
-/// @param longestTtlInterval the maximum interval between checkpoints while the lease is not
+/// @param expiryRetryInterval how long the leader waits before proposing an expired lease's
+///   revocation again
+/// @param minCheckpointInterval the minimum interval between checkpoints of a lease's remaining TTL
+/// @param maxCheckpointInterval the maximum interval between checkpoints while the lease is not
 ///   renewed
 public record LeaseLimits(
     Duration promotionGrace,
     int expiriesPerSecond,
-    Duration expiryRetry,
-    Duration shortestTtlInterval,
-    Duration longestTtlInterval) {
+    Duration expiryRetryInterval,
+    Duration minCheckpointInterval,
+    Duration maxCheckpointInterval) {
   public LeaseLimits {
     if (expiriesPerSecond < 1) {
       throw new IllegalArgumentException(
           "the limit cannot be " + expiriesPerSecond + " expiries per second");
     }
-    if (shortestTtlInterval.compareTo(longestTtlInterval) > 0
-        || !shortestTtlInterval.isPositive()) {
+    if (minCheckpointInterval.compareTo(maxCheckpointInterval) > 0
+        || !minCheckpointInterval.isPositive()) {
       throw new IllegalArgumentException(
           "remaining TTLs cannot be written every "
-              + shortestTtlInterval
+              + minCheckpointInterval
               + " to "
-              + longestTtlInterval);
+              + maxCheckpointInterval);
     }
   }
 
@@ -42,8 +42,8 @@ public record LeaseLimits(
   }
 
   /// Returns the checkpoint interval for a lease.
-  long ttlIntervalNanos(Lease lease) {
+  long checkpointIntervalNanos(Lease lease) {
     long tenth = lease.ttlSeconds() * (1_000_000_000L / 10);
-    return Math.clamp(tenth, shortestTtlInterval.toNanos(), longestTtlInterval.toNanos());
+    return Math.clamp(tenth, minCheckpointInterval.toNanos(), maxCheckpointInterval.toNanos());
   }
 }

@@ -17,7 +17,7 @@ class BoundariesTest {
           .importPackages("io.kvorum.lease");
 
   @Test
-  void leaseModule_dependencies_areTheLanguageAndNothingElse() {
+  void leaseModule_dependsOnlyOnJdk() {
     classes()
         .should()
         .onlyDependOnClassesThat()
@@ -40,7 +40,7 @@ class BoundariesTest {
   }
 
   @Test
-  void leaseModule_names_haveNoEmptyWord() {
+  void leaseModule_names_avoidVagueWords() {
     noClasses()
         .should()
         .haveSimpleNameContaining("Util")

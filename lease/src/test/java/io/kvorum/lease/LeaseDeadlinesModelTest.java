@@ -27,7 +27,7 @@ class LeaseDeadlinesModelTest {
   private static final class History {
     private final long seed;
     private final Random random;
-    private final Leases leases = new Leases();
+    private final LeaseRegistry leaseRegistry = new LeaseRegistry();
     private final NavigableMap<LeaseId, Long> model = new TreeMap<>();
     private LeaseDeadlines deadlines;
     private long nowNanos;
@@ -36,7 +36,7 @@ class LeaseDeadlinesModelTest {
     History(long seed) {
       this.seed = seed;
       this.random = new Random(seed);
-      this.deadlines = LeaseDeadlines.promoted(leases, LIMITS, nowNanos);
+      this.deadlines = LeaseDeadlines.onPromotion(leaseRegistry, LIMITS, nowNanos);
     }
 
     void run(int steps) {
@@ -56,33 +56,33 @@ class LeaseDeadlinesModelTest {
     }
 
     private void grant(LeaseId id) {
-      if (leases.contains(id)) {
+      if (leaseRegistry.contains(id)) {
         return;
       }
       long ttlSeconds = random.nextLong(1, 21);
       Lease lease = Lease.granted(id, ttlSeconds, new LeaseGeneration(nextGeneration++));
-      leases.grant(lease);
-      deadlines.granted(lease, nowNanos);
+      leaseRegistry.grant(lease);
+      deadlines.onGranted(lease, nowNanos);
       model.put(id, nowNanos + ttlSeconds * NANOS_PER_SECOND);
     }
 
     private void renew(LeaseId id) {
-      Renewal renewal = deadlines.renew(id, nowNanos);
+      RenewalResult renewalResult = deadlines.renew(id, nowNanos);
       Long deadline = model.get(id);
       if (deadline == null) {
-        assertThat(renewal).as("seed %d", seed).isEqualTo(new Renewal.Unknown());
+        assertThat(renewalResult).as("seed %d", seed).isEqualTo(new RenewalResult.NotFound());
       } else if (deadline <= nowNanos) {
-        assertThat(renewal).as("seed %d", seed).isEqualTo(new Renewal.Expired());
+        assertThat(renewalResult).as("seed %d", seed).isEqualTo(new RenewalResult.Expired());
       } else {
-        assertThat(renewal).as("seed %d", seed).isInstanceOf(Renewal.Renewed.class);
-        long ttlSeconds = leases.find(id).orElseThrow().ttlSeconds();
+        assertThat(renewalResult).as("seed %d", seed).isInstanceOf(RenewalResult.Renewed.class);
+        long ttlSeconds = leaseRegistry.find(id).orElseThrow().ttlSeconds();
         model.put(id, nowNanos + ttlSeconds * NANOS_PER_SECOND);
       }
     }
 
     private void revoke(LeaseId id) {
-      leases.revoke(id);
-      deadlines.revoked(id);
+      leaseRegistry.revoke(id);
+      deadlines.onRevoked(id);
       model.remove(id);
     }
 
@@ -103,8 +103,8 @@ class LeaseDeadlinesModelTest {
       if (random.nextInt(10) > 0) {
         return;
       }
-      deadlines = LeaseDeadlines.promoted(leases, LIMITS, nowNanos);
-      for (Lease lease : leases.all()) {
+      deadlines = LeaseDeadlines.onPromotion(leaseRegistry, LIMITS, nowNanos);
+      for (Lease lease : leaseRegistry.all()) {
         model.put(lease.id(), nowNanos + (lease.ttlSeconds() + 1) * NANOS_PER_SECOND);
       }
     }

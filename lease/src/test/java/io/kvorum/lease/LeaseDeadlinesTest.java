@@ -20,14 +20,15 @@ class LeaseDeadlinesTest {
           Duration.ofSeconds(2),
           Duration.ofMinutes(5));
 
-  private final Leases leases = new Leases();
-  private final LeaseDeadlines deadlines = LeaseDeadlines.promoted(leases, LIMITS, atSecond(0));
+  private final LeaseRegistry leaseRegistry = new LeaseRegistry();
+  private final LeaseDeadlines deadlines =
+      LeaseDeadlines.onPromotion(leaseRegistry, LIMITS, atSecond(0));
 
   @Test
   void renewedLease_oldDeadlinePasses_expiresAtTheNewOne() {
     Lease lease = grant(LEASE_7, 10, atSecond(0));
 
-    assertThat(deadlines.renew(LEASE_7, atSecond(9))).isEqualTo(new Renewal.Renewed(lease));
+    assertThat(deadlines.renew(LEASE_7, atSecond(9))).isEqualTo(new RenewalResult.Renewed(lease));
 
     assertThat(deadlines.takeExpired(atSecond(18), 500)).isEmpty();
     assertThat(deadlines.takeExpired(atSecond(19), 500)).containsExactly(lease);
@@ -44,16 +45,16 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void expiredLease_renewed_isRefused() {
+  void expiredLease_renewed_isRejected() {
     grant(LEASE_7, 10, atSecond(0));
 
-    assertThat(deadlines.renew(LEASE_7, atSecond(10))).isEqualTo(new Renewal.Expired());
+    assertThat(deadlines.renew(LEASE_7, atSecond(10))).isEqualTo(new RenewalResult.Expired());
     assertThat(deadlines.takeExpired(atSecond(10), 500)).hasSize(1);
-    assertThat(deadlines.renew(LEASE_7, atSecond(11))).isEqualTo(new Renewal.Expired());
+    assertThat(deadlines.renew(LEASE_7, atSecond(11))).isEqualTo(new RenewalResult.Expired());
   }
 
   @Test
-  void expiredLease_notRevokedWithinTheRetryTime_isTakenAgain() {
+  void expiredLease_notRevokedWithinRetryInterval_isReturnedAgain() {
     Lease lease = grant(LEASE_7, 10, atSecond(0));
     deadlines.takeExpired(atSecond(10), 500);
 
@@ -64,8 +65,8 @@ class LeaseDeadlinesTest {
   @Test
   void revokedAndGrantedAgain_oldDeadlinePasses_newLeaseStays() {
     grant(LEASE_7, 10, atSecond(0));
-    leases.revoke(LEASE_7);
-    deadlines.revoked(LEASE_7);
+    leaseRegistry.revoke(LEASE_7);
+    deadlines.onRevoked(LEASE_7);
     grant(LEASE_7, 20, atSecond(5));
 
     assertThat(deadlines.takeExpired(atSecond(24), 500)).isEmpty();
@@ -73,7 +74,7 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void moreExpiredThanAsked_taken_earliestFirstAndTheRestLater() {
+  void moreExpiredThanLimit_polled_earliestFirstAndRestLater() {
     grant(LEASE_7, 10, atSecond(0));
     grant(LEASE_9, 5, atSecond(0));
 
@@ -95,11 +96,11 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void longestTtl_granted_doesNotOverflow() {
+  void maxTtl_granted_doesNotOverflow() {
     grant(LEASE_7, Lease.MAX_TTL_SECONDS, Long.MAX_VALUE / 2);
 
     assertThat(deadlines.takeExpired(Long.MAX_VALUE - 1, 500)).isEmpty();
-    assertThat(deadlines.renew(LEASE_9, 1)).isEqualTo(new Renewal.Unknown());
+    assertThat(deadlines.renew(LEASE_9, 1)).isEqualTo(new RenewalResult.NotFound());
   }
 
   @Test
@@ -116,11 +117,11 @@ class LeaseDeadlinesTest {
   void leaseNeverRenewed_everyTenthOfItsTtl_remainingTtlIsProposed() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
 
-    assertThat(deadlines.takeRemainingTtls(atSecond(9), 500)).isEmpty();
-    assertThat(deadlines.takeRemainingTtls(atSecond(10), 500))
+    assertThat(deadlines.takeCheckpoints(atSecond(9), 500)).isEmpty();
+    assertThat(deadlines.takeCheckpoints(atSecond(10), 500))
         .containsExactly(new RemainingTtl(LEASE_7, lease.generation(), 90_000));
-    assertThat(deadlines.takeRemainingTtls(atSecond(19), 500)).isEmpty();
-    assertThat(deadlines.takeRemainingTtls(atSecond(20), 500))
+    assertThat(deadlines.takeCheckpoints(atSecond(19), 500)).isEmpty();
+    assertThat(deadlines.takeCheckpoints(atSecond(20), 500))
         .containsExactly(new RemainingTtl(LEASE_7, lease.generation(), 80_000));
   }
 
@@ -129,8 +130,8 @@ class LeaseDeadlinesTest {
     grant(LEASE_7, 100, atSecond(0));
     deadlines.renew(LEASE_7, atSecond(5));
 
-    assertThat(deadlines.takeRemainingTtls(atSecond(54), 500)).isEmpty();
-    assertThat(deadlines.takeRemainingTtls(atSecond(55), 500))
+    assertThat(deadlines.takeCheckpoints(atSecond(54), 500)).isEmpty();
+    assertThat(deadlines.takeCheckpoints(atSecond(55), 500))
         .extracting(RemainingTtl::remainingMillis)
         .containsExactly(50_000L);
   }
@@ -138,48 +139,52 @@ class LeaseDeadlinesTest {
   @Test
   void remainingTtlProposed_renewal_mustClearItFirst() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
-    deadlines.takeRemainingTtls(atSecond(10), 500);
+    deadlines.takeCheckpoints(atSecond(10), 500);
 
-    assertThat(deadlines.renew(LEASE_7, atSecond(11))).isEqualTo(new Renewal.ClearFirst(lease));
-    assertThat(deadlines.renew(LEASE_7, atSecond(12))).isEqualTo(new Renewal.ClearPending(lease));
-    deadlines.cleared(LEASE_7);
-    assertThat(deadlines.renew(LEASE_7, atSecond(13))).isEqualTo(new Renewal.Renewed(lease));
+    assertThat(deadlines.renew(LEASE_7, atSecond(11)))
+        .isEqualTo(new RenewalResult.ClearRequired(lease));
+    assertThat(deadlines.renew(LEASE_7, atSecond(12)))
+        .isEqualTo(new RenewalResult.ClearPending(lease));
+    deadlines.onCheckpointCleared(LEASE_7);
+    assertThat(deadlines.renew(LEASE_7, atSecond(13))).isEqualTo(new RenewalResult.Renewed(lease));
   }
 
   @Test
   void clearOfUnknownOutcome_appliedAfterTheNextRemainingTtl_isIgnored() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
-    deadlines.takeRemainingTtls(atSecond(10), 500);
+    deadlines.takeCheckpoints(atSecond(10), 500);
     deadlines.renew(LEASE_7, atSecond(11));
-    deadlines.clearFailed(LEASE_7);
-    deadlines.takeRemainingTtls(atSecond(61), 500);
+    deadlines.onClearFailed(LEASE_7);
+    deadlines.takeCheckpoints(atSecond(61), 500);
 
-    deadlines.cleared(LEASE_7);
+    deadlines.onCheckpointCleared(LEASE_7);
 
-    assertThat(deadlines.renew(LEASE_7, atSecond(62))).isEqualTo(new Renewal.ClearFirst(lease));
+    assertThat(deadlines.renew(LEASE_7, atSecond(62)))
+        .isEqualTo(new RenewalResult.ClearRequired(lease));
   }
 
   @Test
   void renewalWaitsForItsClear_remainingTtlDue_isNotProposed() {
     grant(LEASE_7, 100, atSecond(0));
-    deadlines.takeRemainingTtls(atSecond(10), 500);
+    deadlines.takeCheckpoints(atSecond(10), 500);
     deadlines.renew(LEASE_7, atSecond(11));
 
-    assertThat(deadlines.takeRemainingTtls(atSecond(80), 500)).isEmpty();
+    assertThat(deadlines.takeCheckpoints(atSecond(80), 500)).isEmpty();
   }
 
   @Test
   void promotedLeases_remainingTtlInTheLog_startFromItWithGrace() {
     grant(LEASE_7, 100, atSecond(0));
     grant(LEASE_9, 100, atSecond(0));
-    leases.setRemainingTtl(LEASE_7, new LeaseGeneration(107), 40_000);
+    leaseRegistry.setRemainingTtl(LEASE_7, new LeaseGeneration(107), 40_000);
 
-    LeaseDeadlines next = LeaseDeadlines.promoted(leases, LIMITS, atSecond(1_000));
+    LeaseDeadlines next = LeaseDeadlines.onPromotion(leaseRegistry, LIMITS, atSecond(1_000));
 
     assertThat(next.remainingSeconds(LEASE_7, atSecond(1_000))).isEqualTo(OptionalLong.of(41));
     assertThat(next.remainingSeconds(LEASE_9, atSecond(1_000))).isEqualTo(OptionalLong.of(101));
-    assertThat(next.renew(LEASE_7, atSecond(1_001))).isInstanceOf(Renewal.ClearFirst.class);
-    assertThat(next.renew(LEASE_9, atSecond(1_001))).isInstanceOf(Renewal.Renewed.class);
+    assertThat(next.renew(LEASE_7, atSecond(1_001)))
+        .isInstanceOf(RenewalResult.ClearRequired.class);
+    assertThat(next.renew(LEASE_9, atSecond(1_001))).isInstanceOf(RenewalResult.Renewed.class);
   }
 
   @Test
@@ -188,7 +193,7 @@ class LeaseDeadlinesTest {
       grant(new LeaseId(i), 10, atSecond(0));
     }
 
-    LeaseDeadlines next = LeaseDeadlines.promoted(leases, LIMITS, atSecond(0));
+    LeaseDeadlines next = LeaseDeadlines.onPromotion(leaseRegistry, LIMITS, atSecond(0));
 
     List<Integer> expiredPerSecond = new ArrayList<>();
     for (int second = 10; second <= 14; second++) {
@@ -201,16 +206,17 @@ class LeaseDeadlinesTest {
   void remainingTtlOfAnotherGeneration_isIgnored() {
     grant(LEASE_7, 100, atSecond(0));
 
-    Optional<Lease> changed = leases.setRemainingTtl(LEASE_7, new LeaseGeneration(106), 40_000);
+    Optional<Lease> changed =
+        leaseRegistry.setRemainingTtl(LEASE_7, new LeaseGeneration(106), 40_000);
 
     assertThat(changed).isEmpty();
-    assertThat(leases.find(LEASE_7).orElseThrow().hasReducedTtl()).isFalse();
+    assertThat(leaseRegistry.find(LEASE_7).orElseThrow().hasReducedTtl()).isFalse();
   }
 
   private Lease grant(LeaseId id, long ttlSeconds, long nowNanos) {
     Lease lease = Lease.granted(id, ttlSeconds, new LeaseGeneration(100 + id.value()));
-    leases.grant(lease);
-    deadlines.granted(lease, nowNanos);
+    leaseRegistry.grant(lease);
+    deadlines.onGranted(lease, nowNanos);
     return lease;
   }
 

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.mvcc.rocks.BlockLedger;
+import io.kvorum.mvcc.rocks.BlockCountTracker;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
@@ -10,44 +10,44 @@ import io.kvorum.mvcc.rocks.StateRecord;
 final class ApplierView implements AutoCloseable {
   final StateDb db;
   final StateBatch rows;
-  final BlockLedger blocks;
-  final NewestRecords newest;
-  private final RecentRecords recent;
-  final Totals totals;
-  final KeyChanges keys;
+  final BlockCountTracker blocks;
+  final LatestRecordLookup latest;
+  private final RecordCache cache;
+  final StoreCounters counters;
+  final KeyWriter keys;
 
   ApplierView(StateDb db, StoreOptions options, StateRecord state) {
     this.db = db;
-    RecordHash hash = new RecordHash();
-    this.rows = new StateBatch(db, options.shortestRemovedRun());
-    this.blocks = new BlockLedger(rows, options.blockTarget());
-    this.recent = new RecentRecords(options.recentRecordsBytes());
-    this.newest = new NewestRecords(rows, hash, recent);
-    this.totals = new Totals(state);
-    this.keys = new KeyChanges(rows, blocks, newest, hash, totals);
+    RecordHasher hasher = new RecordHasher();
+    this.rows = new StateBatch(db, options.minRangeDeleteKeys());
+    this.blocks = new BlockCountTracker(rows, options.blockTarget());
+    this.cache = new RecordCache(options.recordCacheBytes());
+    this.latest = new LatestRecordLookup(rows, hasher, cache);
+    this.counters = new StoreCounters(state);
+    this.keys = new KeyWriter(rows, blocks, latest, hasher, counters);
   }
 
-  HeadKeys headKeys() {
-    return new HeadKeys(rows, blocks.current(), recent, Long.MAX_VALUE);
+  CurrentKeySpace currentKeys() {
+    return new CurrentKeySpace(rows, blocks.current(), cache, Long.MAX_VALUE);
   }
 
   /// Writes all pending changes and returns the number of bytes written.
   long write(StateRecord state) {
-    blocks.store();
+    blocks.flush();
     return rows.write(state);
   }
 
   /// Pins the last written state for publication.
-  Pin pin(StateRecord written, DecodedAuth auth) {
-    return new Pin(written, db.pinnedView(), blocks.publish(), recent, auth);
+  PinnedState pin(StateRecord written, DecodedAuth auth) {
+    return new PinnedState(written, db.newSnapshotView(), blocks.publish(), cache, auth);
   }
 
   /// Discards all changes since the last write.
   void revert(StateRecord written) {
-    rows.abandon();
+    rows.rollback();
     blocks.revert();
-    newest.clear();
-    totals.reset(written);
+    latest.clear();
+    counters.reset(written);
   }
 
   @Override

@@ -5,11 +5,11 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.AuthTable;
 import io.kvorum.mvcc.rocks.HistoryEntry;
-import io.kvorum.mvcc.rocks.HistoryGap;
+import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.RowRange;
-import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StorageException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 /// Reads see the database plus the batch's own writes. Confined to the `apply` thread. A store has
 /// at most one open batch, and a batch has at most one open [WriteTxn].
 public final class ApplyBatch {
-  private static final long FIRST_ENTRY = 2;
+  private static final long FIRST_HISTORY_REVISION = 2;
   private static final int CHUNK_KEYS = 256;
 
   private final MvccStore store;
   private final ApplierView view;
   private final Runnable pause;
-  private final ChangeCollector collected = new ChangeCollector();
-  private @Nullable WriteTxn open;
+  private final ChangeCollector collector = new ChangeCollector();
+  private @Nullable WriteTxn openTxn;
   private boolean finished;
 
   ApplyBatch(MvccStore store, ApplierView view, Runnable pause) {
@@ -39,44 +39,44 @@ public final class ApplyBatch {
   }
 
   /// Returns the current revision, including this batch's writes.
-  public long head() {
-    return view.totals.head;
+  public long currentRevision() {
+    return view.counters.currentRevision;
   }
 
   /// Returns the logical compacted revision, including this batch's compactions.
   public long compactedRevision() {
-    return view.totals.compacted;
+    return view.counters.compacted;
   }
 
   /// Returns the main revision of the latest delete, or 0 if there is none.
-  long newestDelete() {
-    return view.totals.newestDelete;
+  long lastDeleteRevision() {
+    return view.counters.lastDeleteRevision;
   }
 
   /// Begins the write transaction for one command.
   public WriteTxn write() {
-    checkBetweenTxns();
-    WriteTxn txn = new WriteTxn(this, view.keys, view.totals.head + 1);
-    open = txn;
+    checkNoOpenTxn();
+    WriteTxn txn = new WriteTxn(this, view.keys, view.counters.currentRevision + 1);
+    openTxn = txn;
     return txn;
   }
 
   /// Records a change made by the open transaction.
-  void changed(Change change) {
-    collected.add(change);
-    if (view.rows.earlyBytes() > store.options().earlyBytes()) {
-      view.rows.writeEarly();
+  void onChange(Change change) {
+    collector.add(change);
+    if (view.rows.spillableBytes() > store.options().spillThresholdBytes()) {
+      view.rows.spill();
     }
   }
 
   /// Returns a scanner over the live keys that the open transaction is about to delete.
-  LiveKeySlices liveKeys(LiveKeySlices.Source source) {
-    return new LiveKeySlices(source, view.rows);
+  LiveKeyScanner liveKeys(LiveKeyScanner.Source source) {
+    return new LiveKeyScanner(source, view.rows);
   }
 
   /// Records that the open transaction has deleted every row in these ranges.
-  void emptied(List<RowRange> ranges) {
-    ranges.forEach(view.rows::removedAll);
+  void onRangesDeleted(List<RowRange> ranges) {
+    ranges.forEach(view.rows::markRangeDeleted);
   }
 
   /// Yields to urgent work on this thread, which must not write to the store. Commands call this
@@ -88,44 +88,44 @@ public final class ApplyBatch {
   /// Returns whether the batch is too large to take another command. A small command can produce a
   /// large number of changes.
   public boolean isLarge() {
-    return view.rows.changedBytes() > store.options().earlyBytes();
+    return view.rows.changedBytes() > store.options().spillThresholdBytes();
   }
 
-  long ended(long revision, int changes) {
-    open = null;
+  long onTxnEnd(long revision, int changes) {
+    openTxn = null;
     if (changes > 0) {
-      view.totals.head = revision;
-      collected.endRevision(revision);
+      view.counters.currentRevision = revision;
+      collector.endRevision(revision);
     }
-    return view.totals.head;
+    return view.counters.currentRevision;
   }
 
   /// Advances the logical compacted revision to `revision`. Takes effect immediately, without a
   /// scan; files and tombstones are deleted later (spec/mvcc.md §4, §11).
-  public CompactOutcome compact(long revision) {
-    checkBetweenTxns();
-    if (revision <= view.totals.compacted) {
-      return new CompactOutcome.Compacted(view.totals.compacted);
+  public CompactResult compact(long revision) {
+    checkNoOpenTxn();
+    if (revision <= view.counters.compacted) {
+      return new CompactResult.Compacted(view.counters.compacted);
     }
-    if (revision > view.totals.head) {
-      return new CompactOutcome.Future(view.totals.head);
+    if (revision > view.counters.currentRevision) {
+      return new CompactResult.FutureRevision(view.counters.currentRevision);
     }
-    view.totals.compacted = revision;
-    if (revision >= FIRST_ENTRY) {
-      HistoryEntry last = view.rows.lastHistoryOf(revision);
+    view.counters.compacted = revision;
+    if (revision >= FIRST_HISTORY_REVISION) {
+      HistoryEntry last = view.rows.lastHistoryEntry(revision);
       if (last == null) {
-        throw StorageFailure.damaged("revision %d has no history", revision);
+        throw StorageException.corruption("revision %d has no history", revision);
       }
-      view.totals.historyBase = last.cum();
+      view.counters.compactedHistoryBytes = last.cumulativeCost();
     }
-    return new CompactOutcome.Done();
+    return new CompactResult.Success();
   }
 
   /// Inserts or updates a lease.
   public void putLease(LeaseRecord lease) {
     checkOpen();
     if (LeaseTable.get(view.rows, lease.id()) == null) {
-      view.totals.leases++;
+      view.counters.leases++;
     }
     LeaseTable.put(
         view.rows,
@@ -137,7 +137,7 @@ public final class ApplyBatch {
   public void removeLease(long id) {
     checkOpen();
     if (LeaseTable.get(view.rows, id) != null) {
-      view.totals.leases--;
+      view.counters.leases--;
       LeaseTable.remove(view.rows, id);
     }
   }
@@ -145,23 +145,23 @@ public final class ApplyBatch {
   public Optional<LeaseRecord> lease(long id) {
     checkOpen();
     LeaseTable.Row row = LeaseTable.get(view.rows, id);
-    return row == null ? Optional.empty() : Optional.of(MvccStore.leaseOf(row));
+    return row == null ? Optional.empty() : Optional.of(MvccStore.toLeaseRecord(row));
   }
 
   /// Returns whether at least `keys` keys are attached to the lease.
-  public boolean hasAttached(long leaseId, int keys) {
+  public boolean hasAttachedKeys(long leaseId, int keys) {
     checkOpen();
-    return LeaseTable.hasAttached(view.rows, leaseId, keys);
+    return LeaseTable.hasAttachedKeys(view.rows, leaseId, keys);
   }
 
   /// Returns whether all keys attached to the lease match `condition`. Yields between chunks.
-  public boolean allAttached(long leaseId, Predicate<ByteString> condition) {
-    checkBetweenTxns();
+  public boolean allAttachedKeysMatch(long leaseId, Predicate<ByteString> condition) {
+    checkNoOpenTxn();
     byte[] after = null;
     do {
       pause();
       KeyChunk chunk = new KeyChunk(condition);
-      LeaseTable.allAttached(view.rows, leaseId, after, chunk);
+      LeaseTable.allAttachedKeysMatch(view.rows, leaseId, after, chunk);
       if (chunk.hasFailed) {
         return false;
       }
@@ -193,15 +193,15 @@ public final class ApplyBatch {
 
   /// Returns whether `range` might contain at least `keys` live keys. The estimate needs no scan
   /// and can overcount by up to two blocks.
-  public boolean mayHold(KeyRange range, int keys) {
+  public boolean mightContainAtLeast(KeyRange range, int keys) {
     checkOpen();
-    return view.blocks.current().mayHold(range.startBytes(), range.endBytes(), keys);
+    return view.blocks.current().mightContainAtLeast(range.startBytes(), range.endBytes(), keys);
   }
 
   /// Returns the lease's next attached keys following `after` in ascending order, or its first ones
   /// if `after` is `null`.
-  List<byte[]> attachedKeys(long leaseId, byte @Nullable [] after, int most) {
-    return LeaseTable.attachedKeys(view.rows, leaseId, after, most);
+  List<byte[]> attachedKeys(long leaseId, byte @Nullable [] after, int limit) {
+    return LeaseTable.attachedKeys(view.rows, leaseId, after, limit);
   }
 
   /// Stores a small replicated metadata value under its owner's name. The value is included in the
@@ -220,20 +220,20 @@ public final class ApplyBatch {
   public void putAuth(ByteString key, ByteString value) {
     checkOpen();
     AuthTable.put(view.rows, key.toByteArray(), value.toByteArray());
-    store.authChanged(new DecodedAuth());
+    store.onAuthChanged(new DecodedAuth());
   }
 
   public void removeAuth(ByteString key) {
     checkOpen();
     AuthTable.remove(view.rows, key.toByteArray());
-    store.authChanged(new DecodedAuth());
+    store.onAuthChanged(new DecodedAuth());
   }
 
   /// Caches the decoded auth records so that readers can skip decoding. `decoded` must equal the
   /// result of their decoder ([ReadTxn#auth]).
-  public void decodedAuth(Object decoded) {
+  public void cacheDecodedAuth(Object decoded) {
     checkOpen();
-    store.authChanged(new DecodedAuth(decoded));
+    store.onAuthChanged(new DecodedAuth(decoded));
   }
 
   public Optional<ByteString> auth(ByteString key) {
@@ -241,20 +241,21 @@ public final class ApplyBatch {
     return MvccStore.wrap(AuthTable.get(view.rows, key.toByteArray()));
   }
 
-  HeadKeys headKeys() {
-    return view.headKeys();
+  CurrentKeySpace currentKeys() {
+    return view.currentKeys();
   }
 
-  PastKeys pastKeys(Revision end, Revision reached) {
-    return new PastKeys(view.headKeys(), end, reached, view.totals.newestDelete);
+  HistoricalKeySpace historicalKeys(Revision end, Revision historyEnd) {
+    return new HistoricalKeySpace(
+        view.currentKeys(), end, historyEnd, view.counters.lastDeleteRevision);
   }
 
   void checkReadable(long revision) {
-    if (revision > view.totals.head) {
-      throw RevisionRefused.future(revision, view.totals.compacted);
+    if (revision > view.counters.currentRevision) {
+      throw RevisionOutOfRangeException.future(revision, view.counters.compacted);
     }
-    if (revision < view.totals.compacted) {
-      throw RevisionRefused.compacted(revision, view.totals.compacted);
+    if (revision < view.counters.compacted) {
+      throw RevisionOutOfRangeException.compacted(revision, view.counters.compacted);
     }
   }
 
@@ -263,8 +264,8 @@ public final class ApplyBatch {
   <T> T read(Supplier<T> body) {
     try {
       return body.get();
-    } catch (HistoryGap gap) {
-      throw StorageFailure.damaged("%s", String.valueOf(gap.getMessage()));
+    } catch (HistoryGapException gap) {
+      throw StorageException.corruption("%s", String.valueOf(gap.getMessage()));
     }
   }
 
@@ -272,25 +273,25 @@ public final class ApplyBatch {
   /// revision order, omitting oversized ones, which watchers read from history instead. The changes
   /// become durable at the next flush; until then they are recoverable from the log.
   ///
-  /// Throws [StorageFailure] on a disk error, in which case nothing is published and the store must
-  /// be closed.
+  /// Throws [StorageException] on a disk error, in which case nothing is published and the store
+  /// must be closed.
   public List<ChangeSet> commit(long appliedIndex, long appliedTerm) {
-    checkBetweenTxns();
+    checkNoOpenTxn();
     finished = true;
-    store.commit(view.totals, appliedIndex, appliedTerm);
-    return collected.sets();
+    store.commit(view.counters, appliedIndex, appliedTerm);
+    return collector.sets();
   }
 
   /// Discards all changes in this batch.
-  public void abandon() {
+  public void rollback() {
     checkOpen();
     finished = true;
-    store.abandon();
+    store.rollback();
   }
 
-  private void checkBetweenTxns() {
+  private void checkNoOpenTxn() {
     checkOpen();
-    Invariant.check(open == null, "a transaction is still open");
+    Invariant.check(openTxn == null, "a transaction is still open");
   }
 
   private void checkOpen() {

@@ -15,12 +15,12 @@ final class ChangeCollector {
 
   private final List<ChangeSet> sets = new ArrayList<>();
   private List<Change> current = new ArrayList<>();
-  private long keptBytes;
+  private long retainedBytes;
   private long currentBytes;
 
   /// Adds a change to the current revision.
   void add(Change change) {
-    currentBytes += bytesOf(change);
+    currentBytes += sizeOf(change);
     if (fits()) {
       current.add(change);
     } else {
@@ -32,14 +32,14 @@ final class ChangeCollector {
   void endRevision(long revision) {
     if (fits()) {
       sets.add(new ChangeSet(revision, current));
-      keptBytes += currentBytes;
+      retainedBytes += currentBytes;
     }
     current = new ArrayList<>();
     currentBytes = 0;
   }
 
   private boolean fits() {
-    return keptBytes + currentBytes <= MAX_BYTES;
+    return retainedBytes + currentBytes <= MAX_BYTES;
   }
 
   /// Returns the change sets in revision order, omitting oversized ones.
@@ -47,13 +47,13 @@ final class ChangeCollector {
     return List.copyOf(sets);
   }
 
-  private static long bytesOf(Change change) {
+  private static long sizeOf(Change change) {
     return CHANGE_OVERHEAD_BYTES
-        + bytesOf(change.keyValue())
-        + change.previous().map(ChangeCollector::bytesOf).orElse(0L);
+        + sizeOf(change.keyValue())
+        + change.previous().map(ChangeCollector::sizeOf).orElse(0L);
   }
 
-  private static long bytesOf(KeyValue pair) {
-    return (long) pair.key().size() + pair.value().size();
+  private static long sizeOf(KeyValue kv) {
+    return (long) kv.key().size() + kv.value().size();
   }
 }

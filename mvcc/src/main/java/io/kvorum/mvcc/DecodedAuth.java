@@ -32,20 +32,20 @@ final class DecodedAuth {
   /// same records.
   @SuppressWarnings("unchecked") // every caller passes the same decoder
   <T> T get(Function<NavigableMap<ByteString, ByteString>, T> decoder, StateView view) {
-    Object known = value;
-    if (known == null) {
-      known = decoder.apply(recordsOf(view));
-      value = known;
+    Object decoded = value;
+    if (decoded == null) {
+      decoded = decoder.apply(readRecords(view));
+      value = decoded;
     }
-    return (T) known;
+    return (T) decoded;
   }
 
   /// Returns whether [#get] can return without reading the records.
-  boolean isKnown() {
+  boolean isDecoded() {
     return value != null;
   }
 
-  static NavigableMap<ByteString, ByteString> recordsOf(StateView view) {
+  static NavigableMap<ByteString, ByteString> readRecords(StateView view) {
     NavigableMap<ByteString, ByteString> records = new TreeMap<>(KEY_ORDER);
     try (RowCursor rows = AuthTable.all(view)) {
       while (rows.isValid()) {

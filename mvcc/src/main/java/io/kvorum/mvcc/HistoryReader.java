@@ -3,7 +3,7 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.HistoryEntry;
-import io.kvorum.mvcc.rocks.HistoryScan;
+import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;
 import java.util.ArrayList;
@@ -11,29 +11,29 @@ import java.util.List;
 import java.util.Optional;
 
 /// Converts history rows into watch events (spec/mvcc.md §6). Throws
-/// [io.kvorum.mvcc.rocks.HistoryGap] rather than skip a missing row.
+/// [io.kvorum.mvcc.rocks.HistoryGapException] rather than skip a missing row.
 final class HistoryReader {
   private final HistoryTable history;
-  private final long head;
+  private final long currentRevision;
 
-  HistoryReader(StateView view, long head) {
+  HistoryReader(StateView view, long currentRevision) {
     this.history = new HistoryTable(view);
-    this.head = head;
+    this.currentRevision = currentRevision;
   }
 
   /// Reads whole revisions starting at `fromRevision` until a limit is reached, and at least one if
   /// available. Always stops before a revision larger than [HistorySlice#MAX_REVISION_BYTES].
-  HistorySlice slice(long fromRevision, int maxRows, long maxBytes) {
+  HistorySlice readSlice(long fromRevision, int maxRows, long maxBytes) {
     List<ChangeSet> sets = new ArrayList<>();
     List<Change> current = new ArrayList<>();
     long currentBytes = 0;
     long revision = fromRevision;
     long rows = 0;
     long bytes = 0;
-    try (HistoryScan scan = history.scan(fromRevision, head)) {
+    try (HistoryIterator scan = history.scan(fromRevision, currentRevision)) {
       for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
         if (entry.main() != revision) {
-          endInto(sets, revision, current);
+          addChangeSet(sets, revision, current);
           current = new ArrayList<>();
           currentBytes = 0;
           revision = entry.main();
@@ -41,40 +41,41 @@ final class HistoryReader {
             return new HistorySlice(sets, revision);
           }
         }
-        long cost = HistoryEntry.cost(entry.key(), entry.next(), entry.old());
+        long cost = HistoryEntry.cost(entry.key(), entry.newRecord(), entry.oldRecord());
         currentBytes += cost;
         if (currentBytes > HistorySlice.MAX_REVISION_BYTES) {
           return new HistorySlice(sets, revision);
         }
-        current.add(change(history, entry));
+        current.add(toChange(history, entry));
         rows++;
         bytes += cost;
       }
     }
-    endInto(sets, revision, current);
-    return new HistorySlice(sets, Math.max(fromRevision, head + 1));
+    addChangeSet(sets, revision, current);
+    return new HistorySlice(sets, Math.max(fromRevision, currentRevision + 1));
   }
 
-  private static void endInto(List<ChangeSet> sets, long revision, List<Change> changes) {
+  private static void addChangeSet(List<ChangeSet> sets, long revision, List<Change> changes) {
     if (!changes.isEmpty()) {
       sets.add(new ChangeSet(revision, changes));
     }
   }
 
   /// Converts an entry to a change, including the previous key-value.
-  static Change change(HistoryTable history, HistoryEntry entry) {
+  static Change toChange(HistoryTable history, HistoryEntry entry) {
     ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
-    return change(entry, key, PreviousPair.of(history, key, entry.next(), entry.old()));
+    return toChange(
+        entry, key, PrevKvResolver.resolve(history, key, entry.newRecord(), entry.oldRecord()));
   }
 
   /// Converts an entry to a change, without the previous key-value.
-  static Change changeAlone(HistoryEntry entry) {
-    return change(entry, UnsafeByteOperations.unsafeWrap(entry.key()), Optional.empty());
+  static Change toChangeWithoutPrevKv(HistoryEntry entry) {
+    return toChange(entry, UnsafeByteOperations.unsafeWrap(entry.key()), Optional.empty());
   }
 
-  private static Change change(HistoryEntry entry, ByteString key, Optional<KeyValue> previous) {
-    return entry.next().isLive()
-        ? new Change(Change.Kind.PUT, KeyValue.of(key, entry.next()), previous)
+  private static Change toChange(HistoryEntry entry, ByteString key, Optional<KeyValue> previous) {
+    return entry.newRecord().isLive()
+        ? new Change(Change.Kind.PUT, KeyValue.of(key, entry.newRecord()), previous)
         : new Change(Change.Kind.DELETE, KeyValue.deleted(key, entry.main()), previous);
   }
 }

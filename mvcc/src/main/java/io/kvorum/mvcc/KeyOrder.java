@@ -11,13 +11,13 @@ public final class KeyOrder {
   private KeyOrder() {}
 
   private static int compare(ByteString left, ByteString right) {
-    int at = left.asReadOnlyByteBuffer().mismatch(right.asReadOnlyByteBuffer());
-    if (at < 0) {
+    int mismatch = left.asReadOnlyByteBuffer().mismatch(right.asReadOnlyByteBuffer());
+    if (mismatch < 0) {
       return 0;
     }
-    if (at == left.size() || at == right.size()) {
+    if (mismatch == left.size() || mismatch == right.size()) {
       return Integer.compare(left.size(), right.size());
     }
-    return Byte.compareUnsigned(left.byteAt(at), right.byteAt(at));
+    return Byte.compareUnsigned(left.byteAt(mismatch), right.byteAt(mismatch));
   }
 }

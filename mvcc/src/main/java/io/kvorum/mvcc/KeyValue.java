@@ -25,7 +25,7 @@ public record KeyValue(
 
   static KeyValue of(ByteString key, StoredRecord live) {
     ByteString value =
-        UnsafeByteOperations.unsafeWrap(live.bytes(), live.valueFrom(), live.valueSize());
+        UnsafeByteOperations.unsafeWrap(live.bytes(), live.valueOffset(), live.valueSize());
     return new KeyValue(
         key, value, live.createMain(), live.modMain(), live.version(), live.lease());
   }

@@ -6,14 +6,14 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.OwnerThread;
 import io.kvorum.mvcc.rocks.FailureLatch;
-import io.kvorum.mvcc.rocks.HistoryGap;
+import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
-import io.kvorum.mvcc.rocks.PinnedView;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateDbOptions;
 import io.kvorum.mvcc.rocks.StateRecord;
-import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StorageException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
@@ -39,13 +39,13 @@ public final class MvccStore implements AutoCloseable {
   private final StoreOptions options;
   private final PurgeQueue purges = new PurgeQueue();
   private final FailureLatch failures;
-  private final StateFiles files;
-  private final OwnerThread apply = new OwnerThread("MvccStore");
+  private final DbMaintenance maintenance;
+  private final OwnerThread applyThread = new OwnerThread("MvccStore");
 
   // Published in this order (mvcc-W2). Readers pin a state before reading `compacted`, so they
   // detect when a later state has compacted the requested revision.
   private volatile long compacted;
-  private volatile Pin published;
+  private volatile PinnedState published;
   private volatile boolean closed;
   private final LongAdder openReads = new LongAdder();
 
@@ -54,26 +54,27 @@ public final class MvccStore implements AutoCloseable {
   private @Nullable ApplyBatch openBatch;
   private long unflushedBytes;
   // Completes once all replaced databases have been closed.
-  private CompletableFuture<Void> replacedAreClosed = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> replacedDbsClosed = CompletableFuture.completedFuture(null);
 
   MvccStore(StateDb db, StoreOptions options) {
     this.options = options;
-    StateRecord state = stateOf(db);
+    StateRecord state = readState(db);
     this.view = new ApplierView(db, options, state);
     this.compacted = state.compacted();
     this.published = view.pin(state, auth);
     this.failures = db.failures();
-    this.files = new StateFiles(purges, this::retainPublished, failures, state.appliedIndex());
+    this.maintenance =
+        new DbMaintenance(purges, this::retainPublished, failures, state.appliedIndex());
   }
 
-  private static StateRecord stateOf(StateDb db) {
-    try (PinnedView probe = db.pinnedView()) {
+  private static StateRecord readState(StateDb db) {
+    try (SnapshotView probe = db.newSnapshotView()) {
       return MetaTable.state(probe);
     }
   }
 
-  /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreUnusable], with
-  /// the reason, on failure.
+  /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException],
+  /// with the reason, on failure.
   public static MvccStore open(Path directory, StoreOptions options) {
     StateDb db = database(directory, options);
     try {
@@ -103,8 +104,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Returns the latest published revision, which is 1 for an empty store.
-  public long head() {
-    return published.state().head();
+  public long currentRevision() {
+    return published.state().currentRevision();
   }
 
   /// Returns the ID of the in-flight RocksDB write, if any. Writes only touch memory, so one that
@@ -130,46 +131,46 @@ public final class MvccStore implements AutoCloseable {
 
   /// Returns the highest applied index that is guaranteed to survive a crash.
   public long durableIndex() {
-    return files.durableIndex();
+    return maintenance.durableIndex();
   }
 
   /// Opens a read transaction on the latest published state. The caller must close it.
   public ReadTxn read() {
     while (!closed) {
-      Pin pin = published;
-      if (pin.retain()) {
+      PinnedState pinnedState = published;
+      if (pinnedState.retain()) {
         openReads.increment();
-        return new ReadTxn(this, pin);
+        return new ReadTxn(this, pinnedState);
       }
     }
     throw new IllegalStateException("the store is closed");
   }
 
   /// Opens a cursor over the changes in `revision`, which must not exceed the current revision. The
-  /// caller must close it. Throws [RevisionRefused] if the revision has been compacted.
-  public RevisionCursor changes(long revision, RevisionCursor.Previous previous) {
-    return RevisionCursor.open(read(), revision, previous);
+  /// caller must close it. Throws [RevisionOutOfRangeException] if the revision has been compacted.
+  public RevisionCursor changes(long revision, RevisionCursor.PrevKvMode prevKvMode) {
+    return RevisionCursor.open(read(), revision, prevKvMode);
   }
 
-  /// Pins the published state for [StateFiles], which is closed before the last pin is released.
-  private Pin retainPublished() {
-    Pin pin = published;
-    while (!pin.retain()) {
-      pin = published;
+  /// Pins the published state for [DbMaintenance], which is closed before the last pin is released.
+  private PinnedState retainPublished() {
+    PinnedState pinnedState = published;
+    while (!pinnedState.retain()) {
+      pinnedState = published;
     }
-    return pin;
+    return pinnedState;
   }
 
   /// Returns the size counted against the quota, which approximates etcd's size for the same data.
   /// It is identical on all members at the same applied index (decision 22) and cheap enough to
   /// check on every write.
   public long sizeBytes() {
-    return published.state().countedBytes();
+    return published.state().quotaUsageBytes();
   }
 
   /// Returns the size of this member's SST files, at most about twice [#sizeBytes()].
   public long fileBytes() {
-    return pinned(pin -> pin.database().fileBytes());
+    return withPinnedState(pinnedState -> pinnedState.database().fileBytes());
   }
 
   /// Returns the number of live keys.
@@ -187,42 +188,46 @@ public final class MvccStore implements AutoCloseable {
     return openReads.sum();
   }
 
-  void readClosed() {
+  void onReadClosed() {
     openReads.decrement();
   }
 
   /// All leases in the published state.
   public List<LeaseRecord> leases() {
-    return pinned(pin -> LeaseTable.all(pin.view()).stream().map(MvccStore::leaseOf).toList());
+    return withPinnedState(
+        pinnedState ->
+            LeaseTable.all(pinnedState.view()).stream().map(MvccStore::toLeaseRecord).toList());
   }
 
   /// Returns the keys attached to a lease in the published state, in ascending order.
   public List<ByteString> attachedKeys(long leaseId) {
-    return pinned(
-        pin ->
-            LeaseTable.attachedKeys(pin.view(), leaseId, null, Integer.MAX_VALUE).stream()
+    return withPinnedState(
+        pinnedState ->
+            LeaseTable.attachedKeys(pinnedState.view(), leaseId, null, Integer.MAX_VALUE).stream()
                 .map(UnsafeByteOperations::unsafeWrap)
                 .toList());
   }
 
   /// Returns a replicated metadata value from the published state.
   public Optional<ByteString> meta(String name) {
-    return pinned(pin -> wrap(MetaTable.get(pin.view(), name)));
+    return withPinnedState(pinnedState -> wrap(MetaTable.get(pinnedState.view(), name)));
   }
 
   /// Returns the auth records of the published state, decoded by `decoder`; see [ReadTxn#auth].
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
-    Pin newest = published;
-    return newest.auth().isKnown() ? newest.auth(decoder) : pinned(pin -> pin.auth(decoder));
+    PinnedState latest = published;
+    return latest.auth().isDecoded()
+        ? latest.auth(decoder)
+        : withPinnedState(pinnedState -> pinnedState.auth(decoder));
   }
 
-  private <T> T pinned(Function<Pin, T> body) {
+  private <T> T withPinnedState(Function<PinnedState, T> body) {
     try (ReadTxn txn = read()) {
-      return txn.reporting(() -> body.apply(txn.pin()));
+      return txn.reportFailures(() -> body.apply(txn.pin()));
     }
   }
 
-  static LeaseRecord leaseOf(LeaseTable.Row row) {
+  static LeaseRecord toLeaseRecord(LeaseTable.Row row) {
     return new LeaseRecord(row.id(), row.ttlSeconds(), row.remainingMillis(), row.generation());
   }
 
@@ -252,14 +257,14 @@ public final class MvccStore implements AutoCloseable {
   }
 
   void checkApplyThread() {
-    apply.check();
+    applyThread.check();
     Invariant.check(!closed, "the store is closed");
   }
 
-  void commit(Totals totals, long appliedIndex, long appliedTerm) {
+  void commit(StoreCounters counters, long appliedIndex, long appliedTerm) {
     StateRecord before = published.state();
-    StateRecord state = totals.toRecord(appliedIndex, appliedTerm);
-    checkFollows(before, state);
+    StateRecord state = counters.toRecord(appliedIndex, appliedTerm);
+    checkMonotonic(before, state);
     PurgeQueue.Slice purge = purges.peek();
     if (purge != null) {
       purge.removeFrom(view);
@@ -268,11 +273,11 @@ public final class MvccStore implements AutoCloseable {
     publish(state);
     openBatch = null;
     if (purge != null) {
-      purges.finished(purge);
+      purges.complete(purge);
     }
     if (unflushedBytes >= options.flushBytes()) {
       unflushedBytes = 0;
-      files.requestFlush();
+      maintenance.requestFlush();
     }
   }
 
@@ -283,17 +288,17 @@ public final class MvccStore implements AutoCloseable {
   /// returned future completes once the last old read has finished and the old database is closed,
   /// at which point its files can be deleted.
   ///
-  /// Throws [io.kvorum.mvcc.rocks.StoreUnusable] if the checkpoint cannot be opened, leaving the
-  /// old state in place.
+  /// Throws [io.kvorum.mvcc.rocks.StoreOpenException] if the checkpoint cannot be opened, leaving
+  /// the old state in place.
   public CompletableFuture<Void> install(Path directory) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is still open");
     ApplierView before = view;
-    StateDb db = before.db.openBeside(directory);
+    StateDb db = before.db.openSibling(directory);
     StateRecord state;
     try {
-      state = stateOf(db);
-      checkFollows(published.state(), state);
+      state = readState(db);
+      checkMonotonic(published.state(), state);
       view = new ApplierView(db, options, state);
     } catch (RuntimeException e) {
       db.close();
@@ -303,15 +308,15 @@ public final class MvccStore implements AutoCloseable {
     publish(state);
     unflushedBytes = 0;
     before.close();
-    files.installed();
-    CompletableFuture<Void> closing = files.retire(before.db);
-    replacedAreClosed = CompletableFuture.allOf(replacedAreClosed, closing);
+    maintenance.onInstalled();
+    CompletableFuture<Void> closing = maintenance.retire(before.db);
+    replacedDbsClosed = CompletableFuture.allOf(replacedDbsClosed, closing);
     return closing;
   }
 
-  private static void checkFollows(StateRecord before, StateRecord state) {
+  private static void checkMonotonic(StateRecord before, StateRecord state) {
     Invariant.check(
-        state.head() >= before.head()
+        state.currentRevision() >= before.currentRevision()
             && state.compacted() >= before.compacted()
             && state.appliedIndex() >= before.appliedIndex(),
         "the state regressed from %s to %s",
@@ -321,17 +326,17 @@ public final class MvccStore implements AutoCloseable {
 
   private void publish(StateRecord state) {
     compacted = state.compacted();
-    Pin before = published;
+    PinnedState before = published;
     published = view.pin(state, auth);
     before.release();
   }
 
   /// Called when the open batch modifies auth records.
-  void authChanged(DecodedAuth next) {
+  void onAuthChanged(DecodedAuth next) {
     auth = next;
   }
 
-  void abandon() {
+  void rollback() {
     view.revert(published.state());
     auth = published.auth();
     openBatch = null;
@@ -340,7 +345,7 @@ public final class MvccStore implements AutoCloseable {
   /// Registers a listener that receives the durable applied index after each flush, on a background
   /// thread, so that the Raft log prefix can be dropped.
   public void onDurable(LongConsumer listener) {
-    files.onDurable(listener);
+    maintenance.onDurable(listener);
   }
 
   /// Registers a listener for the first storage error from a read, write or background task. It
@@ -359,7 +364,7 @@ public final class MvccStore implements AutoCloseable {
   /// store's files. Running out of disk space or file descriptors does not imply corruption and is
   /// ignored.
   public void checkpointFailed(RuntimeException cause) {
-    switch (StorageFailure.kindOf(cause)) {
+    switch (StorageException.kindOf(cause)) {
       case DAMAGED, DEVICE -> fail(cause);
       case DISK_FULL, TOO_MANY_OPEN_FILES -> {}
     }
@@ -368,8 +373,8 @@ public final class MvccStore implements AutoCloseable {
   /// Registers a listener that is notified when a tombstone purge is waiting for a commit. An idle
   /// applier should commit an empty batch at its current index; a busy one can ignore the
   /// notification.
-  public void onPurgeWaiting(Runnable listener) {
-    purges.onWaiting(listener);
+  public void onPurgePending(Runnable listener) {
+    purges.onPending(listener);
   }
 
   /// Reclaims the data compacted at `revision`: flushes the state, drops history files, and purges
@@ -378,17 +383,17 @@ public final class MvccStore implements AutoCloseable {
   @CanIgnoreReturnValue
   public CompletableFuture<Void> compactPhysically(long revision) {
     Invariant.check(revision <= compacted, "%d is not compacted yet", revision);
-    return files.compact();
+    return maintenance.compact();
   }
 
   /// Schedules a flush of all committed changes without waiting for it.
-  public void flushSoon() {
-    files.requestFlush();
+  public void flushAsync() {
+    maintenance.requestFlush();
   }
 
   /// Flushes all committed changes, blocking until they are durable.
   public void flush() {
-    await(files.flush());
+    await(maintenance.flush());
   }
 
   /// Rewrites all files to drop deleted rows, blocking until done or until the store is closed.
@@ -396,7 +401,7 @@ public final class MvccStore implements AutoCloseable {
   /// work piggybacks on the applier's commits.
   public void defragment() {
     try {
-      await(files.rewrite());
+      await(maintenance.rewrite());
     } catch (CancellationException | CompletionException | RejectedExecutionException e) {
       if (!closed) {
         throw e;
@@ -405,8 +410,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Creates a durable, hard-linked copy of a published state in `directory`, which must not exist.
-  /// Use [CheckpointFacts#inspect] to determine which state was captured. Must not be called on the
-  /// `apply` thread.
+  /// Use [CheckpointMetadata#inspect] to determine which state was captured. Must not be called on
+  /// the `apply` thread.
   public void checkpoint(Path directory) {
     try (ReadTxn txn = read()) {
       txn.pin().database().checkpoint(directory); // the caller decides whether a failure is fatal
@@ -417,7 +422,7 @@ public final class MvccStore implements AutoCloseable {
     try {
       done.join();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof StorageFailure failure) {
+      if (e.getCause() instanceof StorageException failure) {
         throw failure;
       }
       throw e;
@@ -425,33 +430,33 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Checks that `revision` is readable and computes a hash at it.
-  HashResult hash(long revision, Function<StoreHash, HashResult> scan) {
-    return hashOnNewest(
+  HashResult hash(long revision, Function<StoreHasher, HashResult> scan) {
+    return hashWithRetry(
         txn -> {
           StateRecord state = txn.pin().state();
-          if (revision > state.head()) {
-            throw RevisionRefused.future(revision, state.compacted());
+          if (revision > state.currentRevision()) {
+            throw RevisionOutOfRangeException.future(revision, state.compacted());
           }
           if (revision < state.compacted()) {
-            throw RevisionRefused.compacted(revision, state.compacted());
+            throw RevisionOutOfRangeException.compacted(revision, state.compacted());
           }
-          return scan.apply(new StoreHash(txn.pin().view(), state));
+          return scan.apply(new StoreHasher(txn.pin().view(), state));
         });
   }
 
   int hash() {
-    return hashOnNewest(txn -> new StoreHash(txn.pin().view(), txn.pin().state()).all());
+    return hashWithRetry(txn -> new StoreHasher(txn.pin().view(), txn.pin().state()).hashAll());
   }
 
   /// Runs a scan, retrying on a newer state if a concurrent compaction invalidates it (mvcc-H2).
-  private <T> T hashOnNewest(Function<ReadTxn, T> scan) {
+  private <T> T hashWithRetry(Function<ReadTxn, T> scan) {
     while (true) {
       try (ReadTxn txn = read()) {
         try {
-          return txn.reporting(() -> scan.apply(txn));
-        } catch (HistoryGap gap) {
+          return txn.reportFailures(() -> scan.apply(txn));
+        } catch (HistoryGapException gap) {
           if (compacted <= txn.pin().state().compacted()) {
-            throw txn.lost(gap);
+            throw txn.reportDataLoss(gap);
           }
         }
       }
@@ -481,9 +486,9 @@ public final class MvccStore implements AutoCloseable {
     StateDb db = last.db;
     try (db;
         last) {
-      try (files) {
+      try (maintenance) {
         purges.close();
-        replacedAreClosed.join();
+        replacedDbsClosed.join();
       } finally {
         published.release();
       }

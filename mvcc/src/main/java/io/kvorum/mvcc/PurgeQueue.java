@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// writer. Holds at most one slice; the next is offered only after the previous one completes.
 final class PurgeQueue implements AutoCloseable {
   private final Queue<Slice> slices = new ConcurrentLinkedQueue<>();
-  private volatile Runnable wake = () -> {};
+  private volatile Runnable pendingListener = () -> {};
   private volatile boolean closed;
 
   /// A set of rows to delete, with a future that completes once the deletion is committed.
@@ -40,8 +40,8 @@ final class PurgeQueue implements AutoCloseable {
   }
 
   /// Sets the listener to notify when a slice is waiting for the next commit.
-  void onWaiting(Runnable listener) {
-    wake = listener;
+  void onPending(Runnable listener) {
+    pendingListener = listener;
   }
 
   void offer(Slice slice) {
@@ -49,16 +49,16 @@ final class PurgeQueue implements AutoCloseable {
     if (closed) {
       cancelAll();
     } else {
-      wake.run();
+      pendingListener.run();
     }
   }
 
-  /// Returns the pending slice, which remains queued until [#finished(Slice)].
+  /// Returns the pending slice, which remains queued until [#complete(Slice)].
   @Nullable Slice peek() {
     return slices.peek();
   }
 
-  void finished(Slice slice) {
+  void complete(Slice slice) {
     if (slices.remove(slice)) {
       slice.done().complete(null);
     }

@@ -8,34 +8,34 @@ import java.util.List;
 import java.util.function.Function;
 
 /// Streams a range in chunks, in key order and at a single revision. Chunks are read either from a
-/// pinned state ([ReadPoint#cursor]) or each from the latest state ([ReadTxn#cursor]). Only the
-/// first [#CACHED_BYTES] populate the block cache. Not thread-safe.
+/// pinned state ([ReadView#cursor]) or each from the latest state ([ReadTxn#cursor]). Only the
+/// first [#MAX_CACHED_BYTES] populate the block cache. Not thread-safe.
 public final class RangeCursor {
   /// A small fraction of the cache, but more than a typical page of results.
-  static final long CACHED_BYTES = 4 << 20;
+  static final long MAX_CACHED_BYTES = 4 << 20;
 
   private final RangeQuery query;
   private final Source source;
-  private KeyRange rest;
-  private long left;
+  private KeyRange remainingRange;
+  private long remaining;
   private long readBytes;
   private boolean exhausted;
-  private boolean cut;
+  private boolean truncated;
 
   RangeCursor(RangeQuery query, Source source) {
     Invariant.check(
         query.isInKeyOrder(), "a cursor only supports key order, not %s", query.target());
     this.query = query;
     this.source = source;
-    this.rest = query.range();
-    this.left = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
-    this.exhausted = rest.isEmpty() || query.projection() == Projection.COUNT_ONLY;
+    this.remainingRange = query.range();
+    this.remaining = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
+    this.exhausted = remainingRange.isEmpty() || query.projection() == Projection.COUNT_ONLY;
   }
 
   /// Provides the key space for each chunk. Its contents are the same regardless of the underlying
   /// view.
   interface Source {
-    <T> T reading(Caching caching, Function<KeySpace, T> body);
+    <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body);
   }
 
   /// Returns whether all keys up to the limit have been returned.
@@ -45,7 +45,7 @@ public final class RangeCursor {
 
   /// Returns whether the limit truncated the result. Valid once the cursor is exhausted.
   public boolean more() {
-    return cut;
+    return truncated;
   }
 
   /// Returns the number of live keys in the whole range, ignoring the limit. A few hundred keys at
@@ -53,7 +53,7 @@ public final class RangeCursor {
   /// large.
   public long count() {
     RangeQuery counting = RangeQuery.all(query.range()).withProjection(Projection.COUNT_ONLY);
-    return source.reading(Caching.PASSED, keys -> RangeReader.read(keys, counting)).count();
+    return source.reading(CachePolicy.NO_FILL, keys -> RangeReader.read(keys, counting)).count();
   }
 
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
@@ -63,26 +63,26 @@ public final class RangeCursor {
     if (exhausted) {
       return List.of();
     }
-    Caching caching = readBytes < CACHED_BYTES ? Caching.KEPT : Caching.PASSED;
-    return source.reading(caching, keys -> chunk(keys, maxRows, maxBytes));
+    CachePolicy cachePolicy = readBytes < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
+    return source.reading(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes));
   }
 
-  private List<KeyValue> chunk(KeySpace keys, int maxRows, long maxBytes) {
-    List<KeyValue> chunk = new ArrayList<>((int) Math.min(maxRows, left));
+  private List<KeyValue> readChunk(KeySpace keys, int maxRows, long maxBytes) {
+    List<KeyValue> chunk = new ArrayList<>((int) Math.min(maxRows, remaining));
     long bytes = 0;
     byte[] last = null;
-    try (LiveRows rows = keys.rows(rest)) {
+    try (LiveKeyIterator rows = keys.iterator(remainingRange)) {
       while (rows.next()) {
-        if (query.isFiltered() && !query.passes(rows.record())) {
+        if (query.isFiltered() && !query.matches(rows.record())) {
           continue;
         }
-        if (left == 0) {
-          cut = true;
+        if (remaining == 0) {
+          truncated = true;
           exhausted = true;
           return chunk;
         }
         if (last != null && (chunk.size() == maxRows || bytes >= maxBytes)) {
-          rest = rest.after(ByteString.copyFrom(last));
+          remainingRange = remainingRange.after(ByteString.copyFrom(last));
           return chunk;
         }
         // Load the value only after the limit check: it can be large, and the next chunk would load
@@ -93,7 +93,7 @@ public final class RangeCursor {
         long size = last.length + (long) live.valueSize();
         bytes += size;
         readBytes += size;
-        left--;
+        remaining--;
       }
     }
     exhausted = true;

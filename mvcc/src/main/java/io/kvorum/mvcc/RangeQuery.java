@@ -81,7 +81,7 @@ public record RangeQuery(
   }
 
   /// Returns whether a live record matches all revision filters.
-  boolean passes(StoredRecord live) {
+  boolean matches(StoredRecord live) {
     return (minModRevision == 0 || live.modMain() >= minModRevision)
         && (maxModRevision == 0 || live.modMain() <= maxModRevision)
         && (minCreateRevision == 0 || live.createMain() >= minCreateRevision)

@@ -54,7 +54,7 @@ final class RangeReader {
     if (live.isEmpty()) {
       return RangeResult.EMPTY;
     }
-    if (!query.passes(live.get())) {
+    if (!query.matches(live.get())) {
       return new RangeResult(List.of(), false, 1);
     }
     return new RangeResult(List.of(project(KeyValue.of(key, live.get()))), false, 1);
@@ -62,12 +62,12 @@ final class RangeReader {
 
   private RangeResult readInKeyOrder() {
     List<KeyValue> kvs = new ArrayList<>();
-    long seen = 0;
-    try (LiveRows rows = keys.rows(query.range())) {
+    long scanned = 0;
+    try (LiveKeyIterator rows = keys.iterator(query.range())) {
       while (rows.next()) {
-        seen++;
+        scanned++;
         StoredRecord live = rows.record();
-        if (!query.passes(live)) {
+        if (!query.matches(live)) {
           continue;
         }
         if (kvs.size() == limit()) {
@@ -76,7 +76,7 @@ final class RangeReader {
         kvs.add(project(KeyValue.of(rows.key(), live)));
       }
     }
-    return new RangeResult(kvs, false, seen);
+    return new RangeResult(kvs, false, scanned);
   }
 
   private long limit() {
@@ -85,22 +85,22 @@ final class RangeReader {
 
   /// Sorts during the scan, using a heap bounded by the limit.
   private RangeResult readSorted() {
-    Comparator<KeyValue> order = order();
-    PriorityQueue<KeyValue> best = new PriorityQueue<>(order.reversed());
+    Comparator<KeyValue> order = comparator();
+    PriorityQueue<KeyValue> heap = new PriorityQueue<>(order.reversed());
     long candidates = 0;
-    long seen = 0;
+    long scanned = 0;
     boolean complete = true;
-    try (LiveRows rows = keys.rows(query.range())) {
+    try (LiveKeyIterator rows = keys.iterator(query.range())) {
       while (rows.next()) {
-        seen++;
+        scanned++;
         StoredRecord live = rows.record();
-        if (!query.passes(live)) {
+        if (!query.matches(live)) {
           continue;
         }
         candidates++;
-        best.add(KeyValue.of(rows.key(), live));
-        if (best.size() > limit()) {
-          best.poll();
+        heap.add(KeyValue.of(rows.key(), live));
+        if (heap.size() > limit()) {
+          heap.poll();
         }
         if (candidates > limit() && limitsBeforeSorting()) {
           complete = false;
@@ -108,12 +108,12 @@ final class RangeReader {
         }
       }
     }
-    KeyValue[] kvs = best.toArray(KeyValue[]::new);
+    KeyValue[] kvs = heap.toArray(KeyValue[]::new);
     Arrays.sort(kvs, order);
     for (int i = 0; i < kvs.length; i++) {
       kvs[i] = project(kvs[i]);
     }
-    long count = complete ? seen : keys.count(query.range());
+    long count = complete ? scanned : keys.count(query.range());
     return new RangeResult(List.of(kvs), candidates > limit(), count);
   }
 
@@ -124,7 +124,7 @@ final class RangeReader {
   }
 
   /// Compares by the sort target, breaking ties by key so that all members return the same result.
-  private Comparator<KeyValue> order() {
+  private Comparator<KeyValue> comparator() {
     Comparator<KeyValue> byTarget =
         switch (query.target()) {
           case KEY -> Comparator.comparing(KeyValue::key, KEY_ORDER);
@@ -133,9 +133,9 @@ final class RangeReader {
           case MOD -> Comparator.comparingLong(KeyValue::modRevision);
           case VALUE -> Comparator.comparing(KeyValue::value, KEY_ORDER);
         };
-    Comparator<KeyValue> directed =
+    Comparator<KeyValue> primary =
         query.order() == SortOrder.DESCEND ? byTarget.reversed() : byTarget;
-    return directed.thenComparing(KeyValue::key, KEY_ORDER);
+    return primary.thenComparing(KeyValue::key, KEY_ORDER);
   }
 
   private KeyValue project(KeyValue live) {

@@ -3,11 +3,11 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.mvcc.rocks.HistoryGap;
+import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.mvcc.rocks.StateView;
-import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StorageException;
 import java.util.NavigableMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -22,28 +22,28 @@ import org.jspecify.annotations.Nullable;
 /// concurrent compaction fails rather than return incorrect data (mvcc-R1, mvcc-R2).
 public final class ReadTxn implements AutoCloseable {
   private final MvccStore store;
-  private final Pin pin;
-  private @Nullable StateView limited; // null if reads are unlimited
+  private final PinnedState pinnedState;
+  private @Nullable StateView limitedView; // null if reads are unlimited
   private boolean closed;
 
-  ReadTxn(MvccStore store, Pin pin) {
+  ReadTxn(MvccStore store, PinnedState pinnedState) {
     this.store = store;
-    this.pin = pin;
+    this.pinnedState = pinnedState;
   }
 
-  /// Caps the total work of subsequent key and lease reads, which throw [ReadLimit.Exceeded] once
-  /// the limit is exceeded.
+  /// Caps the total work of subsequent key and lease reads, which throw
+  /// [ReadLimit.ExceededException] once the limit is exceeded.
   public void limitTo(ReadLimit limit) {
-    limited = pin.view().limitedTo(limit);
+    limitedView = pinnedState.view().limitedTo(limit);
   }
 
   public void removeLimit() {
-    limited = null;
+    limitedView = null;
   }
 
   /// Returns the current revision of the pinned state.
-  public long head() {
-    return pin.state().head();
+  public long currentRevision() {
+    return pinnedState.state().currentRevision();
   }
 
   /// Returns the latest published compacted revision, which can be newer than the pinned state.
@@ -52,24 +52,27 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Returns a view at `revision`. 0 or less selects the current revision of the pinned state,
-  /// which is always readable. Throws [RevisionRefused].
-  public ReadPoint at(long revision) {
+  /// which is always readable. Throws [RevisionOutOfRangeException].
+  public ReadView at(long revision) {
     checkOpen();
     if (revision > 0) {
       checkReadable(revision);
     }
-    return new ReadPoint(this, caching -> keysAt(revision, caching), revision);
+    return new ReadView(this, cachePolicy -> keysAt(revision, cachePolicy), revision);
   }
 
   /// Returns a view of the state just before `change`, which can fall in the middle of a main
-  /// revision. Throws [RevisionRefused].
-  public ReadPoint before(Revision change) {
+  /// revision. Throws [RevisionOutOfRangeException].
+  public ReadView before(Revision change) {
     checkOpen();
     checkNotCompacted(change.main());
-    boolean isHead = change.main() > head();
-    return new ReadPoint(
+    boolean isCurrent = change.main() > currentRevision();
+    return new ReadView(
         this,
-        caching -> isHead ? headKeys(caching) : pin.pastKeys(change, headKeys(caching)),
+        cachePolicy ->
+            isCurrent
+                ? currentKeys(cachePolicy)
+                : pinnedState.historicalKeys(change, currentKeys(cachePolicy)),
         change.main());
   }
 
@@ -86,20 +89,21 @@ public final class ReadTxn implements AutoCloseable {
   /// Streams a range in key order at a fixed revision; 0 or less selects the current revision. The
   /// cursor can outlive this transaction and pins nothing between chunks: each chunk reads the same
   /// revision from the latest state (spec/mvcc.md §5). A slow consumer therefore holds no
-  /// resources, but fails once its revision is compacted. Throws [RevisionRefused].
+  /// resources, but fails once its revision is compacted. Throws [RevisionOutOfRangeException].
   public RangeCursor cursor(RangeQuery query, long revision) {
     if (revision > 0) {
       checkReadable(revision);
     }
-    long fixed = revision > 0 ? revision : head();
-    MvccStore newest = store;
+    long readRevision = revision > 0 ? revision : currentRevision();
+    MvccStore source = store;
     return new RangeCursor(
         query,
         new RangeCursor.Source() {
           @Override
-          public <T> T reading(Caching caching, Function<KeySpace, T> body) {
-            try (ReadTxn txn = newest.read()) {
-              return txn.guarded(fixed, () -> body.apply(txn.keysAt(fixed, caching)));
+          public <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body) {
+            try (ReadTxn txn = source.read()) {
+              return txn.readChecked(
+                  readRevision, () -> body.apply(txn.keysAt(readRevision, cachePolicy)));
             }
           }
         });
@@ -107,15 +111,17 @@ public final class ReadTxn implements AutoCloseable {
 
   /// Reads whole revisions starting at `fromRevision`, up to `maxRows` rows and about `maxBytes`
   /// bytes, but at least one revision. The slice is empty past the current revision, or if the next
-  /// revision is too large for a slice. Throws [RevisionRefused] if `fromRevision` is below the
-  /// compacted revision; events *at* the compacted revision are retained.
+  /// revision is too large for a slice. Throws [RevisionOutOfRangeException] if `fromRevision` is
+  /// below the compacted revision; events *at* the compacted revision are retained.
   public HistorySlice history(long fromRevision, int maxRows, long maxBytes) {
     checkOpen();
     checkNotCompacted(fromRevision);
     HistorySlice slice =
-        guarded(
+        readChecked(
             fromRevision,
-            () -> new HistoryReader(pin.view(), head()).slice(fromRevision, maxRows, maxBytes));
+            () ->
+                new HistoryReader(pinnedState.view(), currentRevision())
+                    .readSlice(fromRevision, maxRows, maxBytes));
     checkNotCompacted(fromRevision);
     return slice;
   }
@@ -124,7 +130,7 @@ public final class ReadTxn implements AutoCloseable {
   /// all callers must pass the same decoder.
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
     checkOpen();
-    return reporting(() -> pin.auth(decoder));
+    return reportFailures(() -> pinnedState.auth(decoder));
   }
 
   /// Returns whether the lease exists.
@@ -134,8 +140,8 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Visits the keys attached to a lease, in key order.
-  public void forEachAttached(long leaseId, Consumer<ByteString> visitor) {
-    allAttached(
+  public void forEachAttachedKey(long leaseId, Consumer<ByteString> visitor) {
+    allAttachedKeysMatch(
         leaseId,
         key -> {
           visitor.accept(key);
@@ -144,28 +150,28 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Returns whether all keys attached to the lease match `condition`.
-  public boolean allAttached(long leaseId, Predicate<ByteString> condition) {
+  public boolean allAttachedKeysMatch(long leaseId, Predicate<ByteString> condition) {
     checkOpen();
-    return LeaseTable.allAttached(
+    return LeaseTable.allAttachedKeysMatch(
         view(), leaseId, key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
   }
 
   /// Hashes the key-values that are live at `revision`; 0 or less selects the current revision. The
   /// hash is independent of compaction, and the scan is retried on a newer state if a concurrent
-  /// compaction invalidates it (mvcc-H2). Throws [RevisionRefused], or
+  /// compaction invalidates it (mvcc-H2). Throws [RevisionOutOfRangeException], or
   /// [java.util.concurrent.CancellationException] if interrupted.
   public HashResult hashKv(long revision) {
     checkOpen();
-    long fixed = revision <= 0 ? head() : revision;
-    return store.hash(fixed, hash -> hash.ofPairs(fixed));
+    long readRevision = revision <= 0 ? currentRevision() : revision;
+    return store.hash(readRevision, hash -> hash.hashKv(readRevision));
   }
 
   /// Like [#hashKv], but also covers the uncompacted events up to `revision`, so it depends on the
   /// compacted revision.
   public HashResult hashWithEvents(long revision) {
     checkOpen();
-    long fixed = revision <= 0 ? head() : revision;
-    return store.hash(fixed, hash -> hash.withEvents(fixed));
+    long readRevision = revision <= 0 ? currentRevision() : revision;
+    return store.hash(readRevision, hash -> hash.hashWithEvents(readRevision));
   }
 
   /// Hashes the entire store: keys, leases, auth and other replicated metadata. Never returns 0.
@@ -174,28 +180,30 @@ public final class ReadTxn implements AutoCloseable {
     return store.hash();
   }
 
-  private KeySpace keysAt(long revision, Caching caching) {
+  private KeySpace keysAt(long revision, CachePolicy cachePolicy) {
     checkOpen();
     if (revision > 0) {
       checkReadable(revision);
     }
-    return revision <= 0 || revision == head()
-        ? headKeys(caching)
-        : pin.pastKeys(Revision.endOf(revision), headKeys(caching));
+    return revision <= 0 || revision == currentRevision()
+        ? currentKeys(cachePolicy)
+        : pinnedState.historicalKeys(Revision.endOf(revision), currentKeys(cachePolicy));
   }
 
-  private HeadKeys headKeys(Caching caching) {
-    return limited == null ? pin.headKeys(caching) : pin.headKeys(limited);
+  private CurrentKeySpace currentKeys(CachePolicy cachePolicy) {
+    return limitedView == null
+        ? pinnedState.currentKeys(cachePolicy)
+        : pinnedState.currentKeys(limitedView);
   }
 
   private StateView view() {
-    return limited == null ? pin.view() : limited;
+    return limitedView == null ? pinnedState.view() : limitedView;
   }
 
   private void checkReadable(long revision) {
     checkOpen();
-    if (revision > head()) {
-      throw RevisionRefused.future(revision, store.compactedRevision());
+    if (revision > currentRevision()) {
+      throw RevisionOutOfRangeException.future(revision, store.compactedRevision());
     }
     checkNotCompacted(revision);
   }
@@ -203,39 +211,41 @@ public final class ReadTxn implements AutoCloseable {
   void checkNotCompacted(long revision) {
     long compacted = store.compactedRevision();
     if (revision < compacted) {
-      throw RevisionRefused.compacted(revision, compacted);
+      throw RevisionOutOfRangeException.compacted(revision, compacted);
     }
   }
 
   /// Runs a read, attributing any missing history either to a concurrent compaction or to data
   /// loss.
-  <T> T guarded(long revision, Supplier<T> body) {
+  <T> T readChecked(long revision, Supplier<T> body) {
     try {
-      return reporting(body);
-    } catch (HistoryGap gap) {
+      return reportFailures(body);
+    } catch (HistoryGapException gap) {
       checkNotCompacted(revision);
-      throw lost(gap);
+      throw reportDataLoss(gap);
     }
   }
 
   /// Runs a read, failing the store if a row cannot be decoded. RocksDB errors are reported where
   /// they are caught, but the decoders have no reference to the database.
-  <T> T reporting(Supplier<T> body) {
+  <T> T reportFailures(Supplier<T> body) {
     try {
       return body.get();
-    } catch (StorageFailure failure) {
-      throw pin.database().failed(failure);
+    } catch (StorageException failure) {
+      throw pinnedState.database().reportFailure(failure);
     }
   }
 
   /// Fails the store because uncompacted history is missing.
-  StorageFailure lost(HistoryGap gap) {
-    return pin.database().failed(StorageFailure.damaged("%s", String.valueOf(gap.getMessage())));
+  StorageException reportDataLoss(HistoryGapException gap) {
+    return pinnedState
+        .database()
+        .reportFailure(StorageException.corruption("%s", String.valueOf(gap.getMessage())));
   }
 
-  Pin pin() {
+  PinnedState pin() {
     checkOpen();
-    return pin;
+    return pinnedState;
   }
 
   private void checkOpen() {
@@ -246,8 +256,8 @@ public final class ReadTxn implements AutoCloseable {
   public void close() {
     if (!closed) {
       closed = true;
-      pin.release();
-      store.readClosed();
+      pinnedState.release();
+      store.onReadClosed();
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.HistoryEntry;
-import io.kvorum.mvcc.rocks.HistoryGap;
+import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.RevisionEntries;
 import java.util.Optional;
 
@@ -12,44 +12,44 @@ import java.util.Optional;
 /// concurrently. The cursor holds files and the database open, so close it promptly. Not
 /// thread-safe.
 public final class RevisionCursor implements AutoCloseable {
-  private final ReadTxn pinned;
+  private final ReadTxn txn;
   private final RevisionEntries entries;
-  private final Previous previous;
+  private final PrevKvMode prevKvMode;
 
   /// Whether changes include the previous key-value.
-  public enum Previous {
-    READ,
-    LEFT_OUT
+  public enum PrevKvMode {
+    INCLUDE,
+    OMIT
   }
 
-  private RevisionCursor(ReadTxn pinned, RevisionEntries entries, Previous previous) {
-    this.pinned = pinned;
+  private RevisionCursor(ReadTxn txn, RevisionEntries entries, PrevKvMode prevKvMode) {
+    this.txn = txn;
     this.entries = entries;
-    this.previous = previous;
+    this.prevKvMode = prevKvMode;
   }
 
-  /// Opens a cursor on `revision`, which must not exceed the current revision of `pinned`. Takes
-  /// ownership of `pinned`, closing it with the cursor, or immediately if this throws
-  /// [RevisionRefused].
-  static RevisionCursor open(ReadTxn pinned, long revision, Previous previous) {
+  /// Opens a cursor on `revision`, which must not exceed the current revision of `txn`. Takes
+  /// ownership of `txn`, closing it with the cursor, or immediately if this throws
+  /// [RevisionOutOfRangeException].
+  static RevisionCursor open(ReadTxn txn, long revision, PrevKvMode prevKvMode) {
     RevisionCursor cursor =
-        new RevisionCursor(pinned, pinned.pin().view().revision(revision), previous);
+        new RevisionCursor(txn, txn.pin().view().revision(revision), prevKvMode);
     try {
       // Check after opening the iterators: files dropped from this point on remain readable.
-      pinned.checkNotCompacted(revision);
+      txn.checkNotCompacted(revision);
       return cursor;
-    } catch (RevisionRefused refused) {
+    } catch (RevisionOutOfRangeException e) {
       cursor.close();
-      throw refused;
+      throw e;
     }
   }
 
   /// Returns the next change, or empty at the end.
   public Optional<Change> next() {
     try {
-      return pinned.reporting(this::read);
-    } catch (HistoryGap gap) {
-      throw pinned.lost(gap);
+      return txn.reportFailures(this::read);
+    } catch (HistoryGapException gap) {
+      throw txn.reportDataLoss(gap);
     }
   }
 
@@ -59,15 +59,15 @@ public final class RevisionCursor implements AutoCloseable {
       return Optional.empty();
     }
     return Optional.of(
-        switch (previous) {
-          case READ -> HistoryReader.change(entries.table(), entry);
-          case LEFT_OUT -> HistoryReader.changeAlone(entry);
+        switch (prevKvMode) {
+          case INCLUDE -> HistoryReader.toChange(entries.table(), entry);
+          case OMIT -> HistoryReader.toChangeWithoutPrevKv(entry);
         });
   }
 
   @Override
   public void close() {
     entries.close();
-    pinned.close();
+    txn.close();
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.mvcc.LiveKeySlices.LiveKey;
+import io.kvorum.mvcc.LiveKeyScanner.LiveKey;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// [#end] must be called exactly once before the [ApplyBatch] can continue.
 public final class WriteTxn {
   private final ApplyBatch batch;
-  private final KeyChanges keys;
+  private final KeyWriter keys;
   private final long revision;
   private int changes;
   private boolean ended;
 
-  WriteTxn(ApplyBatch batch, KeyChanges keys, long revision) {
+  WriteTxn(ApplyBatch batch, KeyWriter keys, long revision) {
     this.batch = batch;
     this.keys = keys;
     this.revision = revision;
@@ -33,11 +33,12 @@ public final class WriteTxn {
   /// A negative revision is range-checked as is and then treated as the latest (an etcd quirk
   /// inside transactions).
   ///
-  /// Throws [RevisionRefused] if the revision is compacted or exceeds the revision at the start of
-  /// this transaction.
+  /// Throws [RevisionOutOfRangeException] if the revision is compacted or exceeds the revision at
+  /// the start of this transaction.
   public RangeResult range(RangeQuery query, long atRevision) {
     Revision end = rangeEnd(atRevision);
-    KeySpace space = atRevision <= 0 ? batch.headKeys() : batch.pastKeys(end, nextRevision());
+    KeySpace space =
+        atRevision <= 0 ? batch.currentKeys() : batch.historicalKeys(end, nextRevision());
     return batch.read(() -> RangeReader.read(space, query));
   }
 
@@ -47,9 +48,9 @@ public final class WriteTxn {
         query,
         new RangeCursor.Source() {
           @Override
-          public <T> T reading(Caching caching, Function<KeySpace, T> body) {
+          public <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body) {
             checkOpen();
-            return batch.read(() -> body.apply(batch.headKeys()));
+            return batch.read(() -> body.apply(batch.currentKeys()));
           }
         });
   }
@@ -68,7 +69,7 @@ public final class WriteTxn {
   /// Returns a key's live key-value, including this transaction's own writes.
   public Optional<KeyValue> get(ByteString key) {
     checkOpen();
-    StoredRecord live = keys.live(key);
+    StoredRecord live = keys.getLive(key);
     return live == null ? Optional.empty() : Optional.of(KeyValue.of(key, live));
   }
 
@@ -85,10 +86,10 @@ public final class WriteTxn {
   /// key-value, if any.
   public Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
     checkOpen();
-    byte[] own = key.toByteArray();
-    KeyChanges.Put put = keys.put(own, value, lease, nextRevision());
-    note(keys.changeOf(own, put));
-    StoredRecord before = put.predecessor();
+    byte[] keyBytes = key.toByteArray();
+    KeyWriter.PutResult putResult = keys.put(keyBytes, value, lease, nextRevision());
+    recordChange(keys.toChange(keyBytes, putResult));
+    StoredRecord before = putResult.predecessor();
     return before != null && before.isLive()
         ? Optional.of(KeyValue.of(key, before))
         : Optional.empty();
@@ -101,35 +102,35 @@ public final class WriteTxn {
     List<KeyValue> previous = new ArrayList<>();
     int before = changes;
     if (range.isSingleKey()) {
-      StoredRecord live = keys.live(range.start());
+      StoredRecord live = keys.getLive(range.start());
       if (live != null) {
         delete(new LiveKey(range.startBytes(), live), withPrevious ? previous : null);
       }
     } else if (!range.isEmpty()) {
-      deleteAll(LiveKeySlices.of(range), withPrevious ? previous : null);
+      deleteAll(LiveKeyScanner.of(range), withPrevious ? previous : null);
     }
     return new DeleteResult(changes - before, previous);
   }
 
   /// Deletes the keys attached to a lease, in ascending order.
-  public void deleteAttached(long lease) {
+  public void deleteAttachedKeys(long lease) {
     checkOpen();
-    deleteAll(LiveKeySlices.attachedTo(lease), null);
+    deleteAll(LiveKeyScanner.attachedTo(lease), null);
   }
 
-  private void deleteAll(LiveKeySlices.Source source, @Nullable List<KeyValue> previous) {
-    LiveKeySlices slices = batch.liveKeys(source);
-    LiveKeySlices.Slice slice = slices.next();
+  private void deleteAll(LiveKeyScanner.Source source, @Nullable List<KeyValue> previous) {
+    LiveKeyScanner scanner = batch.liveKeys(source);
+    LiveKeyScanner.Slice slice = scanner.next();
     while (!slice.keys().isEmpty()) {
       slice.keys().forEach(key -> delete(key, previous));
       batch.pause();
-      batch.emptied(slice.emptied());
-      slice = slices.next();
+      batch.onRangesDeleted(slice.deletedRanges());
+      slice = scanner.next();
     }
   }
 
   private void delete(LiveKey key, @Nullable List<KeyValue> previous) {
-    note(keys.delete(key.key(), key.live(), nextRevision()));
+    recordChange(keys.delete(key.key(), key.live(), nextRevision()));
     if (previous != null) {
       previous.add(KeyValue.of(key.key(), key.live()));
     }
@@ -139,9 +140,9 @@ public final class WriteTxn {
     return new Revision(revision, changes);
   }
 
-  private void note(Change change) {
+  private void recordChange(Change change) {
     changes++;
-    batch.changed(change);
+    batch.onChange(change);
   }
 
   /// Ends the transaction and returns the current revision, which has advanced if anything was
@@ -149,7 +150,7 @@ public final class WriteTxn {
   public long end() {
     checkOpen();
     ended = true;
-    return batch.ended(revision, changes);
+    return batch.onTxnEnd(revision, changes);
   }
 
   private void checkOpen() {

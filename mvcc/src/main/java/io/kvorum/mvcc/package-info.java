@@ -4,7 +4,7 @@
 /// committed log entries and a [io.kvorum.mvcc.WriteTxn] per command, and commits the batch
 /// atomically. Any thread can read through a [io.kvorum.mvcc.ReadTxn], which pins a published
 /// state. The `state-files` thread flushes memtables and drops compacted history.
-/// [io.kvorum.mvcc.StoreLoad] builds a store from a backup.
+/// [io.kvorum.mvcc.BulkLoader] builds a store from a backup.
 ///
 /// This package is independent of Raft, gRPC and lease expiration. It may depend on
 /// `io.kvorum.mvcc.rocks`, protobuf's `ByteString` and `io.kvorum.invariant`. It is deterministic
@@ -12,7 +12,7 @@
 /// member.
 ///
 /// Start with [io.kvorum.mvcc.MvccStore]. The write path continues in [io.kvorum.mvcc.WriteTxn] and
-/// [io.kvorum.mvcc.KeyChanges], the read path in [io.kvorum.mvcc.ReadTxn] and
+/// [io.kvorum.mvcc.KeyWriter], the read path in [io.kvorum.mvcc.ReadTxn] and
 /// [io.kvorum.mvcc.RangeReader].
 @NullMarked
 package io.kvorum.mvcc;

@@ -95,7 +95,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void everything_named_hasNoEmptyWordInItsName() {
+  void typeNames_avoidVagueWords() {
     noClasses()
         .should()
         .haveNameMatching(".*\\.(Abstract|Default|Base)\\w*")

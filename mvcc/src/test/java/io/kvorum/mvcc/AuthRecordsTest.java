@@ -78,7 +78,7 @@ class AuthRecordsTest {
     store.apply(
         batch -> {
           batch.putAuth(ALICE, ByteString.EMPTY);
-          batch.decodedAuth(List.of(ALICE));
+          batch.cacheDecodedAuth(List.of(ALICE));
         });
 
     assertThat(names()).containsExactly(ALICE);
@@ -90,16 +90,16 @@ class AuthRecordsTest {
     store.apply(batch -> batch.putAuth(ALICE, ByteString.EMPTY));
     ApplyBatch batch = store.store().newBatch();
     batch.putAuth(BOB, ByteString.EMPTY);
-    batch.decodedAuth(List.of(BOB));
+    batch.cacheDecodedAuth(List.of(BOB));
 
-    batch.abandon();
+    batch.rollback();
     store.apply(next -> next.putMeta("other", ByteString.EMPTY));
 
     assertThat(names()).containsExactly(ALICE);
   }
 
   @Test
-  void keysOfALease_examined_untilTheFirstThatFails() {
+  void leaseKeys_checked_stopAtFirstFailure() {
     store.apply(
         batch -> {
           TestStore.write(
@@ -109,14 +109,14 @@ class AuthRecordsTest {
                 txn.put(BOB, ByteString.EMPTY, 7);
               });
 
-          assertThat(batch.allAttached(7, key -> key.size() < 9)).isTrue();
-          assertThat(batch.allAttached(7, BOB::equals)).isFalse();
+          assertThat(batch.allAttachedKeysMatch(7, key -> key.size() < 9)).isTrue();
+          assertThat(batch.allAttachedKeysMatch(7, BOB::equals)).isFalse();
         });
 
     try (ReadTxn txn = store.store().read()) {
-      assertThat(txn.allAttached(7, key -> key.equals(ALICE) || key.equals(BOB))).isTrue();
-      assertThat(txn.allAttached(7, ALICE::equals)).isFalse();
-      assertThat(txn.allAttached(8, _ -> false)).as("a lease without keys").isTrue();
+      assertThat(txn.allAttachedKeysMatch(7, key -> key.equals(ALICE) || key.equals(BOB))).isTrue();
+      assertThat(txn.allAttachedKeysMatch(7, ALICE::equals)).isFalse();
+      assertThat(txn.allAttachedKeysMatch(8, _ -> false)).as("a lease without keys").isTrue();
     }
   }
 }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.rocks.Family;
-import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.StorageException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CompactionTest {
   private static final int VALUES = 40;
   private static final int VALUE_BYTES = 100_000;
-  private static final CompactOutcome DONE = new CompactOutcome.Done();
+  private static final CompactResult DONE = new CompactResult.Success();
   private static final RangeQuery EVERYTHING = RangeQuery.all(KeyRange.all());
 
   @TempDir private Path directory;
@@ -43,7 +43,7 @@ class CompactionTest {
   }
 
   @Test
-  void case2_compactionAtHead_keepsTheHeadAndItsEvents() {
+  void case2_compactionAtCurrentRevision_keepsCurrentRevisionAndItsEvents() {
     store.put("a", "1");
     store.put("a", "2");
     closeHistoryFile();
@@ -51,7 +51,7 @@ class CompactionTest {
     assertThat(store.compact(3)).isEqualTo(DONE);
     store.compactPhysically();
 
-    assertThat(store.pairs(3)).containsExactly("a=2");
+    assertThat(store.keyValues(3)).containsExactly("a=2");
     assertThat(store.history(3).changes()).hasSize(1);
     assertThat(store.history(3).changes().getFirst().changes().getFirst().previous())
         .contains(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
@@ -64,15 +64,15 @@ class CompactionTest {
     store.compact(3);
     store.compactPhysically();
 
-    assertThat(store.pairs(3)).isEmpty();
+    assertThat(store.keyValues(3)).isEmpty();
     assertThat(store.history(3).changes().getFirst().changes().getFirst().previous())
         .contains(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
-    assertThat(Rows.of(store.store(), Family.DELETED)).hasSize(1);
+    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
 
     store.put("b", "2");
     store.compact(4);
     store.compactPhysically();
-    assertThat(Rows.of(store.store(), Family.DELETED)).isEmpty();
+    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).isEmpty();
   }
 
   @Test
@@ -83,12 +83,12 @@ class CompactionTest {
     store.compact(4);
     store.put("a", "3");
 
-    assertThat(store.pairs(4)).containsExactly("b=2");
-    assertThat(store.pairs(5)).containsExactly("a=3", "b=2");
+    assertThat(store.keyValues(4)).containsExactly("b=2");
+    assertThat(store.keyValues(5)).containsExactly("a=3", "b=2");
     // The row has flags 1, mod 5.0, create 0 0, n 1 and version 1. It does not link to the delete,
     // which is below C (mvcc-K1, mvcc-K2).
-    assertThat(Rows.of(store.store(), Family.LATEST)).contains("61=0105000000010133");
-    assertThat(Rows.of(store.store(), Family.DELETED)).isEmpty();
+    assertThat(Rows.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000000010133");
+    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).isEmpty();
   }
 
   @Test
@@ -99,8 +99,8 @@ class CompactionTest {
     store.put("a", "3");
 
     // n is 3 because the delete at C = 3 is still a link of the chain (mvcc-K1: main ≥ C).
-    assertThat(Rows.of(store.store(), Family.LATEST)).contains("61=0104000000030133");
-    assertThat(Rows.of(store.store(), Family.HISTORY))
+    assertThat(Rows.of(store.store(), ColumnFamily.LATEST)).contains("61=0104000000030133");
+    assertThat(Rows.of(store.store(), ColumnFamily.HISTORY))
         .contains("000000000000000400000000=01c6010161080104000000030133020300010002");
   }
 
@@ -110,17 +110,17 @@ class CompactionTest {
     store.delete("a");
     store.put("b", "x");
     store.put("a", "2");
-    assertThat(store.pairs(2)).containsExactly("a=1");
-    assertThat(store.pairs(3)).isEmpty();
+    assertThat(store.keyValues(2)).containsExactly("a=1");
+    assertThat(store.keyValues(3)).isEmpty();
     store.compact(4);
 
     store.store().purges().offer(PurgeQueue.Slice.ofTombstones(List.of(new byte[] {'a'})));
     store.delete("a");
 
-    assertThat(store.pairs(4)).containsExactly("b=x");
-    assertThat(store.pairs(5)).containsExactly("a=2", "b=x");
-    assertThat(store.pairs(6)).containsExactly("b=x");
-    assertThat(Rows.of(store.store(), Family.DELETED)).hasSize(1);
+    assertThat(store.keyValues(4)).containsExactly("b=x");
+    assertThat(store.keyValues(5)).containsExactly("a=2", "b=x");
+    assertThat(store.keyValues(6)).containsExactly("b=x");
+    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
   }
 
   @Test
@@ -136,15 +136,15 @@ class CompactionTest {
 
     assertThat(store.range(RangeQuery.all(single("a")), 0).kvs())
         .containsExactly(new KeyValue(bytes("a"), bytes("3"), 2, 5, 3, 0));
-    assertThat(store.pairs(4)).containsExactly("a=2", "b=x");
+    assertThat(store.keyValues(4)).containsExactly("a=2", "b=x");
     assertThat(store.history(5).changes().getFirst().changes().getFirst().previous())
         .contains(new KeyValue(bytes("a"), bytes("2"), 2, 3, 2, 0));
     // The row has n 1 and version 3, and was created 3 revisions ago.
-    assertThat(Rows.of(store.store(), Family.LATEST)).contains("61=0105000300010333");
+    assertThat(Rows.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000300010333");
   }
 
   @Test
-  void case19_pinOlderThanACompaction_answersForItsHeadOnly() {
+  void case19_pinOlderThanCompaction_servesOnlyItsOwnRevision() {
     store.put("a", "1");
     try (ReadTxn pin = store.store().read()) {
       store.put("a", "2");
@@ -155,46 +155,46 @@ class CompactionTest {
       assertThat(pin.range(EVERYTHING, 0).kvs())
           .containsExactly(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
       assertThatThrownBy(() -> pin.range(EVERYTHING, 2))
-          .isInstanceOf(RevisionRefused.class)
+          .isInstanceOf(RevisionOutOfRangeException.class)
           .hasMessageContaining("COMPACTED, compacted 4");
     }
   }
 
   @Test
-  void case20and21_readOvertakenByCompactionAndDrop_isRefusedNeverWrong() {
+  void case20and21_readOvertakenByCompactionAndDrop_isRejectedNeverWrong() {
     for (int i = 0; i < 20; i++) {
       store.put("a", "v" + i);
       store.put("k" + i, "x");
     }
     closeHistoryFile();
     try (ReadTxn txn = store.store().read()) {
-      PastKeys past = txn.pin().pastKeys(Revision.endOf(10), Caching.KEPT);
-      HistoryReader events = new HistoryReader(txn.pin().view(), txn.head());
+      HistoricalKeySpace past = txn.pin().historicalKeys(Revision.endOf(10), CachePolicy.FILL);
+      HistoryReader events = new HistoryReader(txn.pin().view(), txn.currentRevision());
       store.put("b", "later");
-      store.compact(store.store().head());
+      store.compact(store.store().currentRevision());
       store.compactPhysically();
 
       RangeQuery count = EVERYTHING.withProjection(Projection.COUNT_ONLY);
-      assertCompacted(() -> txn.guarded(10, () -> RangeReader.read(past, EVERYTHING)));
-      assertCompacted(() -> txn.guarded(10, () -> RangeReader.read(past, count)));
-      assertCompacted(() -> txn.guarded(10, () -> events.slice(10, 100, 1000)));
+      assertCompacted(() -> txn.readChecked(10, () -> RangeReader.read(past, EVERYTHING)));
+      assertCompacted(() -> txn.readChecked(10, () -> RangeReader.read(past, count)));
+      assertCompacted(() -> txn.readChecked(10, () -> events.readSlice(10, 100, 1000)));
       assertCompacted(() -> txn.hashKv(10));
       assertThat(txn.hash()).isNotZero();
     }
   }
 
   @Test
-  void historyLostWithoutACompaction_read_isReportedAsDamage() {
+  void historyLostWithoutACompaction_read_isReportedAsCorruption() {
     for (int i = 0; i < 4; i++) {
       store.put("a", "v" + i);
     }
     closeHistoryFile();
     store.store().database().dropHistoryFilesBelow(6);
 
-    assertThatThrownBy(() -> store.pairs(3))
-        .isInstanceOf(StorageFailure.class)
+    assertThatThrownBy(() -> store.keyValues(3))
+        .isInstanceOf(StorageException.class)
         .hasMessageContaining("is missing");
-    assertThatThrownBy(() -> store.history(2)).isInstanceOf(StorageFailure.class);
+    assertThatThrownBy(() -> store.history(2)).isInstanceOf(StorageException.class);
   }
 
   @Test
@@ -206,7 +206,7 @@ class CompactionTest {
     store.crash();
 
     assertThat(store.store().compactedRevision()).isEqualTo(-1);
-    assertThat(store.pairs(2)).containsExactly("a=1");
+    assertThat(store.keyValues(2)).containsExactly("a=1");
     assertThat(store.compact(3)).isEqualTo(DONE);
   }
 
@@ -221,14 +221,14 @@ class CompactionTest {
     store.compactPhysically();
     store.crash();
 
-    assertThat(Rows.of(store.store(), Family.HISTORY)).hasSize(1);
+    assertThat(Rows.of(store.store(), ColumnFamily.HISTORY)).hasSize(1);
     assertThat(store.store().compactedRevision()).isEqualTo(11);
-    assertThat(store.pairs(11)).containsExactly("a=after");
+    assertThat(store.keyValues(11)).containsExactly("a=after");
     assertThat(store.history(11).changes()).hasSize(1);
   }
 
   @Test
-  void case27_hashAtAndBelowC_isOfLiveStateAndRefused() {
+  void case27_hashAtAndBelowC_isOfLiveStateAndRejected() {
     store.put("a", "1");
     store.put("b", "2");
     store.compact(3);
@@ -264,39 +264,39 @@ class CompactionTest {
   }
 
   private List<Integer> hashesFrom(long revision) {
-    return LongStream.rangeClosed(revision, store.store().head())
+    return LongStream.rangeClosed(revision, store.store().currentRevision())
         .mapToObj(at -> store.hashKv(at).hash())
         .toList();
   }
 
   @Test
-  void case30_compactionRepeatedOrLowerOrAtZero_isRefusedAsEtcdDoes() {
-    assertThat(store.compact(-1)).isEqualTo(new CompactOutcome.Compacted(-1));
+  void case30_compactionRepeatedOrLowerOrAtZero_isRejectedAsEtcdDoes() {
+    assertThat(store.compact(-1)).isEqualTo(new CompactResult.Compacted(-1));
     assertThat(store.compact(0)).isEqualTo(DONE);
-    assertThat(store.compact(0)).isEqualTo(new CompactOutcome.Compacted(0));
+    assertThat(store.compact(0)).isEqualTo(new CompactResult.Compacted(0));
     store.put("a", "1");
     store.put("a", "2");
 
     assertThat(store.compact(3)).isEqualTo(DONE);
-    assertThat(store.compact(3)).isEqualTo(new CompactOutcome.Compacted(3));
-    assertThat(store.compact(2)).isEqualTo(new CompactOutcome.Compacted(3));
-    assertThat(store.compact(4)).isEqualTo(new CompactOutcome.Future(3));
+    assertThat(store.compact(3)).isEqualTo(new CompactResult.Compacted(3));
+    assertThat(store.compact(2)).isEqualTo(new CompactResult.Compacted(3));
+    assertThat(store.compact(4)).isEqualTo(new CompactResult.FutureRevision(3));
   }
 
   @Test
-  void case32_newestRevisionWasADelete_compactedAndRestarted_keepsTheHead() {
+  void case32_latestRevisionWasADelete_compactedAndRestarted_keepsCurrentRevision() {
     store.put("a", "1");
     store.delete("a");
     store.compact(3);
     store.compactPhysically();
     store.restart();
 
-    assertThat(store.store().head()).isEqualTo(3);
+    assertThat(store.store().currentRevision()).isEqualTo(3);
     assertThat(store.put("a", "2").getFirst().revision()).isEqualTo(4);
   }
 
   @Test
-  void compaction_applied_lowersTheSizeAtOnce() {
+  void compaction_applied_lowersTheSizeImmediately() {
     store.put("a", "12345");
     store.put("a", "1234567");
     long full = store.store().sizeBytes();
@@ -315,13 +315,13 @@ class CompactionTest {
   void everythingDeletedAndCompacted_defragmentedOnce_takesNoSpace() {
     putLargeValues("a-%d"::formatted);
     store.write(txn -> txn.deleteRange(KeyRange.all(), false));
-    store.compact(store.store().head());
+    store.compact(store.store().currentRevision());
 
     store.defragment();
 
     assertThat(store.store().fileBytes()).isLessThan(VALUE_BYTES);
     assertThat(store.store().sizeBytes()).isOne();
-    assertThat(store.history(store.store().head()).changes().getFirst().changes())
+    assertThat(store.history(store.store().currentRevision()).changes().getFirst().changes())
         .hasSize(VALUES)
         .allMatch(change -> change.kind() == Change.Kind.DELETE);
   }
@@ -331,7 +331,7 @@ class CompactionTest {
     putLargeValues(_ -> "a");
     store.put("a", "small");
     store.put("a", "smaller");
-    store.compact(store.store().head());
+    store.compact(store.store().currentRevision());
 
     store.defragment();
 
@@ -367,33 +367,33 @@ class CompactionTest {
   }
 
   @Test
-  void purgeWaiting_applierIdle_isToldToCommit() {
-    CompletableFuture<Void> told = new CompletableFuture<>();
-    store.store().onPurgeWaiting(() -> told.complete(null));
+  void purgePending_applierIdle_isAskedToCommit() {
+    CompletableFuture<Void> notified = new CompletableFuture<>();
+    store.store().onPurgePending(() -> notified.complete(null));
     store.put("a", "1");
     store.delete("a");
     store.put("b", "2");
     store.compact(4);
 
     CompletableFuture<Void> done = store.store().compactPhysically(4);
-    told.join();
+    notified.join();
 
     assertThat(done).isNotDone();
     store.compactPhysically();
     done.join();
-    assertThat(Rows.of(store.store(), Family.DELETED)).isEmpty();
+    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).isEmpty();
   }
 
   @Test
   void storeClosedWhilePurgeWaits_compaction_failsInsteadOfHanging() {
-    CompletableFuture<Void> told = new CompletableFuture<>();
-    store.store().onPurgeWaiting(() -> told.complete(null));
+    CompletableFuture<Void> notified = new CompletableFuture<>();
+    store.store().onPurgePending(() -> notified.complete(null));
     store.put("a", "1");
     store.delete("a");
     store.put("b", "2");
     store.compact(4);
     CompletableFuture<Void> done = store.store().compactPhysically(4);
-    told.join();
+    notified.join();
 
     store.restart();
 
@@ -402,11 +402,11 @@ class CompactionTest {
 
   @Test
   void storeClosedWhileItIsDefragmented_defragmentation_endsEarly() {
-    CompletableFuture<Void> told = new CompletableFuture<>();
-    store.store().onPurgeWaiting(() -> told.complete(null));
+    CompletableFuture<Void> notified = new CompletableFuture<>();
+    store.store().onPurgePending(() -> notified.complete(null));
     store.put("a", "1");
     CompletableFuture<Void> done = CompletableFuture.runAsync(store.store()::defragment);
-    told.join();
+    notified.join();
 
     store.restart();
 
@@ -416,14 +416,15 @@ class CompactionTest {
   /// Moves the history into an SST file below level 0, since only those files can be dropped.
   private void closeHistoryFile() {
     store.store().flush();
-    store.store().database().rewriteFiles();
+    store.store().database().compactAll();
   }
 
   private static void assertCompacted(ThrowingCallable read) {
     assertThatThrownBy(read)
-        .isInstanceOf(RevisionRefused.class)
+        .isInstanceOf(RevisionOutOfRangeException.class)
         .satisfies(
             e ->
-                assertThat(((RevisionRefused) e).kind()).isEqualTo(RevisionRefused.Kind.COMPACTED));
+                assertThat(((RevisionOutOfRangeException) e).kind())
+                    .isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED));
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.rocks.Family;
+import io.kvorum.mvcc.rocks.ColumnFamily;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,9 +44,9 @@ class EdgeCaseTest {
     store.put("a", "3");
     store.compact(3);
 
-    assertThat(store.pairs(3)).containsExactly("a=2");
-    assertRefused(() -> store.pairs(2), RevisionRefused.Kind.COMPACTED);
-    assertRefused(() -> store.pairs(5), RevisionRefused.Kind.FUTURE);
+    assertThat(store.keyValues(3)).containsExactly("a=2");
+    assertRejected(() -> store.keyValues(2), RevisionOutOfRangeException.Kind.COMPACTED);
+    assertRejected(() -> store.keyValues(5), RevisionOutOfRangeException.Kind.FUTURE);
   }
 
   @Test
@@ -63,9 +63,9 @@ class EdgeCaseTest {
     store.put("lock", "last");
 
     // The read itself asserts the bound, which must hold for both even and odd change counts.
-    assertThat(store.pairs(10_002)).containsExactly("lock=x");
-    assertThat(store.pairs(10_003)).isEmpty();
-    assertThat(store.pairs(2)).containsExactly("lock=x");
+    assertThat(store.keyValues(10_002)).containsExactly("lock=x");
+    assertThat(store.keyValues(10_003)).isEmpty();
+    assertThat(store.keyValues(2)).containsExactly("lock=x");
   }
 
   @Test
@@ -100,7 +100,7 @@ class EdgeCaseTest {
     assertThat(changes.get(2).previous()).contains(kv("a", "old", 2, 2, 1));
     assertThat(changes.get(3).previous()).isEmpty();
     assertThat(store.history(3).changes()).isEqualTo(live);
-    assertThat(store.pairs(3)).isEmpty();
+    assertThat(store.keyValues(3)).isEmpty();
   }
 
   @Test
@@ -121,7 +121,7 @@ class EdgeCaseTest {
     assertThat(changes.get(2).keyValue()).isEqualTo(kv("a", "4", 4, 4, 2));
     assertThat(changes.get(2).previous()).contains(kv("a", "2", 2, 3, 2));
     assertThat(store.history(4).changes()).isEqualTo(live);
-    assertThat(store.pairs(4)).containsExactly("a=4");
+    assertThat(store.keyValues(4)).containsExactly("a=4");
   }
 
   @Test
@@ -133,7 +133,7 @@ class EdgeCaseTest {
 
           assertThat(txn.range(EVERYTHING, 0).kvs()).containsExactly(kv("a", "2", 2, 3, 2));
           assertThat(txn.range(EVERYTHING, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1));
-          assertRefused(() -> txn.range(EVERYTHING, 3), RevisionRefused.Kind.FUTURE);
+          assertRejected(() -> txn.range(EVERYTHING, 3), RevisionOutOfRangeException.Kind.FUTURE);
         });
   }
 
@@ -152,15 +152,17 @@ class EdgeCaseTest {
   }
 
   @Test
-  void case15_transactionReadsBelowACompactionOfItsOwnBatch_isRefused() {
+  void case15_transactionReadsBelowACompactionOfItsOwnBatch_isRejected() {
     store.put("a", "1");
     store.put("a", "2");
     store.apply(
         batch -> {
-          assertThat(batch.compact(3)).isEqualTo(new CompactOutcome.Done());
+          assertThat(batch.compact(3)).isEqualTo(new CompactResult.Success());
           WriteTxn txn = batch.write();
-          assertRefused(() -> txn.range(EVERYTHING, 2), RevisionRefused.Kind.COMPACTED);
-          assertRefused(() -> txn.range(EVERYTHING, -1), RevisionRefused.Kind.COMPACTED);
+          assertRejected(
+              () -> txn.range(EVERYTHING, 2), RevisionOutOfRangeException.Kind.COMPACTED);
+          assertRejected(
+              () -> txn.range(EVERYTHING, -1), RevisionOutOfRangeException.Kind.COMPACTED);
           txn.end();
         });
   }
@@ -172,7 +174,7 @@ class EdgeCaseTest {
     List<ChangeSet> changes = store.write(txn -> txn.deleteRange(single("none"), true));
 
     assertThat(changes).isEmpty();
-    assertThat(store.store().head()).isEqualTo(2);
+    assertThat(store.store().currentRevision()).isEqualTo(2);
     assertThat(store.history(3).changes()).isEmpty();
   }
 
@@ -216,15 +218,15 @@ class EdgeCaseTest {
           revoke(batch, 7);
         });
 
-    assertThat(store.pairs(0)).containsExactly("detached=2", "moved=1", "recreated=6");
+    assertThat(store.keyValues(0)).containsExactly("detached=2", "moved=1", "recreated=6");
     assertThat(store.store().attachedKeys(8)).containsExactly(bytes("moved"));
     assertThat(store.store().attachedKeys(7)).isEmpty();
   }
 
   @Test
-  void case24_historyWrittenEarlyThenCrash_isInvisibleAndOverwritten() {
+  void case24_historySpilledThenCrash_isInvisibleAndOverwritten() {
     store.close();
-    store = TestStore.in(directory, TestStore.SMALL.withEarlyBytes(10));
+    store = TestStore.in(directory, TestStore.SMALL.withSpillThresholdBytes(10));
     store.put("a", "1");
     WriteTxn lost = store.store().newBatch().write();
     for (int i = 0; i < 5; i++) {
@@ -233,8 +235,8 @@ class EdgeCaseTest {
     store.store().flush();
     store.crash();
 
-    assertThat(Rows.of(store.store(), Family.HISTORY)).hasSizeGreaterThan(1);
-    assertThat(store.pairs(0)).containsExactly("a=1");
+    assertThat(Rows.of(store.store(), ColumnFamily.HISTORY)).hasSizeGreaterThan(1);
+    assertThat(store.keyValues(0)).containsExactly("a=1");
     assertThat(store.history(2).changes()).hasSize(1);
     HashResult hash = store.hashKv(0);
     store.restart();
@@ -242,15 +244,15 @@ class EdgeCaseTest {
   }
 
   @Test
-  void case24_historyWrittenEarlyThenAbandoned_isRemoved() {
+  void case24_historySpilledThenAbandoned_isRemoved() {
     store.close();
-    store = TestStore.in(directory, TestStore.SMALL.withEarlyBytes(10));
+    store = TestStore.in(directory, TestStore.SMALL.withSpillThresholdBytes(10));
     ApplyBatch batch = store.store().newBatch();
     WriteTxn abandoned = batch.write();
     for (int i = 0; i < 5; i++) {
       abandoned.put(bytes("k" + i), bytes("lost"), 0);
     }
-    batch.abandon();
+    batch.rollback();
 
     store.put("a", "1");
     store.put("a", "2");
@@ -263,10 +265,10 @@ class EdgeCaseTest {
     store.put("a", "1");
     store.crash();
 
-    assertThat(store.store().head()).isEqualTo(1);
+    assertThat(store.store().currentRevision()).isEqualTo(1);
     assertThat(store.store().compactedRevision()).isEqualTo(-1);
     assertThat(store.store().appliedIndex()).isZero();
-    assertThat(store.pairs(0)).isEmpty();
+    assertThat(store.keyValues(0)).isEmpty();
   }
 
   @Test
@@ -293,8 +295,8 @@ class EdgeCaseTest {
     Change second = store.history(3).changes().getFirst().changes().getFirst();
     assertThat(second.kind()).isEqualTo(PUT);
     assertThat(second.previous()).contains(kv("a", "", 2, 2, 1));
-    assertThat(store.pairs(0)).containsExactly("a=");
-    assertThat(store.pairs(2)).containsExactly("a=");
+    assertThat(store.keyValues(0)).containsExactly("a=");
+    assertThat(store.keyValues(2)).containsExactly("a=");
   }
 
   @Test
@@ -307,7 +309,7 @@ class EdgeCaseTest {
       assertThat(store.store().attachedKeys(lease)).containsExactly(bytes("k"));
       assertThat(store.range(EVERYTHING, 0).kvs().getFirst().lease()).isEqualTo(lease);
       store.apply(batch -> revoke(batch, lease));
-      assertThat(store.pairs(0)).isEmpty();
+      assertThat(store.keyValues(0)).isEmpty();
       assertThat(store.store().leases()).isEmpty();
     }
   }
@@ -332,7 +334,7 @@ class EdgeCaseTest {
   }
 
   private static void revoke(ApplyBatch batch, long lease) {
-    TestStore.write(batch, txn -> txn.deleteAttached(lease));
+    TestStore.write(batch, txn -> txn.deleteAttachedKeys(lease));
     batch.removeLease(lease);
   }
 
@@ -340,9 +342,9 @@ class EdgeCaseTest {
     return new KeyValue(bytes(key), bytes(value), create, mod, version, 0);
   }
 
-  private static void assertRefused(ThrowingCallable read, RevisionRefused.Kind kind) {
+  private static void assertRejected(ThrowingCallable read, RevisionOutOfRangeException.Kind kind) {
     assertThatThrownBy(read)
-        .isInstanceOf(RevisionRefused.class)
-        .satisfies(e -> assertThat(((RevisionRefused) e).kind()).isEqualTo(kind));
+        .isInstanceOf(RevisionOutOfRangeException.class)
+        .satisfies(e -> assertThat(((RevisionOutOfRangeException) e).kind()).isEqualTo(kind));
   }
 }

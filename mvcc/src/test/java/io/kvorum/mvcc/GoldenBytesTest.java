@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.rocks.Family;
+import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
-import io.kvorum.mvcc.rocks.PinnedView;
 import io.kvorum.mvcc.rocks.RecordEncoder;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateDbOptions;
 import io.kvorum.mvcc.rocks.StoredRecord;
@@ -39,8 +39,8 @@ class GoldenBytesTest {
 
   @Test
   void firstPut_written_hasTheBytesOfRevision2() {
-    try (PinnedView view = closeAndView()) {
-      assertThat(hex(view.get(Family.LATEST, A))).isEqualTo("0102000000010178");
+    try (SnapshotView view = closeAndView()) {
+      assertThat(hex(view.get(ColumnFamily.LATEST, A))).isEqualTo("0102000000010178");
       assertThat(entry(view, 2)).isEqualTo("00420161080102000000010178");
     }
   }
@@ -49,11 +49,12 @@ class GoldenBytesTest {
   void updateWithLease_written_hasTheBytesOfRevision3() {
     store.put("a", "yy", 7);
 
-    try (PinnedView view = closeAndView()) {
-      assertThat(hex(view.get(Family.LATEST, A))).isEqualTo("0503000100020200000000000000077979");
+    try (SnapshotView view = closeAndView()) {
+      assertThat(hex(view.get(ColumnFamily.LATEST, A)))
+          .isEqualTo("0503000100020200000000000000077979");
       assertThat(entry(view, 3))
           .isEqualTo("01860101611105030001000202000000000000000779790102000000010178");
-      assertThat(hex(view.get(Family.LEASE, ATTACHMENT))).isEqualTo("01");
+      assertThat(hex(view.get(ColumnFamily.LEASE, ATTACHMENT))).isEqualTo("01");
     }
   }
 
@@ -62,12 +63,12 @@ class GoldenBytesTest {
     store.put("a", "yy", 7);
     store.delete("a");
 
-    try (PinnedView view = closeAndView()) {
-      assertThat(view.get(Family.LATEST, A)).isNull();
-      assertThat(hex(view.get(Family.DELETED, A))).isEqualTo("020400020003");
+    try (SnapshotView view = closeAndView()) {
+      assertThat(view.get(ColumnFamily.LATEST, A)).isNull();
+      assertThat(hex(view.get(ColumnFamily.DELETED, A))).isEqualTo("020400020003");
       assertThat(entry(view, 4))
           .isEqualTo("01c9010161060204000200030503000100020200000000000000077979");
-      assertThat(view.get(Family.LEASE, ATTACHMENT)).isNull();
+      assertThat(view.get(ColumnFamily.LEASE, ATTACHMENT)).isNull();
     }
   }
 
@@ -77,9 +78,9 @@ class GoldenBytesTest {
     store.delete("a");
     store.put("a", "z");
 
-    try (PinnedView view = closeAndView()) {
-      assertThat(hex(view.get(Family.LATEST, A))).isEqualTo("010500000004017a");
-      assertThat(view.get(Family.DELETED, A)).isNull();
+    try (SnapshotView view = closeAndView()) {
+      assertThat(hex(view.get(ColumnFamily.LATEST, A))).isEqualTo("010500000004017a");
+      assertThat(view.get(ColumnFamily.DELETED, A)).isNull();
       assertThat(entry(view, 5)).isEqualTo("018b02016108010500000004017a020400020003");
     }
   }
@@ -90,8 +91,8 @@ class GoldenBytesTest {
     store.delete("a");
     store.put("a", "z");
 
-    try (PinnedView view = closeAndView()) {
-      byte[] state = view.get(Family.META, KeyLayout.stateKey());
+    try (SnapshotView view = closeAndView()) {
+      byte[] state = view.get(ColumnFamily.META, KeyLayout.stateKey());
       assertThat(hex(state))
           .isEqualTo(
               "01"
@@ -105,10 +106,12 @@ class GoldenBytesTest {
                   + f64(267) // history cum
                   + f64(0) // history base
                   + f64(
-                      new RecordHash()
-                          .of(A, StoredRecord.parse(requireNonNull(view.get(Family.LATEST, A)))))
+                      new RecordHasher()
+                          .hash(
+                              A,
+                              StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, A)))))
                   + f64(4)); // latest delete
-      assertThat(hex(view.get(Family.COUNT, new byte[0]))).isEqualTo("01");
+      assertThat(hex(view.get(ColumnFamily.COUNT, new byte[0]))).isEqualTo("01");
     }
   }
 
@@ -128,17 +131,17 @@ class GoldenBytesTest {
   }
 
   /// Closes the store, and reads what is on disk.
-  private PinnedView closeAndView() {
+  private SnapshotView closeAndView() {
     store.close();
     StateDbOptions options =
         new StateDbOptions(16 << 20, StoreOptions.defaults().nativeLibraryDirectory());
     StateDb opened = StateDb.open(directory, options);
     db = Optional.of(opened);
-    return opened.pinnedView();
+    return opened.newSnapshotView();
   }
 
-  private static String entry(PinnedView view, long main) {
-    return hex(view.get(Family.HISTORY, KeyLayout.historyKey(main, 0)));
+  private static String entry(SnapshotView view, long main) {
+    return hex(view.get(ColumnFamily.HISTORY, KeyLayout.historyKey(main, 0)));
   }
 
   private static String f64(long value) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.rocks.StorageFailure;
-import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +74,7 @@ class InstallTest {
     assertThat(behind.store().appliedIndex()).isEqualTo(ahead.store().appliedIndex());
     assertThat(behind.store().leases()).isEqualTo(ahead.store().leases()).hasSize(1);
     assertThat(behind.store().meta("fact")).contains(bytes("x"));
-    assertThat(behind.pairs(0)).containsExactly("a=2", "c=3");
+    assertThat(behind.keyValues(0)).containsExactly("a=2", "c=3");
     assertThat(behind.history(2)).isEqualTo(ahead.history(2));
     assertThat(behind.hashKv(0)).isEqualTo(ahead.hashKv(0));
     assertThat(behind.store().sizeBytes()).isEqualTo(ahead.store().sizeBytes());
@@ -90,14 +90,14 @@ class InstallTest {
 
     assertThat(before).extracting(KeyValue::value).containsExactly(bytes("1"), bytes("1"));
     assertThat(closed).isNotDone();
-    assertThat(behind.pairs(0)).containsExactly("a=2", "b=1");
+    assertThat(behind.keyValues(0)).containsExactly("a=2", "b=1");
     old.close();
     closed.join();
     TestStore.in(directory.resolve("behind")).close(); // the lock has been released
   }
 
   @Test
-  void cursorHalfWay_checkpointInstalled_goesOnAtItsRevision() {
+  void cursorHalfway_checkpointInstalled_continuesAtItsRevision() {
     RangeCursor cursor;
     try (ReadTxn txn = behind.store().read()) {
       cursor = txn.cursor(RangeQuery.all(KeyRange.all()), 0);
@@ -111,14 +111,14 @@ class InstallTest {
   }
 
   @Test
-  void readAtAnOldRevision_checkpointIsCompacted_isRefused() {
+  void readAtAnOldRevision_checkpointIsCompacted_isRejected() {
     ahead.put("a", "2");
     ahead.compact(4);
     ReadTxn old = behind.store().read();
     var _ = install();
 
     assertThatThrownBy(() -> old.range(RangeQuery.all(KeyRange.all()), 2))
-        .isInstanceOf(RevisionRefused.class);
+        .isInstanceOf(RevisionOutOfRangeException.class);
     assertThat(old.range(RangeQuery.all(KeyRange.all()), 0).kvs()).hasSize(2);
     old.close();
   }
@@ -137,23 +137,23 @@ class InstallTest {
   }
 
   @Test
-  void checkpointOfAnEarlierState_installed_isRefusedAndTheOldStateStays() {
+  void checkpointOfAnEarlierState_installed_isRejectedAndTheOldStateStays() {
     behind.put("a", "2");
 
     assertThatThrownBy(this::install).hasMessageContaining("the state regressed");
 
-    assertThat(behind.pairs(0)).containsExactly("a=2", "b=1");
+    assertThat(behind.keyValues(0)).containsExactly("a=2", "b=1");
     behind.put("a", "3");
-    assertThat(behind.pairs(0)).containsExactly("a=3", "b=1");
+    assertThat(behind.keyValues(0)).containsExactly("a=3", "b=1");
   }
 
   @Test
-  void noDatabaseInTheDirectory_installed_isRefusedAndTheOldStateStays() {
+  void noDatabaseInTheDirectory_installed_isRejectedAndTheOldStateStays() {
     assertThatThrownBy(() -> behind.store().install(directory.resolve("nothing")))
-        .isInstanceOf(StoreUnusable.class);
+        .isInstanceOf(StoreOpenException.class);
 
     behind.put("a", "2");
-    assertThat(behind.pairs(0)).containsExactly("a=2", "b=1");
+    assertThat(behind.keyValues(0)).containsExactly("a=2", "b=1");
   }
 
   @Test
@@ -163,18 +163,18 @@ class InstallTest {
     Map<String, Long> files = filesOf(made);
     ahead.put("a", "2"); // after it was taken
 
-    CheckpointFacts facts = CheckpointFacts.inspect(made, directory);
+    CheckpointMetadata facts = CheckpointMetadata.inspect(made, directory);
 
     assertThat(facts.appliedIndex()).isEqualTo(3);
     assertThat(facts.appliedTerm()).isEqualTo(3);
-    assertThat(facts.head()).isEqualTo(3);
+    assertThat(facts.currentRevision()).isEqualTo(3);
     assertThat(facts.find("fact")).contains(bytes("x"));
     assertThat(facts.find("other")).isEmpty();
     assertThat(filesOf(made)).isEqualTo(files);
   }
 
   @Test
-  void checkpointWithAFileCutOrMissing_inspected_isRefused() throws IOException {
+  void checkpointWithAFileTruncatedOrMissing_inspected_isRejected() throws IOException {
     Map<String, Long> files = filesOf(checkpoint());
     for (String name : files.keySet()) {
       if (!name.endsWith(".sst") && !name.startsWith("MANIFEST") && !name.equals("CURRENT")) {
@@ -182,17 +182,17 @@ class InstallTest {
       }
       Path missing = checkpoint();
       Files.delete(missing.resolve(name));
-      assertThatThrownBy(() -> CheckpointFacts.inspect(missing, directory))
+      assertThatThrownBy(() -> CheckpointMetadata.inspect(missing, directory))
           .as("without %s", name)
-          .isInstanceOfAny(StoreUnusable.class, StorageFailure.class);
+          .isInstanceOfAny(StoreOpenException.class, StorageException.class);
     }
     Path cut = checkpoint();
     String table = filesOf(cut).keySet().stream().filter(it -> it.endsWith(".sst")).findAny().get();
     byte[] whole = Files.readAllBytes(cut.resolve(table));
     Files.delete(cut.resolve(table)); // a hard link shared with the live store
     Files.write(cut.resolve(table), Arrays.copyOf(whole, whole.length - 1));
-    assertThatThrownBy(() -> CheckpointFacts.inspect(cut, directory))
-        .isInstanceOf(StoreUnusable.class);
+    assertThatThrownBy(() -> CheckpointMetadata.inspect(cut, directory))
+        .isInstanceOf(StoreOpenException.class);
   }
 
   private static Map<String, Long> filesOf(Path made) throws IOException {
@@ -220,12 +220,12 @@ class InstallTest {
         String value = Integer.toString(round);
         changeBoth(ahead, value);
         var _ = behind.store().install(checkpoint());
-        assertThat(behind.pairs(0)).containsExactly("a=" + value, "b=" + value);
+        assertThat(behind.keyValues(0)).containsExactly("a=" + value, "b=" + value);
         if (round % 5 == 0) {
           behind.defragment();
         }
         if (round % 7 == 0) {
-          ahead.compact(ahead.store().head() - 3);
+          ahead.compact(ahead.store().currentRevision() - 3);
           ahead.compactPhysically();
         }
       }
@@ -255,9 +255,9 @@ class InstallTest {
         assertThat(values).hasSize(2);
         assertThat(values.getFirst()).isEqualTo(values.getLast());
         try {
-          var _ = txn.history(txn.head(), 10, 1000);
+          var _ = txn.history(txn.currentRevision(), 10, 1000);
           var _ = txn.hashKv(0);
-        } catch (RevisionRefused _) {
+        } catch (RevisionOutOfRangeException _) {
           // the installed state was compacted
         }
       }

@@ -17,7 +17,8 @@ class LargeCommandCrashTest {
   private static final long LEASE_7 = 7;
 
   /// Keeps a few hundred changes in memory, so most of each command is spilled.
-  private static final StoreOptions MOSTLY_EARLY = TestStore.SMALL.withEarlyBytes(50_000);
+  private static final StoreOptions MOSTLY_SPILLED =
+      TestStore.SMALL.withSpillThresholdBytes(50_000);
 
   @TempDir private Path directory;
 
@@ -28,7 +29,7 @@ class LargeCommandCrashTest {
 
   @Test
   void revokedLease_crashInTheMiddle_replayGivesTheSameState() {
-    assertReplayGivesTheSame(txn -> txn.deleteAttached(LEASE_7));
+    assertReplayGivesTheSame(txn -> txn.deleteAttachedKeys(LEASE_7));
   }
 
   /// The second delete removes one key whose stored `latest` row has another version, and one that
@@ -50,18 +51,18 @@ class LargeCommandCrashTest {
   /// crashes twice (after hundreds, then thousands of changes) before applying it in full.
   private void assertReplayGivesTheSame(Consumer<WriteTxn> command) {
     try (TestStore plain = filled("plain", TestStore.SMALL);
-        TestStore early = filled("early", MOSTLY_EARLY);
-        TestStore cut = filled("cut", MOSTLY_EARLY)) {
-      List<String> before = Rows.agreed(cut.store());
+        TestStore early = filled("early", MOSTLY_SPILLED);
+        TestStore cut = filled("cut", MOSTLY_SPILLED)) {
+      List<String> before = Rows.deterministic(cut.store());
       HashResult hashBefore = cut.hashKv(0);
-      long head = cut.store().head();
+      long head = cut.store().currentRevision();
       for (int pauses : new int[] {1, 5}) {
-        cutOff(cut.store(), command, pauses);
+        applyPartially(cut.store(), command, pauses);
         cut.crash();
 
-        assertThat(Rows.agreed(cut.store())).isEqualTo(before);
-        assertThat(cut.pairs(0)).hasSize(KEYS + 1);
-        assertThat(cut.pairs(head - 2)).hasSize(KEYS + 1).startsWith("gone=once");
+        assertThat(Rows.deterministic(cut.store())).isEqualTo(before);
+        assertThat(cut.keyValues(0)).hasSize(KEYS + 1);
+        assertThat(cut.keyValues(head - 2)).hasSize(KEYS + 1).startsWith("gone=once");
         assertThat(cut.hashKv(0)).isEqualTo(hashBefore);
       }
 
@@ -69,9 +70,9 @@ class LargeCommandCrashTest {
       early.write(command);
       cut.write(command);
 
-      assertThat(Rows.agreed(early.store())).isEqualTo(Rows.agreed(plain.store()));
-      assertThat(Rows.agreed(cut.store())).isEqualTo(Rows.agreed(plain.store()));
-      assertThat(cut.pairs(head)).isEqualTo(plain.pairs(head)).hasSize(KEYS + 1);
+      assertThat(Rows.deterministic(early.store())).isEqualTo(Rows.deterministic(plain.store()));
+      assertThat(Rows.deterministic(cut.store())).isEqualTo(Rows.deterministic(plain.store()));
+      assertThat(cut.keyValues(head)).isEqualTo(plain.keyValues(head)).hasSize(KEYS + 1);
     }
   }
 
@@ -91,20 +92,21 @@ class LargeCommandCrashTest {
   }
 
   /// Applies a command until it has paused `pauses` times, and flushes what was written so far.
-  private static void cutOff(MvccStore store, Consumer<WriteTxn> command, int pauses) {
+  private static void applyPartially(MvccStore store, Consumer<WriteTxn> command, int pauses) {
     int[] left = {pauses};
     ApplyBatch batch =
         store.newBatch(
             () -> {
               if (--left[0] == 0) {
-                throw new CutOff();
+                throw new SimulatedCrashException();
               }
             });
-    assertThatThrownBy(() -> command.accept(batch.write())).isInstanceOf(CutOff.class);
+    assertThatThrownBy(() -> command.accept(batch.write()))
+        .isInstanceOf(SimulatedCrashException.class);
     store.flush();
   }
 
-  private static final class CutOff extends RuntimeException {
+  private static final class SimulatedCrashException extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
 }

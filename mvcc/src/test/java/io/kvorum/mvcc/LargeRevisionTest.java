@@ -55,7 +55,7 @@ class LargeRevisionTest {
   }
 
   @Test
-  void largeRevisionBetweenSmallOnes_slices_endBeforeItAndGoOnBehindIt() {
+  void largeRevisionBetweenSmallOnes_slices_stopBeforeItAndResumeAfterIt() {
     put(KEYS);
     long revision = changeOneAndDeleteAll();
     put(1);
@@ -71,7 +71,7 @@ class LargeRevisionTest {
   }
 
   @Test
-  void keyChangedTwice_historyCompactedAndDroppedMeanwhile_openRevisionIsReadToItsEnd() {
+  void keyChangedTwice_historyCompactedAndDroppedConcurrently_openRevisionIsReadToItsEnd() {
     put(KEYS);
     long revision = changeOneAndDeleteAll();
     put(1);
@@ -79,7 +79,7 @@ class LargeRevisionTest {
     List<Change> expected = changesOf(revision);
 
     List<Change> read = new ArrayList<>();
-    try (RevisionCursor cursor = store.changes(revision, RevisionCursor.Previous.READ)) {
+    try (RevisionCursor cursor = store.changes(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
       read.add(cursor.next().orElseThrow());
       ApplyBatch batch = store.newBatch();
       batch.compact(revision + 1);
@@ -96,8 +96,8 @@ class LargeRevisionTest {
         .isEqualTo(expected)
         .hasSize(KEYS + 1)
         .allMatch(change -> change.previous().orElseThrow().value().equals(VALUE));
-    assertThatThrownBy(() -> store.changes(revision, RevisionCursor.Previous.READ))
-        .isInstanceOf(RevisionRefused.class);
+    assertThatThrownBy(() -> store.changes(revision, RevisionCursor.PrevKvMode.INCLUDE))
+        .isInstanceOf(RevisionOutOfRangeException.class);
     assertThat(store.openReads()).isZero();
   }
 
@@ -122,10 +122,10 @@ class LargeRevisionTest {
       txn.end();
     }
     assertThat(batch.isLarge()).isTrue();
-    batch.abandon();
+    batch.rollback();
     ApplyBatch next = store.newBatch();
     assertThat(next.isLarge()).isFalse();
-    next.abandon();
+    next.rollback();
   }
 
   @Test
@@ -134,19 +134,19 @@ class LargeRevisionTest {
       put(key(key), 7);
     }
     ApplyBatch batch = store.newBatch();
-    for (LiveKeySlices.Source source :
-        List.of(LiveKeySlices.of(KeyRange.all()), LiveKeySlices.attachedTo(7))) {
-      LiveKeySlices slices = batch.liveKeys(source);
+    for (LiveKeyScanner.Source source :
+        List.of(LiveKeyScanner.of(KeyRange.all()), LiveKeyScanner.attachedTo(7))) {
+      LiveKeyScanner slices = batch.liveKeys(source);
       assertThat(slices.next().keys()).hasSize(4);
       assertThat(slices.next().keys()).hasSize(2);
       assertThat(slices.next().keys()).isEmpty();
     }
-    batch.abandon();
+    batch.rollback();
   }
 
   private List<Change> changesOf(long revision) {
     List<Change> changes = new ArrayList<>();
-    try (RevisionCursor cursor = store.changes(revision, RevisionCursor.Previous.READ)) {
+    try (RevisionCursor cursor = store.changes(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
       readAll(cursor, changes);
     }
     return changes;

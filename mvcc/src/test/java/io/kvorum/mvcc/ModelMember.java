@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.LogScript.Op;
-import io.kvorum.mvcc.rocks.Family;
+import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
-import io.kvorum.mvcc.rocks.PinnedView;
 import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import java.nio.file.Path;
@@ -49,16 +49,16 @@ final class ModelMember implements AutoCloseable {
   }
 
   /// The result of a batch: each entry's responses and the published changes.
-  record Shown(List<List<Object>> answers, List<ChangeSet> changes) {}
+  record BatchResult(List<List<Object>> responses, List<ChangeSet> changes) {}
 
   /// Applies the entries `(applied, last]` as one batch.
-  Shown applyThrough(long last) {
+  BatchResult applyThrough(long last) {
     ApplyBatch batch = store.newBatch();
     reads.clear();
-    List<List<Object>> answers = apply(batch, last);
-    Shown shown = new Shown(answers, batch.commit(last, 3));
+    List<List<Object>> responses = apply(batch, last);
+    BatchResult batchResult = new BatchResult(responses, batch.commit(last, 3));
     readAgain();
-    return shown;
+    return batchResult;
   }
 
   /// Checks that ranges read inside the batch return the same after its commit.
@@ -75,11 +75,11 @@ final class ModelMember implements AutoCloseable {
   private record InnerRead(Revision end, RangeQuery query, RangeResult result) {}
 
   private List<List<Object>> apply(ApplyBatch batch, long last) {
-    List<List<Object>> answers = new ArrayList<>();
+    List<List<Object>> responses = new ArrayList<>();
     for (long index = store.appliedIndex() + 1; index <= last; index++) {
-      answers.add(apply(batch, script.entry(index)));
+      responses.add(apply(batch, script.entry(index)));
     }
-    return answers;
+    return responses;
   }
 
   private List<Object> apply(ApplyBatch batch, Entry entry) {
@@ -88,13 +88,15 @@ final class ModelMember implements AutoCloseable {
       case Entry.Txn(List<Op> ops) -> run(batch, ops, seen);
       case Entry.Revoke(long lease) -> revoke(batch, lease, seen);
       case Entry.Compact(boolean atNewestDelete, long back) ->
-          seen.add(batch.compact(atNewestDelete ? batch.newestDelete() : batch.head() - back));
+          seen.add(
+              batch.compact(
+                  atNewestDelete ? batch.lastDeleteRevision() : batch.currentRevision() - back));
     }
     return seen;
   }
 
   private void run(ApplyBatch batch, List<Op> ops, List<Object> seen) {
-    long head = batch.head();
+    long head = batch.currentRevision();
     WriteTxn txn = batch.write();
     for (Op op : ops) {
       switch (op) {
@@ -116,7 +118,7 @@ final class ModelMember implements AutoCloseable {
   private static Object readPast(WriteTxn txn, RangeQuery query, long revision) {
     try {
       return txn.range(query, revision);
-    } catch (RevisionRefused refused) {
+    } catch (RevisionOutOfRangeException refused) {
       return refused.kind();
     }
   }
@@ -127,7 +129,7 @@ final class ModelMember implements AutoCloseable {
             .map(ByteString::copyFrom)
             .toList());
     WriteTxn txn = batch.write();
-    txn.deleteAttached(lease);
+    txn.deleteAttachedKeys(lease);
     seen.add(txn.end());
     batch.removeLease(lease);
     batch.putLease(new LeaseRecord(lease, 60, 0, 1));
@@ -144,7 +146,7 @@ final class ModelMember implements AutoCloseable {
   void abandonBatch(long last) {
     ApplyBatch batch = store.newBatch();
     apply(batch, last);
-    batch.abandon();
+    batch.rollback();
   }
 
   void crash() {
@@ -170,15 +172,15 @@ final class ModelMember implements AutoCloseable {
     byte[] from = KeyLayout.historyKey(0, 0);
     byte[] end = KeyLayout.historyKey(Math.max(0, store.compactedRevision()), 0);
     try (StateBatch rows = new StateBatch(db);
-        PinnedView view = db.pinnedView();
-        RowCursor dead = view.scan(Family.HISTORY, from, end)) {
+        SnapshotView view = db.newSnapshotView();
+        RowCursor dead = view.scan(ColumnFamily.HISTORY, from, end)) {
       while (dead.isValid()) {
         if (random.nextBoolean()) {
-          rows.remove(Family.HISTORY, dead.key());
+          rows.remove(ColumnFamily.HISTORY, dead.key());
         }
         dead.next();
       }
-      rows.writeEarly();
+      rows.spill();
     }
   }
 
@@ -186,7 +188,7 @@ final class ModelMember implements AutoCloseable {
   /// files can be dropped.
   void compactPhysically() {
     store.flush();
-    store.database().rewriteFiles();
+    store.database().compactAll();
     var done = store.compactPhysically(store.compactedRevision());
     while (!done.isDone()) {
       store.newBatch().commit(store.appliedIndex(), 3);

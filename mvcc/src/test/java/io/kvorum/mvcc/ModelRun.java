@@ -28,7 +28,7 @@ final class ModelRun implements AutoCloseable {
   private final List<HeldPin> pins = new ArrayList<>();
 
   // The model's responses to entries that may be replayed after a crash.
-  private final NavigableMap<Long, Expected> answers = new TreeMap<>();
+  private final NavigableMap<Long, Expected> responses = new TreeMap<>();
   private long operations;
 
   ModelRun(Path directory, long seed) {
@@ -37,8 +37,8 @@ final class ModelRun implements AutoCloseable {
     StoreOptions options =
         TestStore.SMALL
             .withBlockTarget(BLOCK_TARGET)
-            .withRecentRecordsBytes(random.nextBoolean() ? 0 : 4_000)
-            .withEarlyBytes(random.nextBoolean() ? 300 : 1 << 20);
+            .withRecordCacheBytes(random.nextBoolean() ? 0 : 4_000)
+            .withSpillThresholdBytes(random.nextBoolean() ? 300 : 1 << 20);
     this.member = new ModelMember(directory.resolve("member"), options, script);
     this.twinDirectory = directory.resolve("twin");
   }
@@ -52,16 +52,16 @@ final class ModelRun implements AutoCloseable {
       NavigableMap<ByteString, KeyValue> pastState,
       List<ChangeSet> pastEvents) {}
 
-  private record Expected(List<Object> answers, List<ChangeSet> changes) {}
+  private record Expected(List<Object> responses, List<ChangeSet> changes) {}
 
   /// Applies entries `1 … last` with injected faults and returns the number of operations.
-  long through(long last) {
+  long runThrough(long last) {
     long index = 0;
     while (index < last) {
       index = Math.min(last, index + random.nextInt(1, MAX_BATCH_ENTRIES + 1));
       while (member.store().appliedIndex() < index) {
         applyNextBatch(index);
-        mishap(index);
+        injectFault(index);
       }
       checkReads();
     }
@@ -72,24 +72,26 @@ final class ModelRun implements AutoCloseable {
   private void applyNextBatch(long index) {
     long from = member.store().appliedIndex() + 1;
     long to = Math.min(index, from + random.nextInt(MAX_BATCH_ENTRIES));
-    List<List<Object>> expectedAnswers = new ArrayList<>();
+    List<List<Object>> expectedResponses = new ArrayList<>();
     List<ChangeSet> expectedChanges = new ArrayList<>();
     for (long i = from; i <= to; i++) {
-      Expected expected = answers.computeIfAbsent(i, this::askModel);
-      expectedAnswers.add(expected.answers());
+      Expected expected = responses.computeIfAbsent(i, this::applyToModel);
+      expectedResponses.add(expected.responses());
       expectedChanges.addAll(expected.changes());
     }
-    ModelMember.Shown shown = member.applyThrough(to);
-    if (!shown.answers().equals(expectedAnswers)) {
-      assertThat(shown.answers()).as("entries %d to %d", from, to).isEqualTo(expectedAnswers);
+    ModelMember.BatchResult batchResult = member.applyThrough(to);
+    if (!batchResult.responses().equals(expectedResponses)) {
+      assertThat(batchResult.responses())
+          .as("entries %d to %d", from, to)
+          .isEqualTo(expectedResponses);
     }
-    if (!shown.changes().equals(expectedChanges)) {
-      assertThat(shown.changes()).as("events %d to %d", from, to).isEqualTo(expectedChanges);
+    if (!batchResult.changes().equals(expectedChanges)) {
+      assertThat(batchResult.changes()).as("events %d to %d", from, to).isEqualTo(expectedChanges);
     }
-    answers.headMap(member.store().durableIndex(), true).clear();
+    responses.headMap(member.store().durableIndex(), true).clear();
   }
 
-  private Expected askModel(long index) {
+  private Expected applyToModel(long index) {
     Entry entry = script.entry(index);
     operations += entry instanceof Entry.Txn(var ops) ? ops.size() : 1;
     long head = model.head();
@@ -98,7 +100,7 @@ final class ModelRun implements AutoCloseable {
   }
 
   /// Injects a fault that must not change any response.
-  private void mishap(long index) {
+  private void injectFault(long index) {
     switch (random.nextInt(2000)) {
       case 0, 1, 2 -> crash();
       case 3 -> {
@@ -111,11 +113,11 @@ final class ModelRun implements AutoCloseable {
       }
       case 6, 7, 8, 9, 10, 11 -> member.compactPhysically();
       case 12, 13, 14, 15 -> member.store().flush();
-      default -> smallMishap(index);
+      default -> injectMinorFault(index);
     }
   }
 
-  private void smallMishap(long index) {
+  private void injectMinorFault(long index) {
     switch (random.nextInt(60)) {
       case 0 -> member.dropDeadRows(random);
       case 1, 2, 3, 4 -> member.offerPurge(someKeys());
@@ -164,7 +166,7 @@ final class ModelRun implements AutoCloseable {
   }
 
   private boolean isCaughtUp() {
-    return member.store().head() == model.head();
+    return member.store().currentRevision() == model.head();
   }
 
   private void checkReads() {
@@ -175,7 +177,7 @@ final class ModelRun implements AutoCloseable {
       checkRange(txn, revision);
       checkRange(txn, random.nextInt(4) == 0 ? oldest : 0);
       if (random.nextInt(8) == 0) {
-        checkRefusals(txn, compacted);
+        checkRejections(txn, compacted);
         checkCursor(txn, revision);
       }
       if (random.nextInt(8) == 0) {
@@ -202,24 +204,26 @@ final class ModelRun implements AutoCloseable {
     }
   }
 
-  private void checkRefusals(ReadTxn txn, long compacted) {
+  private void checkRejections(ReadTxn txn, long compacted) {
     RangeQuery query = RangeQuery.all(KeyRange.all());
-    assertThat(answerOf(txn, query, model.head() + 1)).isEqualTo(RevisionRefused.Kind.FUTURE);
+    assertThat(resultOf(txn, query, model.head() + 1))
+        .isEqualTo(RevisionOutOfRangeException.Kind.FUTURE);
     if (compacted > 1) {
-      assertThat(answerOf(txn, query, compacted - 1)).isEqualTo(RevisionRefused.Kind.COMPACTED);
+      assertThat(resultOf(txn, query, compacted - 1))
+          .isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED);
       try {
         txn.history(compacted - 1, 10, 1000);
         throw new AssertionError("history below the compacted revision");
-      } catch (RevisionRefused refused) {
-        assertThat(refused.kind()).isEqualTo(RevisionRefused.Kind.COMPACTED);
+      } catch (RevisionOutOfRangeException refused) {
+        assertThat(refused.kind()).isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED);
       }
     }
   }
 
-  private static Object answerOf(ReadTxn txn, RangeQuery query, long revision) {
+  private static Object resultOf(ReadTxn txn, RangeQuery query, long revision) {
     try {
       return txn.range(query, revision);
-    } catch (RevisionRefused refused) {
+    } catch (RevisionOutOfRangeException refused) {
       return refused.kind();
     }
   }
@@ -239,7 +243,7 @@ final class ModelRun implements AutoCloseable {
     List<ChangeSet> expected = model.eventsFrom(from);
     List<ChangeSet> actual = new ArrayList<>();
     long next = from;
-    while (next <= txn.head()) {
+    while (next <= txn.currentRevision()) {
       HistorySlice slice = txn.history(next, random.nextInt(1, 40), random.nextInt(1, 5000));
       assertThat(slice.nextRevision()).isGreaterThan(next);
       actual.addAll(slice.changes());
@@ -255,34 +259,35 @@ final class ModelRun implements AutoCloseable {
   private void checkPins() {
     for (HeldPin pin : pins) {
       RangeQuery query = script.query(random);
-      assertThat(pin.txn().range(query, 0)).isEqualTo(NaiveStore.answer(pin.state(), query));
-      long revision = Math.max(1, pin.txn().head() - random.nextInt(6));
+      assertThat(pin.txn().range(query, 0)).isEqualTo(NaiveStore.evaluate(pin.state(), query));
+      long revision = Math.max(1, pin.txn().currentRevision() - random.nextInt(6));
       Object expected =
           revision < model.compacted()
-              ? RevisionRefused.Kind.COMPACTED
+              ? RevisionOutOfRangeException.Kind.COMPACTED
               : model.read(query, revision);
-      assertThat(answerOf(pin.txn(), query, revision)).isEqualTo(expected);
-      checkOvertaken(pin, query);
+      assertThat(resultOf(pin.txn(), query, revision)).isEqualTo(expected);
+      checkRacingRead(pin, query);
     }
   }
 
   /// Cases 20, 21: compaction and file deletion can race with a read that has already validated its
   /// revision. The read must either return correct data or fail.
-  private void checkOvertaken(HeldPin pin, RangeQuery query) {
+  private void checkRacingRead(HeldPin pin, RangeQuery query) {
     long revision = pin.pastRevision();
-    PastKeys keys = pin.txn().pin().pastKeys(Revision.endOf(revision), Caching.KEPT);
+    HistoricalKeySpace keys =
+        pin.txn().pin().historicalKeys(Revision.endOf(revision), CachePolicy.FILL);
     try {
-      RangeResult result = pin.txn().guarded(revision, () -> RangeReader.read(keys, query));
-      assertThat(result).isEqualTo(NaiveStore.answer(pin.pastState(), query));
-    } catch (RevisionRefused refused) {
+      RangeResult result = pin.txn().readChecked(revision, () -> RangeReader.read(keys, query));
+      assertThat(result).isEqualTo(NaiveStore.evaluate(pin.pastState(), query));
+    } catch (RevisionOutOfRangeException refused) {
       assertThat(revision).isLessThan(model.compacted());
     }
-    HistoryReader reader = new HistoryReader(pin.txn().pin().view(), pin.txn().head());
+    HistoryReader reader = new HistoryReader(pin.txn().pin().view(), pin.txn().currentRevision());
     try {
       HistorySlice slice =
-          pin.txn().guarded(revision, () -> reader.slice(revision, 1 << 20, 1 << 20));
+          pin.txn().readChecked(revision, () -> reader.readSlice(revision, 1 << 20, 1 << 20));
       assertThat(slice.changes()).isEqualTo(pin.pastEvents());
-    } catch (RevisionRefused refused) {
+    } catch (RevisionOutOfRangeException refused) {
       assertThat(revision).isLessThan(model.compacted());
     }
   }
@@ -309,12 +314,12 @@ final class ModelRun implements AutoCloseable {
       while (twin.store().appliedIndex() < last) {
         twin.applyThrough(Math.min(last, twin.store().appliedIndex() + TWIN_BATCH_ENTRIES));
       }
-      assertThat(Rows.agreed(member.store())).isEqualTo(Rows.agreed(twin.store()));
+      assertThat(Rows.deterministic(member.store())).isEqualTo(Rows.deterministic(twin.store()));
     }
   }
 
   private void checkCounters() {
-    assertThat(member.store().head()).isEqualTo(model.head());
+    assertThat(member.store().currentRevision()).isEqualTo(model.head());
     assertThat(member.store().compactedRevision()).isEqualTo(model.compacted());
     try (ReadTxn txn = member.store().read()) {
       StateRecord state = txn.pin().state();
@@ -322,9 +327,10 @@ final class ModelRun implements AutoCloseable {
       assertThat(state.liveKeys()).isEqualTo(model.liveKeys());
       assertThat(txn.count(KeyRange.all(), 0)).isEqualTo(model.liveKeys());
       long sum = 0;
-      try (LiveRows rows = txn.pin().headKeys(Caching.KEPT).rows(KeyRange.all())) {
+      try (LiveKeyIterator rows =
+          txn.pin().currentKeys(CachePolicy.FILL).iterator(KeyRange.all())) {
         while (rows.next()) {
-          sum += new RecordHash().of(rows.key(), rows.record());
+          sum += new RecordHasher().hash(rows.key(), rows.record());
         }
       }
       assertThat(state.liveHashSum()).isEqualTo(sum);

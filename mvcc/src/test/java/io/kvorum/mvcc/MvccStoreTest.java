@@ -6,7 +6,7 @@ import static io.kvorum.mvcc.TestStore.single;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -30,28 +30,28 @@ class MvccStoreTest {
 
   @Test
   void freshStore_opened_isAtRevision1WithoutCompaction() {
-    assertThat(store.store().head()).isEqualTo(1);
+    assertThat(store.store().currentRevision()).isEqualTo(1);
     assertThat(store.store().compactedRevision()).isEqualTo(-1);
     assertThat(store.store().appliedIndex()).isZero();
-    assertThat(store.pairs(0)).isEmpty();
-    assertThat(store.pairs(1)).isEmpty();
+    assertThat(store.keyValues(0)).isEmpty();
+    assertThat(store.keyValues(1)).isEmpty();
   }
 
   @Test
-  void putsAndDelete_readAtEachRevision_showTheStateOfThen() {
+  void putsAndDelete_readAtEachRevision_showHistoricalState() {
     store.put("a", "1");
     store.put("b", "2");
     store.put("a", "3");
     store.delete("a");
     store.put("a", "4");
 
-    assertThat(store.pairs(1)).isEmpty();
-    assertThat(store.pairs(2)).containsExactly("a=1");
-    assertThat(store.pairs(3)).containsExactly("a=1", "b=2");
-    assertThat(store.pairs(4)).containsExactly("a=3", "b=2");
-    assertThat(store.pairs(5)).containsExactly("b=2");
-    assertThat(store.pairs(6)).containsExactly("a=4", "b=2");
-    assertThat(store.pairs(0)).containsExactly("a=4", "b=2");
+    assertThat(store.keyValues(1)).isEmpty();
+    assertThat(store.keyValues(2)).containsExactly("a=1");
+    assertThat(store.keyValues(3)).containsExactly("a=1", "b=2");
+    assertThat(store.keyValues(4)).containsExactly("a=3", "b=2");
+    assertThat(store.keyValues(5)).containsExactly("b=2");
+    assertThat(store.keyValues(6)).containsExactly("a=4", "b=2");
+    assertThat(store.keyValues(0)).containsExactly("a=4", "b=2");
   }
 
   @Test
@@ -61,7 +61,7 @@ class MvccStoreTest {
 
     store.restart();
 
-    assertThat(store.store().head()).isEqualTo(3);
+    assertThat(store.store().currentRevision()).isEqualTo(3);
     assertThat(store.store().appliedIndex()).isEqualTo(2);
     assertThat(store.store().appliedTerm()).isEqualTo(3);
     assertThat(store.range(RangeQuery.all(single("a")), 0).kvs())
@@ -77,7 +77,7 @@ class MvccStoreTest {
     store.crash();
 
     assertThat(store.store().appliedIndex()).isEqualTo(1);
-    assertThat(store.pairs(0)).containsExactly("a=1");
+    assertThat(store.keyValues(0)).containsExactly("a=1");
   }
 
   @Test
@@ -85,11 +85,11 @@ class MvccStoreTest {
     store.put("a", "1");
     ApplyBatch batch = store.store().newBatch();
     TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("2"), 0));
-    batch.abandon();
+    batch.rollback();
 
     List<ChangeSet> changes = store.put("a", "3");
 
-    assertThat(store.pairs(0)).containsExactly("a=3");
+    assertThat(store.keyValues(0)).containsExactly("a=3");
     assertThat(changes).singleElement().satisfies(set -> assertThat(set.revision()).isEqualTo(3));
     assertThat(changes.getFirst().changes().getFirst().previous().orElseThrow().value())
         .isEqualTo(bytes("1"));
@@ -107,7 +107,7 @@ class MvccStoreTest {
     assertThat(changes.getFirst().changes())
         .extracting(change -> change.keyValue().key().toStringUtf8())
         .containsExactly("a", "b");
-    assertThat(store.pairs(0)).containsExactly("c=3");
+    assertThat(store.keyValues(0)).containsExactly("c=3");
   }
 
   @Test
@@ -126,8 +126,10 @@ class MvccStoreTest {
   @Test
   void openStore_openedAgain_isLocked() {
     assertThatThrownBy(() -> MvccStore.open(directory, TestStore.SMALL))
-        .isInstanceOf(StoreUnusable.class)
+        .isInstanceOf(StoreOpenException.class)
         .satisfies(
-            e -> assertThat(((StoreUnusable) e).reason()).isEqualTo(StoreUnusable.Reason.LOCKED));
+            e ->
+                assertThat(((StoreOpenException) e).reason())
+                    .isEqualTo(StoreOpenException.Reason.LOCKED));
   }
 }

@@ -57,12 +57,12 @@ final class NaiveStore {
     return seen;
   }
 
-  private CompactOutcome compact(long revision) {
+  private CompactResult compact(long revision) {
     if (revision <= compacted) {
-      return new CompactOutcome.Compacted(compacted);
+      return new CompactResult.Compacted(compacted);
     }
     if (revision > head) {
-      return new CompactOutcome.Future(head);
+      return new CompactResult.FutureRevision(head);
     }
     for (List<Event> gone : events.subMap(compacted, false, revision, true).values()) {
       for (Event event : gone) {
@@ -72,7 +72,7 @@ final class NaiveStore {
     compacted = revision;
     states.headMap(revision, false).clear();
     events.headMap(revision, false).clear();
-    return new CompactOutcome.Done();
+    return new CompactResult.Success();
   }
 
   /// The changes of one entry.
@@ -88,7 +88,7 @@ final class NaiveStore {
           case Op.Put(ByteString key, ByteString value, long lease) ->
               seen.add(put(key, value, lease));
           case Op.Delete(KeyRange range) -> seen.add(delete(range));
-          case Op.ReadNow(RangeQuery query) -> seen.add(answer(now, query));
+          case Op.ReadNow(RangeQuery query) -> seen.add(evaluate(now, query));
           case Op.ReadPast(RangeQuery query, long back) ->
               seen.add(readPast(query, Math.max(1, head - back)));
         }
@@ -98,9 +98,9 @@ final class NaiveStore {
 
     private Object readPast(RangeQuery query, long revision) {
       if (revision < compacted) {
-        return RevisionRefused.Kind.COMPACTED;
+        return RevisionOutOfRangeException.Kind.COMPACTED;
       }
-      return answer(stateAt(revision), query);
+      return evaluate(stateAt(revision), query);
     }
 
     void revoke(long lease, List<Object> seen) {
@@ -124,7 +124,7 @@ final class NaiveStore {
               ? new KeyValue(key, value, main, main, 1, lease)
               : new KeyValue(key, value, old.createRevision(), main, old.version() + 1, lease);
       now.put(key, next);
-      note(Change.Kind.PUT, next, old, next.version() == 1);
+      recordEvent(Change.Kind.PUT, next, old, next.version() == 1);
       return Optional.ofNullable(old);
     }
 
@@ -135,14 +135,15 @@ final class NaiveStore {
           gone.add(kv);
           now.remove(kv.key());
           KeyValue bare = new KeyValue(kv.key(), ByteString.EMPTY, 0, main, 0, 0);
-          note(Change.Kind.DELETE, bare, kv, false);
+          recordEvent(Change.Kind.DELETE, bare, kv, false);
           newestDelete = main;
         }
       }
       return new DeleteResult(gone.size(), gone);
     }
 
-    private void note(Change.Kind kind, KeyValue next, @Nullable KeyValue old, boolean creation) {
+    private void recordEvent(
+        Change.Kind kind, KeyValue next, @Nullable KeyValue old, boolean creation) {
       Optional<KeyValue> previous =
           creation ? Optional.empty() : Optional.ofNullable(before.get(next.key()));
       long cost =
@@ -168,10 +169,10 @@ final class NaiveStore {
   }
 
   RangeResult read(RangeQuery query, long revision) {
-    return answer(stateAt(revision), query);
+    return evaluate(stateAt(revision), query);
   }
 
-  static RangeResult answer(NavigableMap<ByteString, KeyValue> state, RangeQuery query) {
+  static RangeResult evaluate(NavigableMap<ByteString, KeyValue> state, RangeQuery query) {
     List<KeyValue> alive = new ArrayList<>();
     for (KeyValue kv : state.values()) {
       if (query.range().contains(kv.key())) {

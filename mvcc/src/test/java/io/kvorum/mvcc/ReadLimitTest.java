@@ -70,7 +70,7 @@ class ReadLimitTest {
     assertThat(read(store, query, new ReadLimit(Tier.DISK, 20, 10_000, 50)).kvs()).hasSize(1);
     try {
       return read(store, query, IN_MEMORY).kvs().size() == 1;
-    } catch (ReadLimit.Exceeded _) {
+    } catch (ReadLimit.ExceededException _) {
       return false;
     }
   }
@@ -84,7 +84,8 @@ class ReadLimitTest {
   }
 
   private static void assertExceeds(TestStore store, RangeQuery query) {
-    assertThatThrownBy(() -> read(store, query, IN_MEMORY)).isInstanceOf(ReadLimit.Exceeded.class);
+    assertThatThrownBy(() -> read(store, query, IN_MEMORY))
+        .isInstanceOf(ReadLimit.ExceededException.class);
   }
 
   private static RangeResult read(TestStore store, RangeQuery query, ReadLimit limit) {

@@ -21,12 +21,12 @@ class RestoredStoreIT {
   private static final int ENTRIES = 600;
   private static final int MEMORY_BYTES = 1600; // so that RocksDB has to merge files
   private static final StoreOptions OPTIONS =
-      TestStore.SMALL.withBlockTarget(4).withEarlyBytes(300);
+      TestStore.SMALL.withBlockTarget(4).withSpillThresholdBytes(300);
 
   @TempDir private Path directory;
 
   @Test
-  void randomHistory_restored_answersAsTheModelAndGoesOn() {
+  void randomHistory_restored_matchesModelAndAcceptsWrites() {
     for (int seed = 0; seed < SEEDS; seed++) {
       LogScript script = new LogScript(seed);
       NaiveStore model = new NaiveStore();
@@ -48,23 +48,23 @@ class RestoredStoreIT {
   }
 
   /// Loads a store in many small batches.
-  private static void load(Path directory, long compacted, Consumer<StoreLoad> content) {
+  private static void load(Path directory, long compacted, Consumer<BulkLoader> content) {
     NavigableSet<byte[]> spread = new TreeSet<>(Arrays::compareUnsigned);
     spread.add(new byte[] {'b'});
     spread.add(new byte[] {'d'});
-    try (StoreLoad load = new StoreLoad(directory, OPTIONS, compacted, spread, MEMORY_BYTES)) {
+    try (BulkLoader load = new BulkLoader(directory, OPTIONS, compacted, spread, MEMORY_BYTES)) {
       content.accept(load);
       load.finish().close();
     }
   }
 
   /// Restores the live key-values and events of the compacted revision, then the later changes.
-  private static void restore(NaiveStore model, StoreLoad load) {
+  private static void restore(NaiveStore model, BulkLoader load) {
     long compacted = model.compacted();
     if (compacted > 0) {
       model.stateAt(compacted).values().stream()
-          .filter(pair -> pair.modRevision() < compacted)
-          .forEach(load::keep);
+          .filter(keyValue -> keyValue.modRevision() < compacted)
+          .forEach(load::restore);
       eventsOf(model.eventsFrom(compacted), compacted)
           .forEach(event -> restore(event, compacted, load));
     }
@@ -75,18 +75,20 @@ class RestoredStoreIT {
     }
   }
 
-  private static void restore(Change event, long compacted, StoreLoad load) {
+  private static void restore(Change event, long compacted, BulkLoader load) {
     switch (event.kind()) {
-      case PUT -> load.keep(event.keyValue());
-      case DELETE -> load.keepDelete(event.keyValue().key(), compacted);
+      case PUT -> load.restore(event.keyValue());
+      case DELETE -> load.restoreDelete(event.keyValue().key(), compacted);
     }
   }
 
-  private static void replay(Change change, Revision at, StoreLoad load) {
-    KeyValue pair = change.keyValue();
+  private static void replay(Change change, Revision at, BulkLoader load) {
+    KeyValue keyValue = change.keyValue();
     switch (change.kind()) {
-      case PUT -> assertThat(load.put(at, pair.key(), pair.value(), pair.lease())).isEqualTo(pair);
-      case DELETE -> assertThat(load.delete(at, pair.key())).isTrue();
+      case PUT ->
+          assertThat(load.put(at, keyValue.key(), keyValue.value(), keyValue.lease()))
+              .isEqualTo(keyValue);
+      case DELETE -> assertThat(load.delete(at, keyValue.key())).isTrue();
     }
   }
 
@@ -97,10 +99,10 @@ class RestoredStoreIT {
   }
 
   private static void replay(Change change, WriteTxn txn) {
-    KeyValue pair = change.keyValue();
+    KeyValue keyValue = change.keyValue();
     switch (change.kind()) {
-      case PUT -> txn.put(pair.key(), pair.value(), pair.lease());
-      case DELETE -> txn.deleteRange(KeyRange.single(pair.key()), false);
+      case PUT -> txn.put(keyValue.key(), keyValue.value(), keyValue.lease());
+      case DELETE -> txn.deleteRange(KeyRange.single(keyValue.key()), false);
     }
   }
 
@@ -123,7 +125,7 @@ class RestoredStoreIT {
 
   private static void assertEqual(NaiveStore model, TestStore store, int seed) {
     long compacted = model.compacted();
-    assertThat(store.store().head()).as("seed %d", seed).isEqualTo(model.head());
+    assertThat(store.store().currentRevision()).as("seed %d", seed).isEqualTo(model.head());
     assertThat(store.store().compactedRevision()).isEqualTo(compacted);
     assertThat(store.store().liveKeys()).isEqualTo(model.liveKeys());
     try (ReadTxn txn = store.store().read()) {
@@ -147,12 +149,12 @@ class RestoredStoreIT {
 
   @Test
   void compactedRevisionWithoutEvents_watched_hasNoGap() {
-    load(directory, 40, load -> load.keep(new KeyValue(bytes("a"), bytes("1"), 7, 9, 3, 0)));
+    load(directory, 40, load -> load.restore(new KeyValue(bytes("a"), bytes("1"), 7, 9, 3, 0)));
     try (TestStore store = TestStore.in(directory)) {
       store.put("a", "2");
 
-      assertThat(store.store().head()).isEqualTo(41);
-      assertThat(store.pairs(40)).containsExactly("a=1");
+      assertThat(store.store().currentRevision()).isEqualTo(41);
+      assertThat(store.keyValues(40)).containsExactly("a=1");
       assertThat(store.history(40).changes()).extracting(ChangeSet::revision).contains(40L, 41L);
       assertThat(store.range(RangeQuery.all(KeyRange.all()), 0).kvs())
           .containsExactly(new KeyValue(bytes("a"), bytes("2"), 7, 41, 4, 0));
@@ -169,12 +171,12 @@ class RestoredStoreIT {
         directory,
         9,
         load -> {
-          versions.forEach(load::keep);
-          load.keep(new KeyValue(bytes("b"), ByteString.EMPTY, 5, 5, 1, 7));
-          load.keepDelete(bytes("b"), 6);
+          versions.forEach(load::restore);
+          load.restore(new KeyValue(bytes("b"), ByteString.EMPTY, 5, 5, 1, 7));
+          load.restoreDelete(bytes("b"), 6);
         });
     try (TestStore store = TestStore.in(directory)) {
-      assertThat(store.pairs(0)).containsExactly("a=vvv");
+      assertThat(store.keyValues(0)).containsExactly("a=vvv");
       assertThat(store.store().liveKeys()).isEqualTo(1);
       assertThat(store.store().attachedKeys(7)).containsExactly(bytes("a"));
       assertThat(store.hashKv(0).hash()).isNotZero();

@@ -1,9 +1,9 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.mvcc.rocks.Family;
+import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
-import io.kvorum.mvcc.rocks.PinnedView;
 import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -15,21 +15,25 @@ final class Rows {
 
   /// Returns `key=value` in hex for each row that must be identical on all members (spec/mvcc.md
   /// §12). Excludes history and tombstones that compaction may have removed.
-  static List<String> agreed(MvccStore store) {
+  static List<String> deterministic(MvccStore store) {
     List<String> rows = new ArrayList<>();
     long compacted = store.compactedRevision();
-    try (PinnedView view = store.database().pinnedView()) {
-      for (Family family : Family.values()) {
+    try (SnapshotView view = store.database().newSnapshotView()) {
+      for (ColumnFamily columnFamily : ColumnFamily.values()) {
         byte[] from =
-            family == Family.HISTORY
+            columnFamily == ColumnFamily.HISTORY
                 ? KeyLayout.historyKey(Math.max(0, compacted), 0)
                 : new byte[0];
-        byte[] end = family == Family.HISTORY ? KeyLayout.historyKey(store.head() + 1, 0) : null;
-        try (RowCursor cursor = view.scan(family, from, end)) {
+        byte[] end =
+            columnFamily == ColumnFamily.HISTORY
+                ? KeyLayout.historyKey(store.currentRevision() + 1, 0)
+                : null;
+        try (RowCursor cursor = view.scan(columnFamily, from, end)) {
           for (; cursor.isValid(); cursor.next()) {
             byte[] value = cursor.value();
-            if (family != Family.DELETED || isAgreed(StoredRecord.parse(value), store)) {
-              rows.add(family + " " + hex(cursor.key()) + "=" + hex(value));
+            if (columnFamily != ColumnFamily.DELETED
+                || isDeterministic(StoredRecord.parse(value), store)) {
+              rows.add(columnFamily + " " + hex(cursor.key()) + "=" + hex(value));
             }
           }
         }
@@ -38,14 +42,15 @@ final class Rows {
     return rows;
   }
 
-  private static boolean isAgreed(StoredRecord tombstone, MvccStore store) {
-    return tombstone.modMain() >= store.compactedRevision() && tombstone.modMain() <= store.head();
+  private static boolean isDeterministic(StoredRecord tombstone, MvccStore store) {
+    return tombstone.modMain() >= store.compactedRevision()
+        && tombstone.modMain() <= store.currentRevision();
   }
 
-  static List<String> of(MvccStore store, Family family) {
+  static List<String> of(MvccStore store, ColumnFamily columnFamily) {
     List<String> rows = new ArrayList<>();
-    try (PinnedView view = store.database().pinnedView();
-        RowCursor cursor = view.scan(family, new byte[0], null)) {
+    try (SnapshotView view = store.database().newSnapshotView();
+        RowCursor cursor = view.scan(columnFamily, new byte[0], null)) {
       for (; cursor.isValid(); cursor.next()) {
         rows.add(hex(cursor.key()) + "=" + hex(cursor.value()));
       }

@@ -28,7 +28,7 @@ class StoreModelIT {
   private static final int WORKERS = 2;
 
   @Test
-  void randomLog_appliedWithMishaps_alwaysAnswersAsTheModel() throws Exception {
+  void randomLog_appliedWithFaults_alwaysMatchesModel() throws Exception {
     long onlySeed = Long.getLong("kvorum.model.seed", -1);
     if (onlySeed >= 0) {
       run(onlySeed);
@@ -58,7 +58,7 @@ class StoreModelIT {
   private static long run(long seed) throws IOException {
     Path directory = temporaryDirectory();
     try (ModelRun run = new ModelRun(directory, seed)) {
-      return run.through(ENTRIES_PER_SEED);
+      return run.runThrough(ENTRIES_PER_SEED);
     } catch (RuntimeException | AssertionError e) {
       throw new AssertionError("seed " + seed, e);
     } finally {

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /// batch.
 final class TestStore implements AutoCloseable {
   static final StoreOptions SMALL =
-      StoreOptions.defaults().withNativeBudgetBytes(64L << 20).withRecentRecordsBytes(1 << 16);
+      StoreOptions.defaults().withNativeBudgetBytes(64L << 20).withRecordCacheBytes(1 << 16);
 
   private final Path directory;
   private final StoreOptions options;
@@ -62,8 +62,8 @@ final class TestStore implements AutoCloseable {
     return write(txn -> txn.deleteRange(single(key), false));
   }
 
-  CompactOutcome compact(long revision) {
-    CompactOutcome[] outcome = new CompactOutcome[1];
+  CompactResult compact(long revision) {
+    CompactResult[] outcome = new CompactResult[1];
     apply(batch -> outcome[0] = batch.compact(revision));
     return outcome[0];
   }
@@ -75,7 +75,7 @@ final class TestStore implements AutoCloseable {
   }
 
   /// Returns `key=value` for each key that exists at `revision`.
-  List<String> pairs(long revision) {
+  List<String> keyValues(long revision) {
     return range(RangeQuery.all(KeyRange.all()), revision).kvs().stream()
         .map(kv -> kv.key().toStringUtf8() + "=" + kv.value().toStringUtf8())
         .toList();

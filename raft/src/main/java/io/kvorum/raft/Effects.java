@@ -1,10 +1,10 @@
 package io.kvorum.raft;
 
 import io.kvorum.raft.Ready.LogRead;
-import io.kvorum.raft.Ready.ReadVerdict;
-import io.kvorum.raft.Ready.RefusedProposal;
+import io.kvorum.raft.Ready.ReadIndexResult;
+import io.kvorum.raft.Ready.RejectedProposal;
 import io.kvorum.raft.Ready.RoleChange;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,10 +13,10 @@ import java.util.OptionalLong;
 /// Accumulates the core's side effects until they are drained.
 final class Effects {
   private final List<Envelope> messages = new ArrayList<>();
-  private final List<SnapshotWanted> snapshotsWanted = new ArrayList<>();
+  private final List<SnapshotRequest> snapshotRequests = new ArrayList<>();
   private final List<LogRead> logReads = new ArrayList<>();
-  private final List<ReadVerdict> reads = new ArrayList<>();
-  private final List<RefusedProposal> refusals = new ArrayList<>();
+  private final List<ReadIndexResult> reads = new ArrayList<>();
+  private final List<RejectedProposal> rejections = new ArrayList<>();
   private OptionalLong dropLogTo = OptionalLong.empty();
   private Optional<SnapshotMarker> install = Optional.empty();
 
@@ -24,8 +24,8 @@ final class Effects {
     messages.add(envelope);
   }
 
-  void wantSnapshot(SnapshotWanted wanted) {
-    snapshotsWanted.add(wanted);
+  void requestSnapshot(SnapshotRequest request) {
+    snapshotRequests.add(request);
   }
 
   void install(SnapshotMarker marker) {
@@ -36,12 +36,12 @@ final class Effects {
     logReads.add(read);
   }
 
-  void decideRead(ReadVerdict verdict) {
-    reads.add(verdict);
+  void completeRead(ReadIndexResult result) {
+    reads.add(result);
   }
 
-  void refuse(long token, ProposalRefusal refusal) {
-    refusals.add(new RefusedProposal(token, refusal));
+  void reject(long token, ProposalRejection rejection) {
+    rejections.add(new RejectedProposal(token, rejection));
   }
 
   void dropLogTo(long index) {
@@ -55,20 +55,20 @@ final class Effects {
             messages,
             persist,
             install,
-            snapshotsWanted,
+            snapshotRequests,
             logReads,
             committed,
             reads,
-            refusals,
+            rejections,
             dropLogTo,
             roleChange);
     messages.clear();
     install = Optional.empty();
-    snapshotsWanted.clear();
+    snapshotRequests.clear();
     logReads.clear();
     reads.clear();
-    refusals.clear();
+    rejections.clear();
     dropLogTo = OptionalLong.empty();
-    return ready.isEmpty() ? Ready.NOTHING : ready;
+    return ready.isEmpty() ? Ready.EMPTY : ready;
   }
 }

@@ -5,33 +5,33 @@ import java.util.random.RandomGenerator;
 /// Counts the ticks since this member last heard from a leader or granted a vote (raft-E1). The
 /// timeout is randomized for each role and term to avoid repeated split votes.
 final class ElectionTimer {
-  private static final int HASTENED_HEARTBEATS = 3;
+  private static final int EXPEDITED_TIMEOUT_HEARTBEATS = 3;
 
   private final RaftOptions.Election options;
   private final RandomGenerator random;
   private int timeoutTicks;
   private int elapsedTicks;
   private int postponedTicks;
-  private boolean isHastened;
+  private boolean isExpedited;
 
   private ElectionTimer(RaftOptions.Election options, RandomGenerator random, int elapsedTicks) {
     this.options = options;
     this.random = random;
     this.elapsedTicks = elapsedTicks;
-    redraw();
+    randomizeTimeout();
   }
 
-  void redraw() {
+  void randomizeTimeout() {
     timeoutTicks = options.timeoutTicks() + random.nextInt(options.timeoutTicks());
   }
 
-  static ElectionTimer started(RaftOptions.Election options, RandomGenerator random) {
+  static ElectionTimer start(RaftOptions.Election options, RandomGenerator random) {
     return new ElectionTimer(options, random, 0);
   }
 
   /// Returns a timer with a new random timeout and the same elapsed ticks. A message with a higher
   /// term does not prove that a leader is alive, so it must not reset the timer (etcd#17455).
-  ElectionTimer redrawn() {
+  ElectionTimer withNewTimeout() {
     ElectionTimer next = new ElectionTimer(options, random, elapsedTicks);
     next.postponedTicks = postponedTicks;
     return next;
@@ -50,30 +50,30 @@ final class ElectionTimer {
   void reset() {
     elapsedTicks = 0;
     postponedTicks = 0;
-    if (isHastened) {
-      isHastened = false;
-      redraw();
+    if (isExpedited) {
+      isExpedited = false;
+      randomizeTimeout();
     }
   }
 
   /// Shortens the timeout to a few heartbeat intervals when there is no leader to wait for. The
   /// shortened timeout is also randomized, because all members detect a leader failure at the same
   /// time. [#reset] restores the normal timeout.
-  void hasten() {
-    if (!isHastened) {
-      isHastened = true;
-      int drawn = 1 + random.nextInt(HASTENED_HEARTBEATS * options.heartbeatTicks());
-      timeoutTicks = Math.min(timeoutTicks, elapsedTicks + drawn);
+  void expedite() {
+    if (!isExpedited) {
+      isExpedited = true;
+      int delayTicks = 1 + random.nextInt(EXPEDITED_TIMEOUT_HEARTBEATS * options.heartbeatTicks());
+      timeoutTicks = Math.min(timeoutTicks, elapsedTicks + delayTicks);
     }
   }
 
-  boolean isDue() {
+  boolean isExpired() {
     return elapsedTicks - postponedTicks >= timeoutTicks;
   }
 
   /// Whether the leader was heard from recently enough that no other member should campaign
   /// (raft-E7).
   boolean isWithinElectionTimeout() {
-    return !isHastened && elapsedTicks < options.timeoutTicks();
+    return !isExpedited && elapsedTicks < options.timeoutTicks();
   }
 }

@@ -6,7 +6,7 @@ import io.kvorum.raft.RaftMessage.PreVoteRequest;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
-import io.kvorum.raft.Ready.ReadVerdict;
+import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.Role.Candidate;
 import io.kvorum.raft.Role.Electable;
 import io.kvorum.raft.Role.Follower;
@@ -14,7 +14,7 @@ import io.kvorum.raft.Role.PreCandidate;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteOutcome;
 import io.kvorum.raft.quorum.VoteTally;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ final class Elections {
   private final MemberState state;
   private final RandomGenerator random;
   private Role role;
-  private @Nullable VoteTally reachedSinceStart = new VoteTally(); // null after a role change
+  private @Nullable VoteTally connectedSinceStart = new VoteTally(); // null after a role change
 
   Elections(MemberState state, RandomGenerator random) {
     this.state = state;
@@ -44,11 +44,11 @@ final class Elections {
           becomeFollower();
         }
       }
-      case Electable waiting -> {
-        waiting.timer().tick();
+      case Electable electable -> {
+        electable.timer().tick();
         if (state.disk().isStalledOnWrite()) {
-          waiting.timer().postpone(); // raft-H4
-        } else if (waiting.timer().isDue() && mayCampaign()) {
+          electable.timer().postpone(); // raft-H4
+        } else if (electable.timer().isExpired() && canCampaign()) {
           campaign();
         }
       }
@@ -57,34 +57,34 @@ final class Elections {
 
   /// Whether this member ignores vote requests because its leader is alive (raft-E7).
   boolean isLeaderAlive() {
-    return state.options().election().checkQuorum() && hearsLeader();
+    return state.options().election().checkQuorum() && hasRecentLeaderContact();
   }
 
   /// Whether this member is the leader or has heard from the leader within the election timeout.
-  private boolean hearsLeader() {
+  private boolean hasRecentLeaderContact() {
     return switch (role) {
       case Leader leader -> true;
-      case Electable waiting ->
-          waiting.leader().isPresent() && waiting.timer().isWithinElectionTimeout();
+      case Electable electable ->
+          electable.leader().isPresent() && electable.timer().isWithinElectionTimeout();
     };
   }
 
   /// Campaigns immediately if this member is the only voter.
-  void campaignIfAlone() {
+  void campaignIfSoleVoter() {
     if (role instanceof Follower follower
         && follower.leader().isEmpty()
-        && state.configuration().isLoneVoter(state.self())
-        && mayCampaign()) {
+        && state.configuration().isSoleVoter(state.self())
+        && canCampaign()) {
       campaign();
     }
   }
 
   /// Handles a newly applied configuration. A leader that is no longer a voter steps down.
-  void reconfigured() {
+  void onConfigurationChanged() {
     if (role instanceof Leader leader) {
-      leader.reconfigured();
+      leader.onConfigurationChanged();
       if (!state.configuration().isVoter(state.self())) {
-        leader.leaveOffice();
+        leader.transferOnRemoval();
         becomeFollower();
       }
     }
@@ -97,7 +97,7 @@ final class Elections {
 
   /// Only voters can campaign, and only while no snapshot or committed configuration change is
   /// waiting to be applied (raft-E2).
-  private boolean mayCampaign() {
+  private boolean canCampaign() {
     return state.configuration().isVoter(state.self())
         && !state.commits().isInstalling()
         && !state.log().hasUnappliedConfiguration(state.commits().committed());
@@ -105,54 +105,54 @@ final class Elections {
 
   private void campaign() {
     if (state.options().election().preVote()) {
-      askForPreVotes();
+      requestPreVotes();
     } else {
-      askForVotes(Cause.TIMEOUT);
+      requestVotes(Cause.TIMEOUT);
     }
   }
 
   /// Handles a leadership transfer to this member (raft-L5). `leaderLast` is the leader's last
   /// entry at the time of the request. The request is ignored if the local disk is stalled
   /// (raft-H5).
-  void timeoutNow(MemberId leader, EntryId leaderLast) {
+  void onTimeoutNow(MemberId leader, EntryId leaderLast) {
     if (role instanceof Follower follower
-        && follower.leader().filter(known -> !known.equals(leader)).isEmpty()
+        && follower.leader().filter(current -> !current.equals(leader)).isEmpty()
         && leaderLast.equals(state.log().last())
         && !state.disk().isStalled()
-        && mayCampaign()) {
-      askForVotes(Cause.TRANSFER);
+        && canCampaign()) {
+      requestVotes(Cause.TRANSFER);
     }
   }
 
   /// Handles a report that the process of `peer` has exited. If `peer` is the leader, this member
   /// campaigns early instead of waiting out the election timeout (decision 15). Requires pre-vote;
   /// without it, a false report could depose a healthy leader.
-  void gone(MemberId peer) {
+  void onPeerDown(MemberId peer) {
     if (role instanceof Follower follower
         && follower.leader().filter(peer::equals).isPresent()
         && state.options().election().preVote()) {
-      follower.timer().hasten();
+      follower.timer().expedite();
     }
   }
 
   /// Handles a new connection to `peer`. A member that has connected to a quorum since startup
   /// without hearing from a leader campaigns early instead of waiting out the election timeout
   /// (decision 15).
-  void reached(MemberId peer) {
-    if (reachedSinceStart != null
+  void onPeerConnected(MemberId peer) {
+    if (connectedSinceStart != null
         && role instanceof Follower follower
         && state.options().election().preVote()) {
-      reachedSinceStart.record(state.self(), Answer.GRANTED);
-      reachedSinceStart.record(peer, Answer.GRANTED);
-      if (reachedSinceStart.outcome(state.quorum()) == VoteOutcome.WON) {
-        follower.timer().hasten();
+      connectedSinceStart.record(state.self(), Response.GRANTED);
+      connectedSinceStart.record(peer, Response.GRANTED);
+      if (connectedSinceStart.outcome(state.quorum()) == VoteOutcome.WON) {
+        follower.timer().expedite();
       }
     }
   }
 
-  private void askForPreVotes() {
+  private void requestPreVotes() {
     VoteTally tally = new VoteTally();
-    tally.record(state.self(), Answer.GRANTED);
+    tally.record(state.self(), Response.GRANTED);
     become(new PreCandidate(tally, newTimer()));
     EntryId last = state.log().last();
     EntryId committed = state.commits().committedId();
@@ -170,15 +170,15 @@ final class Elections {
 
   /// Starts an election. The vote requests and the self-vote are held until the vote is durable.
   /// Otherwise the member could win a term, crash, and win the same term again (raft-D1, raft-E4).
-  private void askForVotes(Cause cause) {
+  private void requestVotes(Cause cause) {
     become(new Candidate(new VoteTally(), newTimer()));
-    state.enterTerm(state.term() + 1);
+    state.advanceTerm(state.term() + 1);
     state.voteFor(state.self());
     EntryId last = state.log().last();
     EntryId committed = state.commits().committedId();
     for (MemberId member : state.configuration().members()) {
       if (member.equals(state.self())) {
-        state.sendWhenDurable(member, new VoteReply(Answer.GRANTED, committed));
+        state.sendWhenDurable(member, new VoteReply(Response.GRANTED, committed));
       } else if (state.configuration().isVoter(member)) {
         state.sendWhenDurable(member, new VoteRequest(last, committed, cause));
       }
@@ -186,9 +186,9 @@ final class Elections {
   }
 
   /// Advances to a higher term seen in a message.
-  void enterTerm(long term) {
+  void advanceTerm(long term) {
     becomeFollower();
-    state.enterTerm(term);
+    state.advanceTerm(term);
   }
 
   /// Becomes a follower of `leader` after receiving a leader message for the current term
@@ -212,56 +212,57 @@ final class Elections {
     become(new Follower(Optional.of(leader), newTimer()));
   }
 
-  void refusePreVote(MemberId candidate) {
+  void rejectPreVote(MemberId candidate) {
     state.sendWhenDurable(
-        candidate, new PreVoteReply(Answer.REFUSED, state.commits().committedId()));
+        candidate, new PreVoteReply(Response.REJECTED, state.commits().committedId()));
   }
 
-  void preVoteAsked(MemberId candidate, long term, PreVoteRequest request) {
-    learnCommit(request.committed());
-    if (voteRule().preVote(term, candidate, request.last()).isGranted()) {
-      PreVoteReply grant = new PreVoteReply(Answer.GRANTED, state.commits().committedId());
+  void onPreVoteRequest(MemberId candidate, long term, PreVoteRequest request) {
+    adoptCommitIndex(request.committed());
+    if (votePolicy().preVote(term, candidate, request.last()).isGranted()) {
+      PreVoteReply grant = new PreVoteReply(Response.GRANTED, state.commits().committedId());
       state.sendWhenDurable(new Envelope(state.self(), candidate, term, grant));
     } else {
-      refusePreVote(candidate);
+      rejectPreVote(candidate);
     }
   }
 
-  void preVoteAnswered(MemberId voter, long term, PreVoteReply reply) {
-    learnCommit(reply.committed());
-    boolean answersThisRound = reply.answer() == Answer.REFUSED || term == state.term() + 1;
-    if (role instanceof PreCandidate(var tally, var timer) && answersThisRound) {
-      tally.record(voter, reply.answer());
+  void onPreVoteReply(MemberId voter, long term, PreVoteReply reply) {
+    adoptCommitIndex(reply.committed());
+    boolean isForCurrentRound = reply.response() == Response.REJECTED || term == state.term() + 1;
+    if (role instanceof PreCandidate(var tally, var timer) && isForCurrentRound) {
+      tally.record(voter, reply.response());
       countPreVotes(tally);
     }
   }
 
   private void countPreVotes(VoteTally tally) {
     switch (tally.outcome(state.quorum())) {
-      case WON -> askForVotes(Cause.TIMEOUT);
+      case WON -> requestVotes(Cause.TIMEOUT);
       case LOST -> becomeFollower();
       case OPEN -> {}
     }
   }
 
-  void voteAsked(MemberId candidate, VoteRequest request) {
-    learnCommit(request.committed());
-    boolean isGranted = voteRule().vote(candidate, request.last()).isGranted();
+  void onVoteRequest(MemberId candidate, VoteRequest request) {
+    adoptCommitIndex(request.committed());
+    boolean isGranted = votePolicy().vote(candidate, request.last()).isGranted();
     if (isGranted) {
       state.voteFor(candidate);
-      if (role instanceof Electable waiting) {
-        waiting.timer().reset();
+      if (role instanceof Electable electable) {
+        electable.timer().reset();
       }
     }
     state.sendWhenDurable(
         candidate,
-        new VoteReply(isGranted ? Answer.GRANTED : Answer.REFUSED, state.commits().committedId()));
+        new VoteReply(
+            isGranted ? Response.GRANTED : Response.REJECTED, state.commits().committedId()));
   }
 
-  void voteAnswered(MemberId voter, VoteReply reply) {
-    learnCommit(reply.committed());
+  void onVoteReply(MemberId voter, VoteReply reply) {
+    adoptCommitIndex(reply.committed());
     if (role instanceof Candidate(var tally, var timer)) {
-      tally.record(voter, reply.answer());
+      tally.record(voter, reply.response());
       switch (tally.outcome(state.quorum())) {
         case WON -> become(new Leader(state));
         case LOST -> becomeFollower();
@@ -270,20 +271,20 @@ final class Elections {
     }
   }
 
-  private VoteRule voteRule() {
-    return new VoteRule(state.ballot(), role.leader().isPresent(), state.log().last());
+  private VotePolicy votePolicy() {
+    return new VotePolicy(state.ballot(), role.leader().isPresent(), state.log().last());
   }
 
   /// Adopts the commit index carried by an election message, provided that this member has no live
   /// leader and its log contains that entry. This is how a member can discover that it has been
   /// promoted to voter (raft-M9). It also applies to learners, which never campaign and so may
   /// still remember a stale leader.
-  void learnCommit(EntryId committed) {
-    if (!hearsLeader()
-        && state.log().holds(committed)
+  void adoptCommitIndex(EntryId committed) {
+    if (!hasRecentLeaderContact()
+        && state.log().contains(committed)
         && state.commits().commitTo(committed.index())
         && !(role instanceof Follower)
-        && !mayCampaign()) {
+        && !canCampaign()) {
       becomeFollower();
     }
   }
@@ -292,7 +293,7 @@ final class Elections {
     ElectionTimer timer =
         switch (role) {
           case Leader leader -> newTimer();
-          case Electable waiting -> waiting.timer().redrawn();
+          case Electable electable -> electable.timer().withNewTimeout();
         };
     become(new Follower(Optional.empty(), timer));
   }
@@ -305,15 +306,15 @@ final class Elections {
       case Follower follower ->
           follower
               .forwardedReads()
-              .forEach(token -> state.effects().decideRead(new ReadVerdict.Aborted(token)));
+              .forEach(token -> state.effects().completeRead(new ReadIndexResult.Aborted(token)));
       case PreCandidate preCandidate -> {}
       case Candidate candidate -> {}
     }
     role = next;
-    reachedSinceStart = null;
+    connectedSinceStart = null;
   }
 
   private ElectionTimer newTimer() {
-    return ElectionTimer.started(state.options().election(), random);
+    return ElectionTimer.start(state.options().election(), random);
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 
 /// The type of a log entry's payload.
 public enum EntryKind {
@@ -21,16 +21,16 @@ public enum EntryKind {
   }
 
   /// Returns the kind for `code`. Callers must validate codes read from disk or the network with
-  /// [#isCode]; an unknown code here is a bug.
+  /// [#isValidCode]; an unknown code here is a bug.
   public static EntryKind ofCode(int code) {
     return switch (code) {
       case 0 -> NORMAL;
       case 1 -> CONFIGURATION;
-      default -> throw new InvariantViolation("unknown entry kind code " + code);
+      default -> throw new InvariantViolationException("unknown entry kind code " + code);
     };
   }
 
-  public static boolean isCode(int code) {
+  public static boolean isValidCode(int code) {
     return code == NORMAL.code || code == CONFIGURATION.code;
   }
 }

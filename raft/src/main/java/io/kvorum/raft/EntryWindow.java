@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /// A ring buffer holding the most recent log entries and their payloads. Entries are appended and
 /// truncated at the tail and evicted from the head.
 final class EntryWindow {
-  private static final int SMALLEST_RING = 64;
+  private static final int MIN_CAPACITY = 64;
 
   /// The length is a power of two; an entry is stored in slot `index & (length - 1)`.
-  private @Nullable Entry[] ring = new @Nullable Entry[SMALLEST_RING];
+  private @Nullable Entry[] ring = new @Nullable Entry[MIN_CAPACITY];
 
   private long firstIndex;
   private long endIndex;
@@ -66,7 +66,7 @@ final class EntryWindow {
   void truncateFrom(long index) {
     while (endIndex > Math.max(index, firstIndex)) {
       endIndex--;
-      forget(endIndex);
+      clearSlot(endIndex);
     }
     if (index < firstIndex) {
       firstIndex = index;
@@ -77,14 +77,14 @@ final class EntryWindow {
   /// Evicts the oldest entry.
   void evictFirst() {
     Invariant.check(firstIndex < endIndex, "the window is empty");
-    forget(firstIndex);
+    clearSlot(firstIndex);
     firstIndex++;
-    if (ring.length > SMALLEST_RING && size() < ring.length / 8) {
+    if (ring.length > MIN_CAPACITY && size() < ring.length / 8) {
       resize(ring.length / 2);
     }
   }
 
-  private void forget(long index) {
+  private void clearSlot(long index) {
     int slot = slot(index);
     payloadBytes -= Objects.requireNonNull(ring[slot]).payloadBytes();
     ring[slot] = null;

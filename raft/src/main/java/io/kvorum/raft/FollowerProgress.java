@@ -1,7 +1,7 @@
 package io.kvorum.raft;
 
 import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.PeerProgress.Mode;
 import java.util.ArrayDeque;
@@ -24,7 +24,7 @@ final class FollowerProgress {
   private record InFlight(long lastIndex, long bytes) {}
 
   private final RaftOptions.Replication limits;
-  private final FollowerDisk disk;
+  private final FollowerDiskHealth disk;
   private final Deque<InFlight> inFlight = new ArrayDeque<>();
   private Mode mode = Mode.PROBE;
   private long matchIndex;
@@ -41,7 +41,7 @@ final class FollowerProgress {
 
   FollowerProgress(RaftOptions options, long nextIndex) {
     this.limits = options.replication();
-    this.disk = new FollowerDisk(options.election());
+    this.disk = new FollowerDiskHealth(options.election());
     this.nextIndex = nextIndex;
     this.isRecentlyActive = true;
   }
@@ -58,7 +58,7 @@ final class FollowerProgress {
         disk.isStalled());
   }
 
-  FollowerDisk disk() {
+  FollowerDiskHealth disk() {
     return disk;
   }
 
@@ -110,19 +110,19 @@ final class FollowerProgress {
   }
 
   /// Whether an append would advance the follower's commit index (raft-R10).
-  boolean lacksCommit(long commitIndex) {
+  boolean needsCommitUpdate(long commitIndex) {
     return commitSent < Math.min(commitIndex, nextIndex - 1);
   }
 
   /// Pauses replication while the next entries are read from disk.
-  void readStarted() {
+  void onReadStarted() {
     isReading = true;
     readingFrom = nextIndex;
   }
 
   /// Completes the disk read that started at `fromIndex`. Returns whether those entries are still
   /// the next ones to send.
-  boolean readDone(long fromIndex) {
+  boolean onReadCompleted(long fromIndex) {
     if (!isReading || fromIndex != readingFrom) {
       return false;
     }
@@ -130,7 +130,7 @@ final class FollowerProgress {
     return fromIndex == nextIndex;
   }
 
-  void sent(int entries, long bytes, long commitIndex) {
+  void onAppendSent(int entries, long bytes, long commitIndex) {
     commitSent = Math.max(commitSent, Math.min(commitIndex, nextIndex - 1 + entries));
     isExtraAppendAllowed = false;
     switch (mode) {
@@ -142,13 +142,14 @@ final class FollowerProgress {
           inFlightBytes += bytes;
         }
       }
-      case SNAPSHOT -> throw new InvariantViolation("append sent while a snapshot is in flight");
+      case SNAPSHOT ->
+          throw new InvariantViolationException("append sent while a snapshot is in flight");
     }
   }
 
   /// Pauses replication until the requested snapshot is ready or a heartbeat reply arrives
   /// (raft-S1).
-  void snapshotWanted() {
+  void onSnapshotRequested() {
     probeFrom(nextIndex);
     isProbeSent = true;
   }
@@ -160,14 +161,14 @@ final class FollowerProgress {
   }
 
   /// Records that the snapshot at `index` is being sent.
-  void snapshotStarted(long index) {
+  void onSnapshotStarted(long index) {
     mode = Mode.SNAPSHOT;
     snapshotIndex = index;
   }
 
   /// Handles the completion of the snapshot stream for `index`. Appends stay paused until the
   /// follower's next reply so that they cannot overtake the snapshot (raft-R4).
-  void snapshotSent(long index, Delivery delivery) {
+  void onSnapshotSent(long index, Delivery delivery) {
     if (mode == Mode.SNAPSHOT && index == snapshotIndex) {
       probeFrom(
           switch (delivery) {
@@ -180,32 +181,32 @@ final class FollowerProgress {
 
   /// Records that the follower's log matches up to `index`; the leader's log starts after
   /// `baseIndex`. Returns whether the match index advanced.
-  boolean matched(long index, long baseIndex) {
+  boolean onMatched(long index, long baseIndex) {
     while (!inFlight.isEmpty() && inFlight.getFirst().lastIndex() <= index) {
       inFlightBytes -= inFlight.removeFirst().bytes();
     }
-    boolean isNews = index > matchIndex;
+    boolean hasAdvanced = index > matchIndex;
     matchIndex = Math.max(matchIndex, index);
     nextIndex = Math.max(nextIndex, matchIndex + 1);
-    boolean isAgreed =
+    boolean canReplicate =
         switch (mode) {
           case PROBE -> index == matchIndex;
           case REPLICATE -> false;
           case SNAPSHOT -> matchIndex >= baseIndex;
         };
-    if (isAgreed) {
+    if (canReplicate) {
       mode = Mode.REPLICATE;
       isProbeSent = false;
       nextIndex = matchIndex + 1;
     }
-    checkOrder();
-    return isNews;
+    checkInvariants();
+    return hasAdvanced;
   }
 
   /// Handles the rejection of an append whose previous index was `rejectedIndex`. Returns false if
   /// the rejection is stale (raft-R8). Otherwise the next append probes for a match at or before
   /// `probeIndex`.
-  boolean rejected(long rejectedIndex, long probeIndex) {
+  boolean onRejected(long rejectedIndex, long probeIndex) {
     boolean isCurrent =
         switch (mode) {
           case PROBE -> rejectedIndex == nextIndex - 1;
@@ -222,19 +223,19 @@ final class FollowerProgress {
   }
 
   /// Falls back to probing, since in-flight appends may have been lost.
-  void unreachable() {
+  void onUnreachable() {
     if (mode == Mode.REPLICATE) {
       probeFrom(matchIndex + 1);
     }
   }
 
-  void roundConfirmed(long readRound) {
+  void onRoundConfirmed(long readRound) {
     confirmedRound = Math.max(confirmedRound, readRound);
   }
 
   /// Handles a heartbeat reply. Any append sent before the heartbeat has either arrived or been
   /// lost (raft-R2, raft-R3).
-  void heartbeatAnswered() {
+  void onHeartbeatReply() {
     isProbeSent = false;
     isExtraAppendAllowed = isWindowFull();
   }
@@ -253,10 +254,10 @@ final class FollowerProgress {
     isReading = false;
     inFlight.clear();
     inFlightBytes = 0;
-    checkOrder();
+    checkInvariants();
   }
 
-  private void checkOrder() {
+  private void checkInvariants() {
     Invariant.check(
         matchIndex < nextIndex, "match index %d is not below next index %d", matchIndex, nextIndex);
   }

@@ -20,31 +20,31 @@ final class HeldMessages {
 
   private static final long NOT_YET_WRITTEN = Long.MAX_VALUE;
 
-  private static final class Held {
+  private static final class HeldMessage {
     final Envelope envelope;
     long index;
     long sequence;
 
-    Held(Envelope envelope, long index, long sequence) {
+    HeldMessage(Envelope envelope, long index, long sequence) {
       this.envelope = envelope;
       this.index = index;
       this.sequence = sequence;
     }
   }
 
-  private final Deque<Held> held = new ArrayDeque<>();
+  private final Deque<HeldMessage> held = new ArrayDeque<>();
 
   /// Holds `envelope` until the next command that covers the log up to `index` completes.
   void holdUntilWritten(Envelope envelope, long index) {
-    add(new Held(envelope, index, NOT_YET_WRITTEN));
+    add(new HeldMessage(envelope, index, NOT_YET_WRITTEN));
   }
 
   /// Holds `envelope` until the outstanding command `sequence` completes.
   void holdUntilCompleted(Envelope envelope, long sequence) {
-    add(new Held(envelope, 0, sequence));
+    add(new HeldMessage(envelope, 0, sequence));
   }
 
-  private void add(Held message) {
+  private void add(HeldMessage message) {
     if (held.size() == MAX_MESSAGES) {
       held.removeFirst();
     }
@@ -52,16 +52,16 @@ final class HeldMessages {
   }
 
   /// Handles a log truncation that leaves `index` as the last index.
-  void truncatedTo(long index) {
-    for (Held message : held) {
+  void onTruncated(long index) {
+    for (HeldMessage message : held) {
       message.index = Math.min(message.index, index);
     }
   }
 
   /// Records that command `sequence` covers the term, the vote, and the log up to `writtenIndex`.
-  void written(long sequence, long writtenIndex) {
-    for (Iterator<Held> newest = held.descendingIterator(); newest.hasNext(); ) {
-      Held message = newest.next();
+  void onWriteIssued(long sequence, long writtenIndex) {
+    for (Iterator<HeldMessage> iterator = held.descendingIterator(); iterator.hasNext(); ) {
+      HeldMessage message = iterator.next();
       if (message.sequence != NOT_YET_WRITTEN) {
         return;
       }
@@ -72,7 +72,7 @@ final class HeldMessages {
   }
 
   /// The messages waiting for command `sequence`.
-  List<Envelope> restingOn(long sequence) {
+  List<Envelope> waitingFor(long sequence) {
     return held.stream()
         .filter(message -> message.sequence == sequence)
         .map(message -> message.envelope)
@@ -80,9 +80,9 @@ final class HeldMessages {
   }
 
   /// Releases the messages waiting for commands up to `completedSequence`.
-  void release(long completedSequence, Consumer<Envelope> receiver) {
+  void release(long completedSequence, Consumer<Envelope> consumer) {
     while (!held.isEmpty() && held.getFirst().sequence <= completedSequence) {
-      receiver.accept(held.removeFirst().envelope);
+      consumer.accept(held.removeFirst().envelope);
     }
   }
 }

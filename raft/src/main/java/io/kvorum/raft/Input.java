@@ -50,7 +50,7 @@ public sealed interface Input {
   /// timeout (raft-L4).
   record TransferLeadership(long token, MemberId target) implements Input {}
 
-  /// The response to `Ready.snapshotsWanted`: a snapshot is ready to be streamed to `peer`.
+  /// The response to `Ready.snapshotRequests`: a snapshot is ready to be streamed to `peer`.
   record SnapshotReady(MemberId peer, long term, SnapshotMarker marker) implements Input {}
 
   /// Streaming the snapshot at `index` to `peer` has finished.
@@ -67,10 +67,10 @@ public sealed interface Input {
 
   /// A peer's process appears to have exited: its connection failed and new connections are
   /// refused. A false positive costs only a round of pre-votes.
-  record PeerGone(MemberId peer) implements Input {}
+  record PeerDown(MemberId peer) implements Input {}
 
   /// A connection to a peer has been established.
-  record PeerReached(MemberId peer) implements Input {}
+  record PeerConnected(MemberId peer) implements Input {}
 
   /// A log read has completed. `entries` is empty if they were dropped from the log in the
   /// meantime.

@@ -6,7 +6,7 @@ import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRefused;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
-import io.kvorum.raft.Ready.ReadVerdict;
+import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChanger;
 import io.kvorum.raft.membership.MemberId;
@@ -18,10 +18,10 @@ import java.util.Optional;
 /// confirms reads. Discarded when the member steps down.
 final class Leader implements Role {
   private final MemberState state;
-  private final Followers followers;
+  private final Replicator replicator;
   private final ReadIndexQueue reads;
   private final LeadershipTransfer transfer;
-  private final long firstOwnIndex;
+  private final long termStartIndex;
   private long pendingConfigurationIndex;
   private long uncommittedBytes;
   private int heartbeatElapsedTicks;
@@ -31,11 +31,11 @@ final class Leader implements Role {
   /// terms only by committing one from its own (raft-E10).
   Leader(MemberState state) {
     this.state = state;
-    this.followers = new Followers(state);
+    this.replicator = new Replicator(state);
     this.reads = new ReadIndexQueue(state.options().limits().pendingReads());
-    this.transfer = new LeadershipTransfer(state, followers);
+    this.transfer = new LeadershipTransfer(state, replicator);
     this.pendingConfigurationIndex = state.log().lastIndex();
-    this.firstOwnIndex = state.log().lastIndex() + 1;
+    this.termStartIndex = state.log().lastIndex() + 1;
     append(EntryKind.NORMAL, ByteString.EMPTY);
   }
 
@@ -50,7 +50,7 @@ final class Leader implements Role {
   }
 
   NavigableMap<MemberId, PeerProgress> progress() {
-    return followers.view();
+    return replicator.view();
   }
 
   /// Processes one tick. Returns false if the leader must step down because it has not heard from a
@@ -59,55 +59,55 @@ final class Leader implements Role {
     var election = state.options().election();
     if (++quorumElapsedTicks >= election.timeoutTicks()) {
       quorumElapsedTicks = 0;
-      boolean wasActive = followers.takeQuorumWasActive();
+      boolean wasActive = replicator.checkQuorumActive();
       if (election.checkQuorum() && !wasActive) {
         return false;
       }
     }
     if (++heartbeatElapsedTicks >= election.heartbeatTicks()) {
       heartbeatElapsedTicks = 0;
-      followers.heartbeat(reads.lastRound());
+      replicator.broadcastHeartbeat(reads.lastRound());
     }
-    followers.tick();
+    replicator.tick();
     transfer.tick();
-    leaveJointIfDue();
+    maybeLeaveJoint();
     return true;
   }
 
   /// Appends a command, or returns the reason for rejecting it (raft-B1).
-  Optional<ProposalRefusal> propose(ByteString payload) {
-    Optional<ProposalRefusal> refusal = refusalOf(payload);
-    if (refusal.isEmpty()) {
+  Optional<ProposalRejection> propose(ByteString payload) {
+    Optional<ProposalRejection> rejection = checkProposal(payload);
+    if (rejection.isEmpty()) {
       append(EntryKind.NORMAL, payload);
     }
-    return refusal;
+    return rejection;
   }
 
   /// Appends a membership change, or returns the reason for rejecting it (raft-M3, raft-M4).
-  Optional<ProposalRefusal> propose(ConfigChange change, ByteString payload) {
+  Optional<ProposalRejection> propose(ConfigChange change, ByteString payload) {
     if (pendingConfigurationIndex > state.commits().applied()) {
-      return Optional.of(ProposalRefusal.CHANGE_PENDING);
+      return Optional.of(ProposalRejection.CHANGE_PENDING);
     }
     if (ConfigChanger.apply(state.configuration(), change)
         instanceof ConfigChanger.Outcome.Illegal) {
-      return Optional.of(ProposalRefusal.CHANGE_ILLEGAL);
+      return Optional.of(ProposalRejection.CHANGE_ILLEGAL);
     }
-    Optional<ProposalRefusal> refusal = refusalOf(payload);
-    if (refusal.isEmpty()) {
+    Optional<ProposalRejection> rejection = checkProposal(payload);
+    if (rejection.isEmpty()) {
       appendChange(payload);
     }
-    return refusal;
+    return rejection;
   }
 
-  private Optional<ProposalRefusal> refusalOf(ByteString payload) {
+  private Optional<ProposalRejection> checkProposal(ByteString payload) {
     if (transfer.isPending()) {
-      return Optional.of(ProposalRefusal.TRANSFERRING);
+      return Optional.of(ProposalRejection.TRANSFERRING);
     }
     boolean exceedsLimit =
         !payload.isEmpty()
             && uncommittedBytes > 0
             && uncommittedBytes + payload.size() > state.options().limits().uncommittedBytes();
-    return exceedsLimit ? Optional.of(ProposalRefusal.UNCOMMITTED_LIMIT) : Optional.empty();
+    return exceedsLimit ? Optional.of(ProposalRejection.UNCOMMITTED_LIMIT) : Optional.empty();
   }
 
   private void appendChange(ByteString payload) {
@@ -118,7 +118,7 @@ final class Leader implements Role {
   /// Proposes leaving an `autoLeave` joint configuration once it has been applied (raft-M7). The
   /// entry has an empty payload. This also lets a new leader complete a change started by its
   /// predecessor.
-  private void leaveJointIfDue() {
+  private void maybeLeaveJoint() {
     if (state.configuration().autoLeave()
         && pendingConfigurationIndex <= state.commits().applied()
         && !transfer.isPending()) {
@@ -134,13 +134,13 @@ final class Leader implements Role {
 
   /// Releases applied bytes from the uncommitted size limit. Clamped at zero because entries from
   /// earlier terms were never counted.
-  void applied(long freedBytes) {
+  void onApplied(long freedBytes) {
     uncommittedBytes = Math.max(0, uncommittedBytes - freedBytes);
-    leaveJointIfDue();
+    maybeLeaveJoint();
   }
 
   /// Starts a leadership transfer to `target`, or returns the reason for rejecting it.
-  Optional<ProposalRefusal> transferTo(MemberId target) {
+  Optional<ProposalRejection> transferTo(MemberId target) {
     return transfer.begin(target);
   }
 
@@ -149,77 +149,80 @@ final class Leader implements Role {
   void read(MemberId origin, long token) {
     if (reads.isFull()) {
       abortRead(new ReadIndexQueue.Read(origin, token, 0, 0));
-    } else if (hasCommittedOwnEntry()) {
+    } else if (hasCommittedInCurrentTerm()) {
       reads.join(origin, token, state.commits().committed());
     } else {
       reads.park(origin, token);
     }
   }
 
-  private boolean hasCommittedOwnEntry() {
-    return state.commits().committed() >= firstOwnIndex;
+  private boolean hasCommittedInCurrentTerm() {
+    return state.commits().committed() >= termStartIndex;
   }
 
-  void appendAnswered(MemberId from, AppendReply reply) {
-    Optional<FollowerProgress> known = followers.of(from);
-    if (known.isPresent()) {
-      known.get().markActive();
-      if (followers.answered(known.get(), reply)) {
+  void onAppendReply(MemberId from, AppendReply reply) {
+    Optional<FollowerProgress> follower = replicator.progressOf(from);
+    if (follower.isPresent()) {
+      follower.get().markActive();
+      if (replicator.onAppendReply(follower.get(), reply)) {
         advanceCommit();
-        transfer.acknowledged(from);
+        transfer.maybeSendTimeoutNow(from);
       }
     }
   }
 
-  void heartbeatAnswered(MemberId from, HeartbeatReply reply) {
-    Optional<FollowerProgress> known = followers.of(from);
-    if (known.isPresent()) {
-      known.get().markActive();
-      followers.heartbeatAnswered(from, known.get(), reply);
+  void onHeartbeatReply(MemberId from, HeartbeatReply reply) {
+    Optional<FollowerProgress> follower = replicator.progressOf(from);
+    if (follower.isPresent()) {
+      follower.get().markActive();
+      replicator.onHeartbeatReply(from, follower.get(), reply);
     }
   }
 
-  void logRead(Ready.LogRead read, List<Entry> entries) {
-    followers.logRead(read, entries);
+  void onLogRead(Ready.LogRead read, List<Entry> entries) {
+    replicator.onLogRead(read, entries);
   }
 
-  void snapshotReady(Input.SnapshotReady ready) {
-    followers.snapshotReady(ready.peer(), ready.marker());
+  void onSnapshotReady(Input.SnapshotReady ready) {
+    replicator.onSnapshotReady(ready.peer(), ready.marker());
   }
 
-  void snapshotSent(Input.SnapshotSent sent) {
-    followers.of(sent.peer()).ifPresent(known -> known.snapshotSent(sent.index(), sent.delivery()));
+  void onSnapshotSent(Input.SnapshotSent sent) {
+    replicator
+        .progressOf(sent.peer())
+        .ifPresent(follower -> follower.onSnapshotSent(sent.index(), sent.delivery()));
   }
 
-  void unreachable(MemberId peer) {
-    followers.of(peer).ifPresent(FollowerProgress::unreachable);
+  void onUnreachable(MemberId peer) {
+    replicator.progressOf(peer).ifPresent(FollowerProgress::onUnreachable);
   }
 
   /// Commits the entries that are durable on a quorum, provided that the last one is from the
   /// current term (Raft §5.4.2; raft-R9).
   void advanceCommit() {
-    long reached = state.quorum().reachedBy(followers::matchIndex);
-    if (reached > state.commits().committed() && state.log().termAt(reached) == state.term()) {
-      state.commits().commitTo(reached);
-      reads.release(reached);
+    long quorumIndex = state.quorum().quorumValue(replicator::matchIndex);
+    if (quorumIndex > state.commits().committed()
+        && state.log().termAt(quorumIndex) == state.term()) {
+      state.commits().commitTo(quorumIndex);
+      reads.release(quorumIndex);
     }
   }
 
   /// Handles a newly applied configuration, whose quorum may allow the commit index to advance
   /// (raft-R10).
-  void reconfigured() {
-    followers.followMembership();
+  void onConfigurationChanged() {
+    replicator.syncMembership();
     advanceCommit();
-    transfer.reconfigured();
+    transfer.onConfigurationChanged();
   }
 
   /// Called before stepping down when a configuration change removes the leader from the voters.
   /// Notifies all members that the change is committed and tells the most up-to-date voter to
   /// campaign immediately (raft-M10).
-  void leaveOffice() {
-    followers.replicate();
-    followers
-        .mostAdvancedVoter()
+  void transferOnRemoval() {
+    replicator.replicate();
+    replicator
+        .mostUpToDateVoter()
         .ifPresent(successor -> state.send(successor, new TimeoutNow(state.log().last())));
   }
 
@@ -228,12 +231,12 @@ final class Leader implements Role {
   void sendPending() {
     if (reads.startRound()) {
       heartbeatElapsedTicks = 0;
-      followers.heartbeat(reads.lastRound());
+      replicator.broadcastHeartbeat(reads.lastRound());
     }
-    followers.replicate();
+    replicator.replicate();
     long ownRound = reads.lastRound();
     reads.confirm(
-        state.quorum().reachedBy(member -> followers.confirmedRound(member, ownRound)),
+        state.quorum().quorumValue(member -> replicator.confirmedRound(member, ownRound)),
         this::confirmRead);
   }
 
@@ -244,7 +247,7 @@ final class Leader implements Role {
 
   private void confirmRead(ReadIndexQueue.Read read) {
     if (read.origin().equals(state.self())) {
-      state.effects().decideRead(new ReadVerdict.Confirmed(read.token(), read.index()));
+      state.effects().completeRead(new ReadIndexResult.Confirmed(read.token(), read.index()));
     } else {
       state.send(read.origin(), new ReadIndexReply(read.token(), read.index()));
     }
@@ -252,7 +255,7 @@ final class Leader implements Role {
 
   private void abortRead(ReadIndexQueue.Read read) {
     if (read.origin().equals(state.self())) {
-      state.effects().decideRead(new ReadVerdict.Aborted(read.token()));
+      state.effects().completeRead(new ReadIndexResult.Aborted(read.token()));
     } else {
       state.send(read.origin(), new ReadIndexRefused(read.token()));
     }

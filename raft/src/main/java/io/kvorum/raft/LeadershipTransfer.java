@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 /// after one election timeout.
 final class LeadershipTransfer {
   private final MemberState state;
-  private final Followers followers;
+  private final Replicator replicator;
   // Null unless a transfer is pending.
   private @Nullable MemberId target;
   private int elapsedTicks;
   private int backoffTicks;
 
-  LeadershipTransfer(MemberState state, Followers followers) {
+  LeadershipTransfer(MemberState state, Replicator replicator) {
     this.state = state;
-    this.followers = followers;
+    this.replicator = replicator;
   }
 
   boolean isPending() {
@@ -30,16 +30,16 @@ final class LeadershipTransfer {
 
   /// Starts a transfer to `successor`, superseding any pending transfer, or returns the reason for
   /// rejecting it.
-  Optional<ProposalRefusal> begin(MemberId successor) {
+  Optional<ProposalRejection> begin(MemberId successor) {
     if (successor.equals(state.self())
         || !state.configuration().isVoter(successor)
-        || followers.isDiskStalled(successor)) {
-      return Optional.of(ProposalRefusal.TRANSFER_TARGET);
+        || replicator.isDiskStalled(successor)) {
+      return Optional.of(ProposalRejection.TRANSFER_TARGET);
     }
     if (!successor.equals(target)) {
       target = successor;
       elapsedTicks = 0;
-      acknowledged(successor);
+      maybeSendTimeoutNow(successor);
     }
     return Optional.empty();
   }
@@ -63,7 +63,7 @@ final class LeadershipTransfer {
     long waitTicks = state.disk().waitTicks();
     if (waitTicks >= timeoutTicks) {
       Optional<MemberId> successor =
-          followers.healthySuccessor(Math.min(timeoutTicks, waitTicks / 2));
+          replicator.healthySuccessor(Math.min(timeoutTicks, waitTicks / 2));
       if (successor.isPresent() && begin(successor.get()).isEmpty()) {
         backoffTicks = 2 * timeoutTicks;
       }
@@ -71,15 +71,15 @@ final class LeadershipTransfer {
   }
 
   /// Aborts the transfer if the target is not a voter in the new configuration (raft-L4).
-  void reconfigured() {
+  void onConfigurationChanged() {
     if (target != null && !state.configuration().isVoter(target)) {
       target = null;
     }
   }
 
   /// Tells `member` to campaign if it is the target and has caught up (raft-L3).
-  void acknowledged(MemberId member) {
-    if (member.equals(target) && followers.matchIndex(member) == state.log().lastIndex()) {
+  void maybeSendTimeoutNow(MemberId member) {
+    if (member.equals(target) && replicator.matchIndex(member) == state.log().lastIndex()) {
       state.send(member, new TimeoutNow(state.log().last()));
     }
   }

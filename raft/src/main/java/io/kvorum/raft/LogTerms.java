@@ -11,10 +11,10 @@ public final class LogTerms {
   /// The first id of each term, in ascending order. The first element is the base.
   private final List<EntryId> starts = new ArrayList<>();
 
-  /// @param runStarts the first id of each term that starts after `base`, in ascending order
-  public LogTerms(EntryId base, List<EntryId> runStarts) {
+  /// @param termStarts the first id of each term that starts after `base`, in ascending order
+  public LogTerms(EntryId base, List<EntryId> termStarts) {
     starts.add(base);
-    runStarts.forEach(this::append);
+    termStarts.forEach(this::append);
   }
 
   /// The id of the entry preceding the first retained entry.
@@ -68,7 +68,7 @@ public final class LogTerms {
   }
 
   /// The first id of each term that starts after the base, in ascending order.
-  public List<EntryId> further() {
+  public List<EntryId> termStarts() {
     return List.copyOf(starts.subList(1, starts.size()));
   }
 

@@ -9,7 +9,7 @@ import java.util.List;
 /// The core's in-memory view of the log: the term of every retained index, the payloads of recent
 /// entries, and the indexes of unapplied configuration entries.
 ///
-/// Appending here does not make an entry durable; [WriteLedger] tracks what has been persisted.
+/// Appending here does not make an entry durable; [WriteTracker] tracks what has been persisted.
 final class LogView {
   private LogTerms terms;
   private EntryWindow window;
@@ -17,8 +17,8 @@ final class LogView {
 
   /// Creates a log that starts after `base`, the id of the last dropped entry. Payloads are held in
   /// memory starting at `windowIndex`.
-  LogView(EntryId base, List<EntryId> runStarts, long windowIndex) {
-    terms = new LogTerms(base, runStarts);
+  LogView(EntryId base, List<EntryId> termStarts, long windowIndex) {
+    terms = new LogTerms(base, termStarts);
     window = new EntryWindow(windowIndex);
   }
 
@@ -49,7 +49,7 @@ final class LogView {
   }
 
   /// Whether `id` matches a retained entry or the base.
-  boolean holds(EntryId id) {
+  boolean contains(EntryId id) {
     return isRetained(id.index()) && terms.termAt(id.index()) == id.term();
   }
 
@@ -139,7 +139,7 @@ final class LogView {
 
   /// The highest index that can be inferred to be committed from the log alone, or 0. A leader
   /// appends a configuration entry only after applying the previous one (raft-RC4, raft-M8).
-  long commitProvenByConfigurations() {
+  long impliedCommitIndex() {
     if (unappliedConfigurations.size() < 2) {
       return 0;
     }
@@ -148,7 +148,7 @@ final class LogView {
   }
 
   /// Marks entries up to `index` as applied and evicts payloads that exceed the `tail` limits.
-  void applied(long index, RaftOptions.Tail tail) {
+  void onApplied(long index, RaftOptions.Tail tail) {
     while (!unappliedConfigurations.isEmpty() && unappliedConfigurations.getFirst() <= index) {
       unappliedConfigurations.removeFirst();
     }
@@ -161,17 +161,17 @@ final class LogView {
   }
 
   /// The last index whose payload has been evicted. The prefix can be dropped up to this index.
-  long evictedTo() {
+  long lastEvictedIndex() {
     return window.firstIndex() - 1;
   }
 
   /// Drops the prefix up to and including `index`. Its payloads must already be evicted.
   void dropTo(long index) {
     Invariant.check(
-        index <= evictedTo(),
+        index <= lastEvictedIndex(),
         "cannot drop the prefix up to %d: entries are only evicted up to %d",
         index,
-        evictedTo());
+        lastEvictedIndex());
     terms.dropTo(index);
   }
 }

@@ -13,9 +13,9 @@ final class MemberState {
   private final MemberId self;
   private final RaftOptions options;
   private final LogView log;
-  private final WriteLedger writes;
-  private final DiskLatency disk;
-  private final CommitCursor commits;
+  private final WriteTracker writes;
+  private final DiskLatencyTracker disk;
+  private final CommitTracker commits;
   private final HeldMessages held = new HeldMessages();
   private final Effects effects = new Effects();
   private Ballot ballot;
@@ -29,9 +29,9 @@ final class MemberState {
     this.log = log;
     long committed = start.commitIndex(log);
     this.ballot = start.hardState().ballot();
-    this.writes = new WriteLedger(log, ballot, committed, options.limits());
-    this.disk = new DiskLatency(options.election(), writes);
-    this.commits = new CommitCursor(log, options.limits(), committed, start.applied().index());
+    this.writes = new WriteTracker(log, ballot, committed, options.limits());
+    this.disk = new DiskLatencyTracker(options.election(), writes);
+    this.commits = new CommitTracker(log, options.limits(), committed, start.applied().index());
     this.configuration = start.configuration();
     this.configurationIndex = start.applied().index();
     this.quorum = Quorum.of(configuration);
@@ -49,15 +49,15 @@ final class MemberState {
     return log;
   }
 
-  WriteLedger writes() {
+  WriteTracker writes() {
     return writes;
   }
 
-  DiskLatency disk() {
+  DiskLatencyTracker disk() {
     return disk;
   }
 
-  CommitCursor commits() {
+  CommitTracker commits() {
     return commits;
   }
 
@@ -78,7 +78,7 @@ final class MemberState {
   }
 
   /// Advances to a higher term and clears the vote. A vote never changes within a term (raft-T4).
-  void enterTerm(long term) {
+  void advanceTerm(long term) {
     Invariant.check(
         term > ballot.term(),
         "term %d is not higher than the current term %d",
@@ -126,10 +126,10 @@ final class MemberState {
   long replaceLog(SnapshotMarker snapshot) {
     long index = snapshot.id().index();
     log.replaceWith(snapshot.id());
-    held.truncatedTo(index);
+    held.onTruncated(index);
     commits.install(index);
     configure(index, snapshot.configuration());
-    return writes.replacedBy(snapshot);
+    return writes.onLogReplaced(snapshot);
   }
 
   /// Sends a message that does not depend on durable local state.

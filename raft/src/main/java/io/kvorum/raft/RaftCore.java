@@ -19,7 +19,7 @@ import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
-import io.kvorum.raft.Ready.ReadVerdict;
+import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.List;
@@ -41,14 +41,14 @@ import java.util.random.RandomGenerator;
 public final class RaftCore {
   private final MemberState state;
   private final Elections elections;
-  private final PrefixDrop prefixDrop;
-  private final SnapshotInstall snapshotInstall;
+  private final LogCompactor logCompactor;
+  private final SnapshotInstaller snapshotInstaller;
   private Ready.RoleChange lastRole;
 
   /// Creates a core from recovered state.
   ///
   /// @param random used only for election timeouts
-  /// @throws StartRefused if the recovered state is inconsistent
+  /// @throws RaftRecoveryException if the recovered state is inconsistent
   public RaftCore(MemberId self, RaftOptions options, StartState start, RandomGenerator random) {
     this(new MemberState(self, options, start, start.openLog()), random);
   }
@@ -56,10 +56,10 @@ public final class RaftCore {
   RaftCore(MemberState state, RandomGenerator random) {
     this.state = state;
     elections = new Elections(state, random);
-    prefixDrop = new PrefixDrop(state);
-    snapshotInstall = new SnapshotInstall(state);
-    lastRole = roleNow();
-    elections.campaignIfAlone();
+    logCompactor = new LogCompactor(state);
+    snapshotInstaller = new SnapshotInstaller(state);
+    lastRole = currentRole();
+    elections.campaignIfSoleVoter();
   }
 
   /// Processes one input.
@@ -73,35 +73,35 @@ public final class RaftCore {
       case Input.Propose(var token, var payload) -> propose(token, payload);
       case Input.ProposeChange change -> proposeChange(change);
       case Input.ReadIndex(var token) -> read(token);
-      case Input.Persisted(var sequence) -> persisted(sequence);
-      case Input.Applied(var index) -> applied(index);
+      case Input.Persisted(var sequence) -> onPersisted(sequence);
+      case Input.Applied(var index) -> onApplied(index);
       case Input.ConfigurationApplied(var index, var configuration) ->
-          configurationApplied(index, configuration);
-      case Input.StateDurable(var index) -> prefixDrop.stateDurable(index);
-      case Input.StateStoreBlocked() -> state.disk().stateStoreBlocked();
-      case Input.StateStoreResumed() -> state.disk().stateStoreResumed();
+          onConfigurationApplied(index, configuration);
+      case Input.StateDurable(var index) -> logCompactor.onStateDurable(index);
+      case Input.StateStoreBlocked() -> state.disk().onStateStoreBlocked();
+      case Input.StateStoreResumed() -> state.disk().onStateStoreResumed();
       case Input.TransferLeadership(var token, var target) ->
-          transfer(target).ifPresent(why -> state.effects().refuse(token, why));
+          transfer(target).ifPresent(reason -> state.effects().reject(token, reason));
       case Input.SnapshotReady ready -> {
         if (elections.role() instanceof Leader leader && ready.term() == state.term()) {
-          leader.snapshotReady(ready);
+          leader.onSnapshotReady(ready);
         }
       }
       case Input.SnapshotSent sent -> {
         if (elections.role() instanceof Leader leader) {
-          leader.snapshotSent(sent);
+          leader.onSnapshotSent(sent);
         }
       }
       case Input.PeerUnreachable(var peer) -> {
         if (elections.role() instanceof Leader leader) {
-          leader.unreachable(peer);
+          leader.onUnreachable(peer);
         }
       }
-      case Input.PeerGone(var peer) -> elections.gone(peer);
-      case Input.PeerReached(var peer) -> elections.reached(peer);
+      case Input.PeerDown(var peer) -> elections.onPeerDown(peer);
+      case Input.PeerConnected(var peer) -> elections.onPeerConnected(peer);
       case Input.LogReadDone(var read, var entries) -> {
         if (elections.role() instanceof Leader leader && read.term() == state.term()) {
-          leader.logRead(read, entries);
+          leader.onLogRead(read, entries);
         }
       }
       case Input.Stop() -> elections.stop();
@@ -116,10 +116,12 @@ public final class RaftCore {
     }
     Optional<Persist> persist = state.writes().next(state.ballot(), state.commits().committed());
     persist.ifPresent(
-        command -> state.held().written(command.sequence(), state.writes().writtenIndex()));
+        command -> state.held().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
     List<Entry> committed =
-        state.commits().handOut(state.writes().durableIndex(), state.writes().durableCommit());
-    Ready.RoleChange role = roleNow();
+        state
+            .commits()
+            .nextEntriesToApply(state.writes().durableIndex(), state.writes().durableCommit());
+    Ready.RoleChange role = currentRole();
     Optional<Ready.RoleChange> change =
         role.equals(lastRole) ? Optional.empty() : Optional.of(role);
     lastRole = role;
@@ -127,7 +129,7 @@ public final class RaftCore {
   }
 
   /// The current role, term and leader.
-  public Ready.RoleChange roleNow() {
+  public Ready.RoleChange currentRole() {
     Role role = elections.role();
     return new Ready.RoleChange(role.kind(), state.term(), role.leader());
   }
@@ -172,23 +174,23 @@ public final class RaftCore {
     if (!envelope.to().equals(state.self())) {
       return;
     }
-    switch (Admission.of(state.term(), envelope, elections.isLeaderAlive())) {
+    switch (TermDecision.of(state.term(), envelope, elections.isLeaderAlive())) {
       case IGNORE -> {}
-      case ANSWER_OUTDATED -> state.send(envelope.from(), new AppendReply.Outdated());
-      case REFUSE_PRE_VOTE -> elections.refusePreVote(envelope.from());
-      case REFUSE_PROPOSAL -> {
+      case REPLY_STALE_TERM -> state.send(envelope.from(), new AppendReply.Outdated());
+      case REJECT_PRE_VOTE -> elections.rejectPreVote(envelope.from());
+      case REJECT_PROPOSAL -> {
         if (envelope.message() instanceof ForwardedProposal(var token, var payload)) {
           state.send(
-              envelope.from(), new ForwardedProposalRefused(token, ProposalRefusal.NOT_LEADER));
+              envelope.from(), new ForwardedProposalRefused(token, ProposalRejection.NOT_LEADER));
         }
       }
-      case LEARN_COMMIT -> {
-        if (envelope.message() instanceof PreVoteReply(var answer, var committed)) {
-          elections.learnCommit(committed);
+      case UPDATE_COMMIT -> {
+        if (envelope.message() instanceof PreVoteReply(var response, var committed)) {
+          elections.adoptCommitIndex(committed);
         }
       }
-      case ENTER_TERM -> {
-        elections.enterTerm(envelope.term());
+      case ADVANCE_TERM -> {
+        elections.advanceTerm(envelope.term());
         accept(envelope.from(), envelope.term(), envelope.message());
       }
       case ACCEPT -> accept(envelope.from(), envelope.term(), envelope.message());
@@ -197,22 +199,22 @@ public final class RaftCore {
 
   private void accept(MemberId from, long term, RaftMessage message) {
     switch (message) {
-      case FromLeader fromLeader -> hearLeader(from, fromLeader);
+      case FromLeader fromLeader -> onLeaderMessage(from, fromLeader);
       case AppendReply reply -> {
         if (elections.role() instanceof Leader leader) {
-          leader.appendAnswered(from, reply);
+          leader.onAppendReply(from, reply);
         }
       }
       case HeartbeatReply reply -> {
         if (elections.role() instanceof Leader leader) {
-          leader.heartbeatAnswered(from, reply);
+          leader.onHeartbeatReply(from, reply);
         }
       }
-      case PreVoteRequest request -> elections.preVoteAsked(from, term, request);
-      case PreVoteReply reply -> elections.preVoteAnswered(from, term, reply);
-      case VoteRequest request -> elections.voteAsked(from, request);
-      case VoteReply reply -> elections.voteAnswered(from, reply);
-      case TimeoutNow(var leaderLast) -> elections.timeoutNow(from, leaderLast);
+      case PreVoteRequest request -> elections.onPreVoteRequest(from, term, request);
+      case PreVoteReply reply -> elections.onPreVoteReply(from, term, reply);
+      case VoteRequest request -> elections.onVoteRequest(from, request);
+      case VoteReply reply -> elections.onVoteReply(from, reply);
+      case TimeoutNow(var leaderLast) -> elections.onTimeoutNow(from, leaderLast);
       case ForwardedTransfer(var target) -> {
         if (elections.role() instanceof Leader leader) {
           leader.transferTo(target);
@@ -220,8 +222,8 @@ public final class RaftCore {
       }
       case ForwardedProposal(var token, var payload) ->
           appendProposal(payload)
-              .ifPresent(why -> state.send(from, new ForwardedProposalRefused(token, why)));
-      case ForwardedProposalRefused(var token, var why) -> state.effects().refuse(token, why);
+              .ifPresent(reason -> state.send(from, new ForwardedProposalRefused(token, reason)));
+      case ForwardedProposalRefused(var token, var reason) -> state.effects().reject(token, reason);
       case ReadIndexRequest(var token) -> {
         if (elections.role() instanceof Leader leader) {
           leader.read(from, token);
@@ -230,26 +232,26 @@ public final class RaftCore {
         }
       }
       case ReadIndexReply(var token, var index) ->
-          endForwardedRead(new ReadVerdict.Confirmed(token, index));
-      case ReadIndexRefused(var token) -> endForwardedRead(new ReadVerdict.Aborted(token));
+          completeForwardedRead(new ReadIndexResult.Confirmed(token, index));
+      case ReadIndexRefused(var token) -> completeForwardedRead(new ReadIndexResult.Aborted(token));
     }
   }
 
-  private void hearLeader(MemberId from, FromLeader message) {
+  private void onLeaderMessage(MemberId from, FromLeader message) {
     elections.follow(from);
     switch (message) {
       case AppendEntries append ->
-          AppendAcceptor.accept(state, append)
+          AppendEntriesHandler.handle(state, append)
               .ifPresent(reply -> state.sendWhenDurable(from, reply));
       case Heartbeat(var commitIndex, var readRound) -> {
         if (commitIndex > state.log().lastIndex()) { // the leader caps it at the match index
-          throw new LogRolledBack(commitIndex, state.log().lastIndex());
+          throw new LogRolledBackException(commitIndex, state.log().lastIndex());
         }
         state.commits().commitTo(commitIndex);
         state.send(from, new HeartbeatReply(readRound, diskLatencyTicks()));
       }
       case SnapshotOffer(var snapshot) ->
-          state.sendWhenDurable(from, snapshotInstall.accept(snapshot));
+          state.sendWhenDurable(from, snapshotInstaller.accept(snapshot));
     }
   }
 
@@ -257,36 +259,38 @@ public final class RaftCore {
     if (elections.role() instanceof Role.Follower follower && follower.leader().isPresent()) {
       state.send(follower.leader().get(), new ForwardedProposal(token, payload));
     } else {
-      appendProposal(payload).ifPresent(why -> state.effects().refuse(token, why));
+      appendProposal(payload).ifPresent(reason -> state.effects().reject(token, reason));
     }
   }
 
-  private Optional<ProposalRefusal> appendProposal(ByteString payload) {
+  private Optional<ProposalRejection> appendProposal(ByteString payload) {
     return switch (elections.role()) {
       case Leader leader -> leader.propose(payload);
       case Role.Electable other ->
           Optional.of(
-              other.leader().isPresent() ? ProposalRefusal.NOT_LEADER : ProposalRefusal.NO_LEADER);
+              other.leader().isPresent()
+                  ? ProposalRejection.NOT_LEADER
+                  : ProposalRejection.NO_LEADER);
     };
   }
 
   private void proposeChange(Input.ProposeChange proposal) {
-    Optional<ProposalRefusal> refusal =
+    Optional<ProposalRejection> rejection =
         switch (elections.role()) {
           case Leader leader -> leader.propose(proposal.change(), proposal.payload());
-          case Role.Electable electable -> Optional.of(ProposalRefusal.NOT_LEADER);
+          case Role.Electable electable -> Optional.of(ProposalRejection.NOT_LEADER);
         };
-    refusal.ifPresent(why -> state.effects().refuse(proposal.token(), why));
+    rejection.ifPresent(reason -> state.effects().reject(proposal.token(), reason));
   }
 
-  private Optional<ProposalRefusal> transfer(MemberId target) {
+  private Optional<ProposalRejection> transfer(MemberId target) {
     return switch (elections.role()) {
       case Leader leader -> leader.transferTo(target);
       case Role.Electable other -> {
         other.leader().ifPresent(leader -> state.send(leader, new ForwardedTransfer(target)));
         yield other.leader().isPresent()
             ? Optional.empty()
-            : Optional.of(ProposalRefusal.NO_LEADER);
+            : Optional.of(ProposalRejection.NO_LEADER);
       }
     };
   }
@@ -297,35 +301,35 @@ public final class RaftCore {
     } else if (elections.role() instanceof Role.Follower follower
         && follower.leader().isPresent()) {
       if (follower.forwardedReads().size() >= state.options().limits().pendingReads()) {
-        giveUpOldest(follower.forwardedReads());
+        abortOldestRead(follower.forwardedReads());
       }
       follower.forwardedReads().add(token);
       state.send(follower.leader().get(), new ReadIndexRequest(token));
     } else {
-      state.effects().decideRead(new ReadVerdict.Aborted(token));
+      state.effects().completeRead(new ReadIndexResult.Aborted(token));
     }
   }
 
   /// Makes room for a new read by aborting the oldest forwarded one, whose response was probably
   /// lost.
-  private void giveUpOldest(Set<Long> forwardedReads) {
+  private void abortOldestRead(Set<Long> forwardedReads) {
     long oldest = forwardedReads.iterator().next();
     forwardedReads.remove(oldest);
-    state.effects().decideRead(new ReadVerdict.Aborted(oldest));
+    state.effects().completeRead(new ReadIndexResult.Aborted(oldest));
   }
 
-  private void endForwardedRead(ReadVerdict verdict) {
+  private void completeForwardedRead(ReadIndexResult result) {
     if (elections.role() instanceof Role.Follower follower
-        && follower.forwardedReads().remove(verdict.token())) {
-      state.effects().decideRead(verdict);
+        && follower.forwardedReads().remove(result.token())) {
+      state.effects().completeRead(result);
     }
   }
 
-  private void persisted(long sequence) {
-    state.disk().logWriteCompleted();
-    state.writes().completed(sequence);
-    prefixDrop.persisted(sequence);
-    snapshotInstall.persisted(sequence);
+  private void onPersisted(long sequence) {
+    state.disk().onLogWriteCompleted();
+    state.writes().onCompleted(sequence);
+    logCompactor.onPersisted(sequence);
+    snapshotInstaller.onPersisted(sequence);
     state.held().release(sequence, this::release);
     if (elections.role() instanceof Leader leader) {
       leader.advanceCommit();
@@ -344,7 +348,7 @@ public final class RaftCore {
 
   /// A snapshot's configuration takes effect before the snapshot is installed, so older
   /// configurations applied in the meantime are ignored.
-  private void configurationApplied(long index, Configuration configuration) {
+  private void onConfigurationApplied(long index, Configuration configuration) {
     Invariant.check(
         index <= state.commits().committed(),
         "applied configuration at index %d is beyond the commit index %d",
@@ -352,16 +356,16 @@ public final class RaftCore {
         state.commits().committed());
     if (!state.commits().isInstalling()) {
       state.configure(index, configuration);
-      elections.reconfigured();
+      elections.onConfigurationChanged();
     }
   }
 
-  private void applied(long index) {
+  private void onApplied(long index) {
     long freedBytes = state.commits().applied(index);
-    state.log().applied(index, state.options().tail());
+    state.log().onApplied(index, state.options().tail());
     if (elections.role() instanceof Leader leader) {
-      leader.applied(freedBytes);
+      leader.onApplied(freedBytes);
     }
-    elections.campaignIfAlone();
+    elections.campaignIfSoleVoter();
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.raft;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.List;
 
 /// A Raft protocol message. The enclosing [Envelope] carries the sender, recipient and term.
@@ -64,7 +64,7 @@ public sealed interface RaftMessage {
   record PreVoteRequest(EntryId last, EntryId committed) implements RaftMessage {}
 
   /// A grant carries the requested term; a rejection carries the voter's own term (raft-E3).
-  record PreVoteReply(Answer answer, EntryId committed) implements RaftMessage {}
+  record PreVoteReply(Response response, EntryId committed) implements RaftMessage {}
 
   /// Requests a vote. Sent only after the candidate's own vote is durable (raft-D1).
   record VoteRequest(EntryId last, EntryId committed, Cause cause) implements RaftMessage {
@@ -76,14 +76,14 @@ public sealed interface RaftMessage {
     }
   }
 
-  record VoteReply(Answer answer, EntryId committed) implements RaftMessage {}
+  record VoteReply(Response response, EntryId committed) implements RaftMessage {}
 
   /// A proposal forwarded from a follower to the leader, at most once (raft-B2).
   ///
   /// @param token the follower's token, echoed in a rejection
   record ForwardedProposal(long token, ByteString payload) implements RaftMessage {}
 
-  record ForwardedProposalRefused(long token, ProposalRefusal refusal) implements RaftMessage {}
+  record ForwardedProposalRefused(long token, ProposalRejection rejection) implements RaftMessage {}
 
   /// Asks the leader to transfer leadership to `target` (raft-L6).
   record ForwardedTransfer(MemberId target) implements RaftMessage {}

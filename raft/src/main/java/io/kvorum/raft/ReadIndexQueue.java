@@ -67,17 +67,17 @@ final class ReadIndexQueue {
   }
 
   /// Completes the reads of all rounds up to `round`, in arrival order.
-  void confirm(long round, Consumer<Read> receiver) {
+  void confirm(long round, Consumer<Read> consumer) {
     while (!joined.isEmpty() && joined.getFirst().round() <= round) {
-      receiver.accept(joined.removeFirst());
+      consumer.accept(joined.removeFirst());
     }
   }
 
   /// Aborts all pending reads when the leader steps down (raft-RI5).
-  void abort(Consumer<Read> receiver) {
-    parked.forEach(receiver);
+  void abort(Consumer<Read> consumer) {
+    parked.forEach(consumer);
     parked.clear();
-    joined.forEach(receiver);
+    joined.forEach(consumer);
     joined.clear();
   }
 }

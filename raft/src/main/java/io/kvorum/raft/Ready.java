@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /// A batch of work that the caller must perform on behalf of the core, in component order. Draining
-/// without new input returns [#NOTHING].
+/// without new input returns [#EMPTY].
 ///
 /// Votes and append replies acknowledge durable state, so the core holds them until the storage
 /// command they depend on completes. Everything in `messages` can therefore be sent immediately, in
@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 /// @param persist the next storage command; the caller reports its completion as an input
 /// @param install a snapshot that this member has accepted and persisted. The state machine must
 ///   install it before applying anything in `committed`, and report its index as applied
-/// @param snapshotsWanted followers that need entries already dropped from the log. The caller
+/// @param snapshotRequests followers that need entries already dropped from the log. The caller
 ///   responds with `Input.SnapshotReady` once a snapshot is available; otherwise the core repeats
 ///   the request later (raft-S1)
 /// @param logReads reads of durable entries, which must not run on the `raft` thread
@@ -28,14 +28,14 @@ public record Ready(
     List<Envelope> messages,
     Optional<Persist> persist,
     Optional<SnapshotMarker> install,
-    List<SnapshotWanted> snapshotsWanted,
+    List<SnapshotRequest> snapshotRequests,
     List<LogRead> logReads,
     List<Entry> committed,
-    List<ReadVerdict> reads,
-    List<RefusedProposal> refusals,
+    List<ReadIndexResult> reads,
+    List<RejectedProposal> rejections,
     OptionalLong dropLogTo,
     Optional<RoleChange> roleChange) {
-  public static final Ready NOTHING =
+  public static final Ready EMPTY =
       new Ready(
           List.of(),
           Optional.empty(),
@@ -50,22 +50,22 @@ public record Ready(
 
   public Ready {
     messages = List.copyOf(messages);
-    snapshotsWanted = List.copyOf(snapshotsWanted);
+    snapshotRequests = List.copyOf(snapshotRequests);
     logReads = List.copyOf(logReads);
     committed = List.copyOf(committed);
     reads = List.copyOf(reads);
-    refusals = List.copyOf(refusals);
+    rejections = List.copyOf(rejections);
   }
 
   public boolean isEmpty() {
     return messages.isEmpty()
         && persist.isEmpty()
         && install.isEmpty()
-        && snapshotsWanted.isEmpty()
+        && snapshotRequests.isEmpty()
         && logReads.isEmpty()
         && committed.isEmpty()
         && reads.isEmpty()
-        && refusals.isEmpty()
+        && rejections.isEmpty()
         && dropLogTo.isEmpty()
         && roleChange.isEmpty();
   }
@@ -81,20 +81,20 @@ public record Ready(
   /// A request for a snapshot, because `peer` needs entries already dropped from the log.
   ///
   /// @param minIndex the lowest snapshot index that leaves no gap before the retained log
-  public record SnapshotWanted(MemberId peer, long term, long minIndex) {}
+  public record SnapshotRequest(MemberId peer, long term, long minIndex) {}
 
   /// The result of a read index request.
-  public sealed interface ReadVerdict {
+  public sealed interface ReadIndexResult {
     long token();
 
     /// The read can be served once `index` is applied.
-    record Confirmed(long token, long index) implements ReadVerdict {}
+    record Confirmed(long token, long index) implements ReadIndexResult {}
 
     /// Leadership could not be confirmed; the read must not be served.
-    record Aborted(long token) implements ReadVerdict {}
+    record Aborted(long token) implements ReadIndexResult {}
   }
 
-  public record RefusedProposal(long token, ProposalRefusal refusal) {}
+  public record RejectedProposal(long token, ProposalRejection rejection) {}
 
   public record RoleChange(RoleKind role, long term, Optional<MemberId> leader) {}
 }

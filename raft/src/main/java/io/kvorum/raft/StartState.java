@@ -7,7 +7,7 @@ import java.util.List;
 /// applied position (raft-RC1).
 ///
 /// @param base the id preceding the first log entry
-/// @param runStarts the first id of each term that starts after `base`, up to `applied`, in
+/// @param termStarts the first id of each term that starts after `base`, up to `applied`, in
 ///   ascending order
 /// @param last the last log entry
 /// @param applied the last entry applied to the state machine
@@ -16,42 +16,42 @@ import java.util.List;
 public record StartState(
     HardState hardState,
     EntryId base,
-    List<EntryId> runStarts,
+    List<EntryId> termStarts,
     EntryId last,
     EntryId applied,
     List<Entry> unapplied,
     Configuration configuration) {
   public StartState {
-    runStarts = List.copyOf(runStarts);
+    termStarts = List.copyOf(termStarts);
     unapplied = List.copyOf(unapplied);
   }
 
   /// Builds the core's view of the log. Throws if the recovered state is inconsistent.
   LogView openLog() {
     if (applied.index() < base.index()) {
-      throw new StartRefused(
+      throw new RaftRecoveryException(
           "the log begins after entry %s, but the state machine is only at %s"
               .formatted(base, applied));
     }
     if (last.index() < applied.index()) {
-      throw new StartRefused(
+      throw new RaftRecoveryException(
           "the log ends with entry %s, but the state machine is at %s: durable entries are lost"
               .formatted(last, applied));
     }
     if (hardState.ballot().term() < last.term()) {
-      throw new StartRefused(
+      throw new RaftRecoveryException(
           "the log ends with entry %s, but the recorded term is only %d"
               .formatted(last, hardState.ballot().term()));
     }
-    LogView log = new LogView(base, runStarts, applied.index() + 1);
-    if (!log.holds(applied)) {
-      throw new StartRefused(
+    LogView log = new LogView(base, termStarts, applied.index() + 1);
+    if (!log.contains(applied)) {
+      throw new RaftRecoveryException(
           "the state machine is at entry %s, but the log holds %s there"
               .formatted(applied, log.idAt(applied.index())));
     }
     unapplied.forEach(log::append);
     if (!log.last().equals(last)) {
-      throw new StartRefused(
+      throw new RaftRecoveryException(
           "the log ends with entry %s, but it is only readable up to %s"
               .formatted(last, log.last()));
     }
@@ -61,9 +61,9 @@ public record StartState(
   /// The initial commit index: the highest one implied by the recovered state (raft-RC2, raft-RC4).
   long commitIndex(LogView log) {
     long commit = Math.max(hardState.commitIndex(), applied.index());
-    commit = Math.max(commit, log.commitProvenByConfigurations());
+    commit = Math.max(commit, log.impliedCommitIndex());
     if (commit > log.lastIndex()) {
-      throw new StartRefused(
+      throw new RaftRecoveryException(
           "entries up to %d were committed, but the log ends with %s: durable entries are lost"
               .formatted(commit, log.last()));
     }

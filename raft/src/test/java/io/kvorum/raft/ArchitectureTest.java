@@ -64,7 +64,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void everything_named_saysWhatItIs() {
+  void typeNames_avoidVagueWords() {
     noClasses()
         .should()
         .haveNameMatching(".*\\.(Abstract|Default|Base)\\w*")

@@ -13,27 +13,27 @@ public final class CoreProbe {
   /// Creates a core without the usual recovery checks.
   public static RaftCore unchecked(
       MemberId self, RaftOptions options, StartState start, RandomGenerator random) {
-    LogView log = new LogView(start.base(), start.runStarts(), start.applied().index() + 1);
+    LogView log = new LogView(start.base(), start.termStarts(), start.applied().index() + 1);
     start.unapplied().forEach(log::append);
     return new RaftCore(new MemberState(self, options, start, log), random);
   }
 
   /// Picks a new random election timeout.
-  public static void redrawTimeout(RaftCore core) {
+  public static void resetElectionTimeout(RaftCore core) {
     if (core.role() instanceof Role.Electable waiting) {
-      waiting.timer().redraw();
+      waiting.timer().randomizeTimeout();
     }
   }
 
   /// Returns the messages held until storage command `sequence` completes.
-  public static List<Envelope> restingOn(RaftCore core, long sequence) {
-    return core.state().held().restingOn(sequence);
+  public static List<Envelope> messagesAwaiting(RaftCore core, long sequence) {
+    return core.state().held().waitingFor(sequence);
   }
 
   /// The entries whose payloads are in memory.
   public static List<Entry> entriesInMemory(RaftCore core) {
     LogView log = core.state().log();
-    return log.slice(log.evictedTo() + 1, log.lastIndex() + 1, Long.MAX_VALUE);
+    return log.slice(log.lastEvictedIndex() + 1, log.lastIndex() + 1, Long.MAX_VALUE);
   }
 
   public static Ballot ballot(RaftCore core) {
@@ -54,7 +54,7 @@ public final class CoreProbe {
 
   /// Whether the core ignores vote requests because it is the leader or recently heard from one
   /// (raft-E7).
-  public static boolean shieldsLeader(RaftCore core) {
+  public static boolean isInLeaderLease(RaftCore core) {
     return core.state().options().election().checkQuorum()
         && switch (core.role()) {
           case Leader _ -> true;
@@ -70,7 +70,7 @@ public final class CoreProbe {
   /// Whether the log contains this entry or has already compacted it.
   public static boolean holds(RaftCore core, EntryId id) {
     LogView log = core.state().log();
-    return id.index() < log.base().index() || log.holds(id);
+    return id.index() < log.base().index() || log.contains(id);
   }
 
   /// The ID that precedes the first log entry.

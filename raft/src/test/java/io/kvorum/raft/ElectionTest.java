@@ -15,11 +15,11 @@ import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
-import io.kvorum.raft.Ready.ReadVerdict.Aborted;
-import io.kvorum.raft.Ready.ReadVerdict.Confirmed;
+import io.kvorum.raft.Ready.ReadIndexResult.Aborted;
+import io.kvorum.raft.Ready.ReadIndexResult.Confirmed;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -39,7 +39,7 @@ class ElectionTest {
 
   /// raft-E3: a pre-vote changes neither term nor vote.
   @Test
-  void timeout_elapses_asksForPreVotesOfTheNextTerm() {
+  void timeout_elapses_requestsPreVotesOfTheNextTerm() {
     tick(2 * ELECTION_TICKS);
 
     assertThat(member.role().role()).isEqualTo(RoleKind.PRE_CANDIDATE);
@@ -52,11 +52,11 @@ class ElectionTest {
 
   /// raft-D1, raft-E4: vote requests are sent only after the candidate's own vote is durable.
   @Test
-  void preVoteWon_requestsLeaveOnceTheOwnVoteIsDurable() {
+  void preVoteWon_voteRequestsAreSentOnceOwnVoteIsDurable() {
     tick(2 * ELECTION_TICKS);
     member.takeSent();
 
-    receive(SECOND, 2, new PreVoteReply(Answer.GRANTED, BASE));
+    receive(SECOND, 2, new PreVoteReply(Response.GRANTED, BASE));
     List<Envelope> before = member.takeSent();
     member.syncAll();
 
@@ -68,11 +68,11 @@ class ElectionTest {
 
   /// raft-E3, raft-E6: a member rejected by a majority stays in its term.
   @Test
-  void preVoteRefusedByMost_member_staysFollowerOfItsTerm() {
+  void preVoteRejectedByMost_member_staysFollowerOfItsTerm() {
     tick(2 * ELECTION_TICKS);
 
-    receive(SECOND, 1, new PreVoteReply(Answer.REFUSED, BASE));
-    receive(THIRD, 1, new PreVoteReply(Answer.REFUSED, BASE));
+    receive(SECOND, 1, new PreVoteReply(Response.REJECTED, BASE));
+    receive(THIRD, 1, new PreVoteReply(Response.REJECTED, BASE));
 
     assertThat(member.role().role()).isEqualTo(RoleKind.FOLLOWER);
     assertThat(member.role().term()).isEqualTo(1);
@@ -81,7 +81,7 @@ class ElectionTest {
   /// raft-E10, raft-E4: the candidate's own vote counts, and the empty entry is sent immediately.
   @Test
   void voteGranted_winner_replicatesAnEmptyEntry() {
-    lead();
+    becomeLeader();
 
     assertThat(member.takeSent())
         .extracting(Envelope::message)
@@ -95,8 +95,8 @@ class ElectionTest {
   /// raft-R9, raft-I8: a leader may commit an entry before its own sync, but applies it only after
   /// (raft-R12).
   @Test
-  void peersAckBeforeTheOwnSync_commits_butHandsOutOnlyWhenDurable() {
-    lead();
+  void peersAckBeforeLocalSync_commits_butAppliesOnlyWhenDurable() {
+    becomeLeader();
 
     receive(SECOND, 2, new Matched(2));
     receive(THIRD, 2, new Matched(2));
@@ -111,7 +111,7 @@ class ElectionTest {
 
   /// raft-E5, raft-E6: a vote is sent once it is durable, and only one candidate gets it.
   @Test
-  void voteAsked_grantedOncePerTerm_afterItIsDurable() {
+  void voteRequested_grantedOncePerTerm_afterItIsDurable() {
     receive(SECOND, 3, new VoteRequest(new EntryId(2, 9), BASE, Cause.TIMEOUT));
     List<Envelope> before = member.takeSent();
     member.syncAll();
@@ -121,21 +121,21 @@ class ElectionTest {
 
     assertThat(before).isEmpty();
     assertThat(granted)
-        .containsExactly(new Envelope(SELF, SECOND, 3, new VoteReply(Answer.GRANTED, BASE)));
+        .containsExactly(new Envelope(SELF, SECOND, 3, new VoteReply(Response.GRANTED, BASE)));
     assertThat(member.takeSent())
         .containsExactly(
-            new Envelope(SELF, THIRD, 3, new VoteReply(Answer.REFUSED, BASE)),
-            new Envelope(SELF, SECOND, 3, new VoteReply(Answer.GRANTED, BASE)));
+            new Envelope(SELF, THIRD, 3, new VoteReply(Response.REJECTED, BASE)),
+            new Envelope(SELF, SECOND, 3, new VoteReply(Response.GRANTED, BASE)));
   }
 
   /// raft-T4: a member that steps down within a term keeps its vote.
   @Test
-  void candidateThatLost_voteAskedInTheSameTerm_staysWithItsVote() {
+  void candidateThatLost_voteRequestedInTheSameTerm_staysWithItsVote() {
     tick(2 * ELECTION_TICKS);
-    receive(SECOND, 2, new PreVoteReply(Answer.GRANTED, BASE));
+    receive(SECOND, 2, new PreVoteReply(Response.GRANTED, BASE));
     member.syncAll();
-    receive(SECOND, 2, new VoteReply(Answer.REFUSED, BASE));
-    receive(THIRD, 2, new VoteReply(Answer.REFUSED, BASE));
+    receive(SECOND, 2, new VoteReply(Response.REJECTED, BASE));
+    receive(THIRD, 2, new VoteReply(Response.REJECTED, BASE));
     member.takeSent();
 
     receive(THIRD, 2, new VoteRequest(new EntryId(1, 9), BASE, Cause.TIMEOUT));
@@ -143,12 +143,12 @@ class ElectionTest {
 
     assertThat(member.role().role()).isEqualTo(RoleKind.FOLLOWER);
     assertThat(member.takeSent())
-        .containsExactly(new Envelope(SELF, THIRD, 2, new VoteReply(Answer.REFUSED, BASE)));
+        .containsExactly(new Envelope(SELF, THIRD, 2, new VoteReply(Response.REJECTED, BASE)));
   }
 
   /// raft-E7: a member that hears from its leader ignores campaigns.
   @Test
-  void leaderHeardRecently_voteAsked_isIgnored() {
+  void leaderHeardRecently_voteRequested_isIgnored() {
     receive(SECOND, 2, new Heartbeat(1, 0));
     member.syncAll();
     member.takeSent();
@@ -163,7 +163,7 @@ class ElectionTest {
 
   /// raft-E7: the leader lease expires when the leader is silent.
   @Test
-  void leaderSilentForAnElectionTimeout_preVoteAsked_isGranted() {
+  void leaderSilentForAnElectionTimeout_preVoteRequested_isGranted() {
     receive(SECOND, 2, new Heartbeat(1, 0));
     member.syncAll();
     tick(ELECTION_TICKS);
@@ -173,13 +173,13 @@ class ElectionTest {
     member.syncAll();
 
     assertThat(member.takeSent())
-        .contains(new Envelope(SELF, THIRD, 3, new PreVoteReply(Answer.GRANTED, BASE)));
+        .contains(new Envelope(SELF, THIRD, 3, new PreVoteReply(Response.GRANTED, BASE)));
   }
 
   /// raft-E8: a leader that hears from no quorum for an election timeout steps down.
   @Test
-  void leaderWithoutAnswers_electionTimeoutTwice_stepsDownInItsTerm() {
-    lead();
+  void leaderWithoutResponses_electionTimeoutTwice_stepsDownInItsTerm() {
+    becomeLeader();
 
     tick(2 * ELECTION_TICKS);
 
@@ -189,8 +189,8 @@ class ElectionTest {
 
   /// raft-E8: one of two peers is enough for a quorum.
   @Test
-  void leaderWithOneAnsweringPeer_staysLeader() {
-    lead();
+  void leaderWithOneResponsivePeer_staysLeader() {
+    becomeLeader();
 
     for (int i = 0; i < 5 * ELECTION_TICKS; i++) {
       tick(1);
@@ -202,7 +202,7 @@ class ElectionTest {
 
   /// raft-RI2, raft-RI4: only a round that started after the read confirms it.
   @Test
-  void leader_readAsked_needsAQuorumOfALaterRound() {
+  void leader_readRequested_needsAQuorumOfALaterRound() {
     leadAndCommit();
     member.step(new Input.ReadIndex(41));
     List<Envelope> asked = member.takeSent();
@@ -228,7 +228,7 @@ class ElectionTest {
 
   /// raft-RI6: only the first response counts, and the token is dropped when the leader changes.
   @Test
-  void follower_readAsked_isForwardedAndAnsweredOnce() {
+  void follower_readRequested_isForwardedAndCompletedOnce() {
     receive(SECOND, 2, new Heartbeat(1, 0));
     member.takeSent();
 
@@ -246,25 +246,27 @@ class ElectionTest {
 
   /// raft-B2.
   @Test
-  void follower_proposal_isForwardedOnceAndRefusedWhenRefused() {
+  void follower_proposal_isForwardedOnceAndRejectedWhenRejected() {
     receive(SECOND, 2, new Heartbeat(1, 0));
     member.takeSent();
 
     member.propose(17, "x");
     List<Envelope> asked = member.takeSent();
     receive(
-        SECOND, 2, new RaftMessage.ForwardedProposalRefused(17, ProposalRefusal.UNCOMMITTED_LIMIT));
+        SECOND,
+        2,
+        new RaftMessage.ForwardedProposalRefused(17, ProposalRejection.UNCOMMITTED_LIMIT));
 
     assertThat(asked)
         .containsExactly(
             new Envelope(SELF, SECOND, 2, new ForwardedProposal(17, ByteString.copyFromUtf8("x"))));
-    assertThat(member.refusals)
-        .containsExactly(new Ready.RefusedProposal(17, ProposalRefusal.UNCOMMITTED_LIMIT));
+    assertThat(member.rejections)
+        .containsExactly(new Ready.RejectedProposal(17, ProposalRejection.UNCOMMITTED_LIMIT));
   }
 
   /// raft-M9: a leaderless member learns the commit index from election messages.
   @Test
-  void followerWithoutLeader_voteAskedWithACommitItHolds_commits() {
+  void leaderlessFollower_voteRequestCarriesCommitInItsLog_commits() {
     SimulatedMember behind =
         new SimulatedMember(
             SELF,
@@ -287,7 +289,7 @@ class ElectionTest {
   /// raft-M9: a removed member stays in its term and rejects pre-votes. If only it knows that its
   /// removal is committed, its rejections carry that information.
   @Test
-  void preVoteRefusedByAnEarlierTerm_withACommitItHolds_commits() {
+  void preVoteRejectedFromEarlierTerm_carriesCommitInItsLog_commits() {
     SimulatedMember unaware =
         new SimulatedMember(
             SELF,
@@ -298,22 +300,22 @@ class ElectionTest {
 
     unaware.step(
         new Input.Received(
-            new Envelope(THIRD, SELF, 2, new PreVoteReply(Answer.REFUSED, new EntryId(2, 2)))));
+            new Envelope(THIRD, SELF, 2, new PreVoteReply(Response.REJECTED, new EntryId(2, 2)))));
 
     assertThat(unaware.core().commitIndex()).isEqualTo(2);
   }
 
-  private void lead() {
+  private void becomeLeader() {
     tick(2 * ELECTION_TICKS);
-    receive(SECOND, 2, new PreVoteReply(Answer.GRANTED, BASE));
+    receive(SECOND, 2, new PreVoteReply(Response.GRANTED, BASE));
     member.syncAll();
     member.takeSent();
-    receive(SECOND, 2, new VoteReply(Answer.GRANTED, BASE));
+    receive(SECOND, 2, new VoteReply(Response.GRANTED, BASE));
     assertThat(member.isLeader()).isTrue();
   }
 
   private void leadAndCommit() {
-    lead();
+    becomeLeader();
     member.syncAll();
     receive(SECOND, 2, new Matched(2));
     member.takeSent();

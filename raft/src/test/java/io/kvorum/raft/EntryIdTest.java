@@ -3,7 +3,7 @@ package io.kvorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.raft.membership.MemberId;
 import org.junit.jupiter.api.Test;
 
@@ -18,8 +18,8 @@ class EntryIdTest {
   }
 
   @Test
-  void negativeIndex_constructed_isABrokenProgram() {
-    assertThatThrownBy(() -> new EntryId(3, -1)).isInstanceOf(InvariantViolation.class);
+  void negativeIndex_constructed_throws() {
+    assertThatThrownBy(() -> new EntryId(3, -1)).isInstanceOf(InvariantViolationException.class);
   }
 
   @Test

@@ -48,7 +48,7 @@ class FollowerLogTest {
 
   /// raft-H6
   @Test
-  void stalledDisk_appendsKeepArriving_holdsOnlyTheNewestReplies() {
+  void stalledDisk_appendsKeepArriving_holdsOnlyTheLatestReplies() {
     append(5, new AppendEntries(new EntryId(5, 5), List.of(entry(5, 6)), 5));
     for (int i = 0; i < HeldMessages.MAX_MESSAGES; i++) {
       append(5, new AppendEntries(new EntryId(5, 6), List.of(), 5));
@@ -90,7 +90,7 @@ class FollowerLogTest {
 
   /// raft-S2: a configuration that lacks this member would exclude it from its own group.
   @Test
-  void snapshotWithoutThisMember_offered_isRefused() {
+  void snapshotWithoutThisMember_offered_isRejected() {
     append(
         7,
         new SnapshotOffer(
@@ -157,7 +157,7 @@ class FollowerLogTest {
 
   /// raft-T2: a stale leader is sent the current term.
   @Test
-  void outdatedLeader_heartbeat_isToldTheTerm() {
+  void staleLeader_heartbeat_getsCurrentTerm() {
     append(7, new AppendEntries(new EntryId(5, 5), List.of(), 2));
     follower.syncAll();
     follower.takeSent();
@@ -170,7 +170,7 @@ class FollowerLogTest {
 
   /// raft-E11, raft-RI2: the reply to a heartbeat does not wait for the disk.
   @Test
-  void heartbeat_answered_echoesTheRound() {
+  void heartbeat_completed_echoesTheRound() {
     follower.step(new Input.Received(new Envelope(LEADER, SELF, 5, new Heartbeat(4, 9))));
 
     assertThat(follower.takeSent())

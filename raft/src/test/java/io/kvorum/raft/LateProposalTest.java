@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.RaftMessage.ForwardedProposal;
 import io.kvorum.raft.RaftMessage.ForwardedProposalRefused;
-import io.kvorum.raft.Ready.RefusedProposal;
+import io.kvorum.raft.Ready.RejectedProposal;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.List;
@@ -32,7 +32,7 @@ class LateProposalTest {
   }
 
   @Test
-  void proposalOfAnEarlierTerm_received_isRefused() {
+  void proposalOfAnEarlierTerm_received_isRejected() {
     long lastIndex = member.core().lastIndex();
 
     receive(6, new ForwardedProposal(41, ByteString.copyFromUtf8("late")));
@@ -40,15 +40,15 @@ class LateProposalTest {
     assertThat(member.takeSent())
         .containsExactly(
             new Envelope(
-                SELF, PEER, 7, new ForwardedProposalRefused(41, ProposalRefusal.NOT_LEADER)));
+                SELF, PEER, 7, new ForwardedProposalRefused(41, ProposalRejection.NOT_LEADER)));
     assertThat(member.core().lastIndex()).isEqualTo(lastIndex);
   }
 
   @Test
-  void refusalOfAnEarlierTerm_received_counts() {
-    receive(6, new ForwardedProposalRefused(41, ProposalRefusal.TRANSFERRING));
+  void rejectionOfAnEarlierTerm_received_counts() {
+    receive(6, new ForwardedProposalRefused(41, ProposalRejection.TRANSFERRING));
 
-    assertThat(member.refusals)
-        .containsExactly(new RefusedProposal(41, ProposalRefusal.TRANSFERRING));
+    assertThat(member.rejections)
+        .containsExactly(new RejectedProposal(41, ProposalRejection.TRANSFERRING));
   }
 }

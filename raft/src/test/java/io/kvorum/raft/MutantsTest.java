@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 /// Checks that the mutants of `raft/sim --mutants` still fit the sources. If you change a line that
 /// a mutant changes, update the mutant, too.
 class MutantsTest {
-  private static final Path FOLDER = Path.of("src", "test", "mutants");
+  private static final Path DIRECTORY = Path.of("src", "test", "mutants");
 
   @Test
   void everyMutant_appliesToTheSources() throws IOException {
     List<Path> mutants;
-    try (Stream<Path> files = Files.list(FOLDER)) {
+    try (Stream<Path> files = Files.list(DIRECTORY)) {
       mutants = files.sorted().toList();
     }
     assertThat(mutants).isNotEmpty();

@@ -51,8 +51,8 @@ class RequirementsTest {
   }
 
   /// Indexes files by class name or scenario number.
-  private void collect(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private void collect(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         String name = file.getFileName().toString();
         if (name.endsWith(".java")) {

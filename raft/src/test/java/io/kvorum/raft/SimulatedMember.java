@@ -32,8 +32,8 @@ final class SimulatedMember {
 
   final List<Entry> committed = new ArrayList<>();
   final Deque<Ready.LogRead> logReads = new ArrayDeque<>();
-  final List<Ready.ReadVerdict> reads = new ArrayList<>();
-  final List<Ready.RefusedProposal> refusals = new ArrayList<>();
+  final List<Ready.ReadIndexResult> reads = new ArrayList<>();
+  final List<Ready.RejectedProposal> rejections = new ArrayList<>();
 
   /// Entries delivered but not yet reported as applied.
   final Deque<Entry> unapplied = new ArrayDeque<>();
@@ -112,7 +112,7 @@ final class SimulatedMember {
       committed.addAll(ready.committed());
       unapplied.addAll(ready.committed());
       reads.addAll(ready.reads());
-      refusals.addAll(ready.refusals());
+      rejections.addAll(ready.rejections());
       ready.dropLogTo().ifPresent(this::dropLog);
     }
   }
@@ -203,7 +203,7 @@ final class SimulatedMember {
   }
 
   Ready.RoleChange role() {
-    return core.roleNow();
+    return core.currentRole();
   }
 
   boolean isLeader() {

@@ -11,8 +11,8 @@ public final class LeaseOutcomes<T> implements Lessor.Callback<T> {
   public final List<Object> all = new ArrayList<>();
 
   @Override
-  public void answered(T answer) {
-    all.add(answer);
+  public void answered(T response) {
+    all.add(response);
   }
 
   @Override

@@ -14,7 +14,7 @@ public final class ManualLoop implements Executor {
   }
 
   /// Returns the number of pending tasks.
-  public int waitingTasks() {
+  public int pendingTasks() {
     return tasks.size();
   }
 

@@ -2,9 +2,9 @@ package io.kvorum.benchmarks.compare;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.kvorum.benchmarks.Provenance;
+import io.kvorum.benchmarks.RunInfo;
+import io.kvorum.benchmarks.load.BenchmarkKeys;
 import io.kvorum.benchmarks.load.BulkWriter;
-import io.kvorum.benchmarks.load.Keys;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
@@ -127,24 +127,27 @@ public final class Compare implements Callable<Integer> {
     if (etcd != null) {
       var _ = System.setProperty("kvorum.etcd", etcd.toAbsolutePath().toString());
     }
-    String provenance = // captured first, because the checkout can change during a long run
-        Provenance.line()
+    String runInfo = // captured first, because the checkout can change during a long run
+        RunInfo.summary()
             + ", "
-            + Provenance.said(ServerKind.ETCD.command().getFirst(), "--version");
+            + RunInfo.firstLineOf(ServerKind.ETCD.command().getFirst(), "--version");
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
     System.out.println("data directory: " + directory);
     for (Stage stage : stages(suite, directory)) {
-      List<Case> cases = stage.cases().stream().filter(one -> one.name().contains(only)).toList();
+      List<BenchmarkCase> cases =
+          stage.cases().stream()
+              .filter(benchmarkCase -> benchmarkCase.name().contains(only))
+              .toList();
       if (!cases.isEmpty()) {
         run(stage, cases, directory.resolve(stage.name().replace(' ', '-')), comparison);
       }
     }
     Directories.delete(directory); // retained for debugging after a failure
-    ComparisonReport report = new ComparisonReport(comparison, command(suite), provenance);
+    ComparisonReport report = new ComparisonReport(comparison, command(suite), runInfo);
     report.print(System.out);
     report.write(
-        results == null ? Provenance.root().resolve("benchmarks/results") : results,
+        results == null ? RunInfo.root().resolve("benchmarks/results") : results,
         suite.resultsName);
     return 0;
   }
@@ -177,7 +180,7 @@ public final class Compare implements Callable<Integer> {
     return switch (suite) {
       case ONE_MEMBER, THREE_MEMBERS -> Stage.of(members);
       case COLD -> Stage.cold();
-      case AUTH -> Stage.users();
+      case AUTH -> Stage.auth();
       case NEIGHBORS -> Stage.neighbors();
       case VALUES -> Stage.valueSizes();
       case TLS -> {
@@ -209,16 +212,16 @@ public final class Compare implements Callable<Integer> {
     return requireNonNullElse(warmUpSeconds, neighbors ? 1 : values ? 15 : 20);
   }
 
-  private void run(Stage stage, List<Case> cases, Path directory, Comparison comparison)
+  private void run(Stage stage, List<BenchmarkCase> cases, Path directory, Comparison comparison)
       throws IOException, InterruptedException {
     Map<ServerKind, Cluster> clusters = new EnumMap<>(ServerKind.class);
     try {
       for (ServerKind kind : ServerKind.values()) {
-        List<String> program = new ArrayList<>(stage.wrapper());
-        program.addAll(kind.command());
+        List<String> serverCommand = new ArrayList<>(stage.wrapper());
+        serverCommand.addAll(kind.command());
         ClusterBuilder builder =
             Cluster.builder(directory.resolve(kind.name()))
-                .command(program)
+                .command(serverCommand)
                 .size(members)
                 .flags(flags);
         if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file="))) {
@@ -226,15 +229,15 @@ public final class Compare implements Callable<Integer> {
         }
         Cluster cluster = builder.start();
         clusters.put(kind, cluster);
-        if (stage.filled() > 0) {
+        if (stage.preloadedKeys() > 0) {
           new BulkWriter(kind.name(), cluster.leader().endpoint(), stage.values())
-              .write(Keys.of(stage.filled()), stage.filled(), PUTS_PER_TXN);
+              .write(BenchmarkKeys.of(stage.preloadedKeys()), stage.preloadedKeys(), PUTS_PER_TXN);
         }
       }
       // A new process is still JIT-compiling after one warm-up period, so the first is doubled.
       int warmUp = 2 * warmUpSeconds();
-      for (Case one : cases) {
-        run(one, Duration.ofSeconds(warmUp), clusters, comparison);
+      for (BenchmarkCase benchmarkCase : cases) {
+        run(benchmarkCase, Duration.ofSeconds(warmUp), clusters, comparison);
         warmUp = warmUpSeconds();
       }
     } finally {
@@ -244,19 +247,25 @@ public final class Compare implements Callable<Integer> {
   }
 
   private void run(
-      Case one, Duration warmUp, Map<ServerKind, Cluster> clusters, Comparison comparison)
+      BenchmarkCase benchmarkCase,
+      Duration warmUp,
+      Map<ServerKind, Cluster> clusters,
+      Comparison comparison)
       throws IOException, InterruptedException {
-    for (Map.Entry<ServerKind, Cluster> side : clusters.entrySet()) {
-      System.out.println(one.name() + ": warming " + side.getKey());
-      comparison.warmed(one, side.getKey(), one.warm(side.getValue(), warmUp));
+    for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
+      System.out.println(benchmarkCase.name() + ": warming " + entry.getKey());
+      comparison.recordWarmUp(
+          benchmarkCase, entry.getKey(), benchmarkCase.warmUp(entry.getValue(), warmUp));
     }
     for (int round = 1; round <= rounds(); round++) {
-      for (Map.Entry<ServerKind, Cluster> side : clusters.entrySet()) {
-        Map<Figure, Double> figures = one.measure(side.getValue(), Duration.ofSeconds(seconds()));
-        comparison.measured(one, side.getKey(), figures);
+      for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
+        Map<BenchmarkMetric, Double> metrics =
+            benchmarkCase.measure(entry.getValue(), Duration.ofSeconds(seconds()));
+        comparison.recordRound(benchmarkCase, entry.getKey(), metrics);
         System.out.println(
             "%s, round %d, %s: %s"
-                .formatted(one.name(), round, side.getKey(), ComparisonReport.plain(figures)));
+                .formatted(
+                    benchmarkCase.name(), round, entry.getKey(), ComparisonReport.format(metrics)));
       }
     }
   }

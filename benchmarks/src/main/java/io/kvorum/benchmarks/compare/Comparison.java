@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.Median;
-import io.kvorum.benchmarks.load.LoadResult.Second;
+import io.kvorum.benchmarks.load.LoadResult.SecondStats;
 import io.kvorum.e2e.ServerKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -11,60 +11,63 @@ import java.util.Map;
 
 /// The results of a comparison, with cases in the order they were measured.
 final class Comparison {
-  private final Map<Case, Map<ServerKind, Turns>> cases = new LinkedHashMap<>();
+  private final Map<BenchmarkCase, Map<ServerKind, ServerResults>> cases = new LinkedHashMap<>();
 
   /// The results of one server in one case.
   ///
-  /// @param cold the per-second results of the warm-up
-  /// @param figures one map per round
-  record Turns(List<Second> cold, List<Map<Figure, Double>> figures) {
+  /// @param warmUp the per-second results of the warm-up
+  /// @param rounds one map per round
+  record ServerResults(List<SecondStats> warmUp, List<Map<BenchmarkMetric, Double>> rounds) {
     /// Returns the median of a metric across rounds, or NaN if the case does not report it.
-    double median(Figure figure) {
+    double median(BenchmarkMetric metric) {
       return Median.of(
-          figures.stream().map(round -> round.getOrDefault(figure, Double.NaN)).toList());
+          rounds.stream().map(round -> round.getOrDefault(metric, Double.NaN)).toList());
     }
   }
 
-  void warmed(Case one, ServerKind server, List<Second> cold) {
+  void recordWarmUp(BenchmarkCase benchmarkCase, ServerKind server, List<SecondStats> warmUp) {
     cases
-        .computeIfAbsent(one, _ -> new EnumMap<>(ServerKind.class))
-        .put(server, new Turns(cold, new ArrayList<>()));
+        .computeIfAbsent(benchmarkCase, _ -> new EnumMap<>(ServerKind.class))
+        .put(server, new ServerResults(warmUp, new ArrayList<>()));
   }
 
-  void measured(Case one, ServerKind server, Map<Figure, Double> figures) {
-    turns(one, server).figures().add(figures);
+  void recordRound(
+      BenchmarkCase benchmarkCase, ServerKind server, Map<BenchmarkMetric, Double> rounds) {
+    results(benchmarkCase, server).rounds().add(rounds);
   }
 
-  List<Case> cases() {
+  List<BenchmarkCase> cases() {
     return List.copyOf(cases.keySet());
   }
 
-  Turns turns(Case one, ServerKind server) {
-    Turns turns = cases.getOrDefault(one, Map.of()).get(server);
-    if (turns == null) {
-      throw new IllegalArgumentException(one.name() + " was not measured");
+  ServerResults results(BenchmarkCase benchmarkCase, ServerKind server) {
+    ServerResults results = cases.getOrDefault(benchmarkCase, Map.of()).get(server);
+    if (results == null) {
+      throw new IllegalArgumentException(benchmarkCase.name() + " was not measured");
     }
-    return turns;
+    return results;
   }
 
-  boolean has(Figure figure) {
+  boolean has(BenchmarkMetric metric) {
     return cases.values().stream()
         .flatMap(servers -> servers.values().stream())
-        .flatMap(turns -> turns.figures().stream())
-        .anyMatch(figures -> figures.containsKey(figure));
+        .flatMap(results -> results.rounds().stream())
+        .anyMatch(rounds -> rounds.containsKey(metric));
   }
 
-  double median(Case one, ServerKind server, Figure figure) {
-    return turns(one, server).median(figure);
+  double median(BenchmarkCase benchmarkCase, ServerKind server, BenchmarkMetric metric) {
+    return results(benchmarkCase, server).median(metric);
   }
 
-  boolean holds(Case one, Bar bar) {
-    return bar.holds(
-        median(one, ServerKind.KVORUM, bar.figure()), median(one, ServerKind.ETCD, bar.figure()));
+  boolean isMet(BenchmarkCase benchmarkCase, Threshold threshold) {
+    return threshold.isMet(
+        median(benchmarkCase, ServerKind.KVORUM, threshold.metric()),
+        median(benchmarkCase, ServerKind.ETCD, threshold.metric()));
   }
 
   /// Kvorum's median divided by etcd's.
-  double ratio(Case one, Figure figure) {
-    return median(one, ServerKind.KVORUM, figure) / median(one, ServerKind.ETCD, figure);
+  double ratio(BenchmarkCase benchmarkCase, BenchmarkMetric metric) {
+    return median(benchmarkCase, ServerKind.KVORUM, metric)
+        / median(benchmarkCase, ServerKind.ETCD, metric);
   }
 }

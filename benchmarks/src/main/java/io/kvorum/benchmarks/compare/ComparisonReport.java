@@ -1,6 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.Second;
+import io.kvorum.benchmarks.load.LoadResult.SecondStats;
 import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -17,19 +17,19 @@ import java.util.stream.Stream;
 /// Writes a comparison as Markdown tables, a plot and a CSV file of raw results.
 final class ComparisonReport {
   /// The warm-up seconds shown in the cold-start table.
-  private static final int[] COLD = {1, 2, 3, 5, 10, 20};
+  private static final int[] COLD_SECONDS = {1, 2, 3, 5, 10, 20};
 
   private final Comparison comparison;
   private final String command;
-  private final String provenance;
+  private final String runInfo;
 
   /// Creates the report.
   ///
-  /// @param provenance describes the machine and the versions of both servers
-  ComparisonReport(Comparison comparison, String command, String provenance) {
+  /// @param runInfo describes the machine and the versions of both servers
+  ComparisonReport(Comparison comparison, String command, String runInfo) {
     this.comparison = comparison;
     this.command = command;
-    this.provenance = provenance;
+    this.runInfo = runInfo;
   }
 
   void print(PrintStream out) {
@@ -43,33 +43,35 @@ final class ComparisonReport {
     page.add("![ratios](%s.svg)".formatted(name));
     var _ = Files.createDirectories(directory);
     var _ = Files.write(directory.resolve(name + ".md"), page);
-    var _ = Files.write(directory.resolve(name + ".csv"), everything());
+    var _ = Files.write(directory.resolve(name + ".csv"), csvLines());
     var _ =
         Files.writeString(
-            directory.resolve(name + ".svg"), new RatioPlot(comparison, provenance).svg());
+            directory.resolve(name + ".svg"), new RatioPlot(comparison, runInfo).svg());
   }
 
   private List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add("# `" + command + "`");
     lines.add("");
-    lines.add(provenance + ". Medians of all rounds; values have 256 B unless stated otherwise.");
+    lines.add(runInfo + ". Medians of all rounds; values have 256 B unless stated otherwise.");
     lines.add("");
     lines.add("| case | metric | etcd | Kvorum | ratio | target | goal | |");
     lines.add("|---|---|---|---|---|---|---|---|");
-    for (Case one : comparison.cases()) {
-      for (Bar bar : one.bars()) {
-        lines.add(row(one, bar));
+    for (BenchmarkCase benchmarkCase : comparison.cases()) {
+      for (Threshold threshold : benchmarkCase.thresholds()) {
+        lines.add(row(benchmarkCase, threshold));
       }
     }
     lines.add("");
     lines.add("Other metrics from the same rounds:");
     lines.add("");
     lines.add("| case | server | " + header() + " |");
-    lines.add("|---|---|" + "---|".repeat(figures().size()));
-    for (Case one : comparison.cases()) {
+    lines.add("|---|---|" + "---|".repeat(metrics().size()));
+    for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (ServerKind server : ServerKind.values()) {
-        lines.add("| %s | %s | %s |".formatted(one.name(), server, medians(one, server)));
+        lines.add(
+            "| %s | %s | %s |"
+                .formatted(benchmarkCase.name(), server, medians(benchmarkCase, server)));
       }
     }
     lines.addAll(coldLines());
@@ -78,11 +80,11 @@ final class ComparisonReport {
 
   private List<String> coldLines() {
     List<String> rows = new ArrayList<>();
-    for (Case one : comparison.cases()) {
+    for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (ServerKind server : ServerKind.values()) {
-        List<Second> cold = comparison.turns(one, server).cold();
+        List<SecondStats> cold = comparison.results(benchmarkCase, server).warmUp();
         if (!cold.isEmpty()) {
-          rows.add("| %s | %s | %s |".formatted(one.name(), server, cold(cold)));
+          rows.add("| %s | %s | %s |".formatted(benchmarkCase.name(), server, cold(cold)));
         }
       }
     }
@@ -94,51 +96,53 @@ final class ComparisonReport {
               "Cold start: operations in the given second of the warm-up.",
               "",
               "| case | server | " + coldHeader() + " |",
-              "|---|---|" + "---|".repeat(COLD.length)));
+              "|---|---|" + "---|".repeat(COLD_SECONDS.length)));
     }
     return rows;
   }
 
-  private String row(Case one, Bar bar) {
-    double ratio = comparison.ratio(one, bar.figure());
+  private String row(BenchmarkCase benchmarkCase, Threshold threshold) {
+    double ratio = comparison.ratio(benchmarkCase, threshold.metric());
     return "| %s | %s | %s | %s | %s | %s | %s | %s |"
         .formatted(
-            one.name(),
-            bar.figure().label,
-            plain(comparison.median(one, ServerKind.ETCD, bar.figure())),
-            plain(comparison.median(one, ServerKind.KVORUM, bar.figure())),
+            benchmarkCase.name(),
+            threshold.metric().label,
+            format(comparison.median(benchmarkCase, ServerKind.ETCD, threshold.metric())),
+            format(comparison.median(benchmarkCase, ServerKind.KVORUM, threshold.metric())),
             Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "",
-            bar.words(),
-            bar.aimWords(),
-            bar.reachesAim(ratio) ? "goal reached" : comparison.holds(one, bar) ? "met" : "MISSED");
+            threshold.describe(),
+            threshold.describeGoal(),
+            threshold.reachesGoal(ratio)
+                ? "goal reached"
+                : comparison.isMet(benchmarkCase, threshold) ? "met" : "MISSED");
   }
 
   /// Returns the metrics reported by at least one case.
-  private List<Figure> figures() {
-    return Stream.of(Figure.values()).filter(comparison::has).toList();
+  private List<BenchmarkMetric> metrics() {
+    return Stream.of(BenchmarkMetric.values()).filter(comparison::has).toList();
   }
 
   private String header() {
-    return figures().stream().map(figure -> figure.label).collect(Collectors.joining(" | "));
+    return metrics().stream().map(metric -> metric.label).collect(Collectors.joining(" | "));
   }
 
-  private String medians(Case one, ServerKind server) {
-    return figures().stream()
-        .map(figure -> plain(comparison.median(one, server, figure)))
+  private String medians(BenchmarkCase benchmarkCase, ServerKind server) {
+    return metrics().stream()
+        .map(metric -> format(comparison.median(benchmarkCase, server, metric)))
         .collect(Collectors.joining(" | "));
   }
 
   private static String coldHeader() {
     List<String> names = new ArrayList<>();
-    for (int second : COLD) {
+    for (int second : COLD_SECONDS) {
       names.add(second + " s");
     }
     return String.join(" | ", names);
   }
 
-  private static String cold(List<Second> seconds) {
+  private static String cold(List<SecondStats> seconds) {
     List<String> counts = new ArrayList<>();
-    for (int second : COLD) {
+    for (int second : COLD_SECONDS) {
       counts.add(
           second <= seconds.size()
               ? String.format(Locale.ROOT, "%,d", seconds.get(second - 1).operations())
@@ -148,23 +152,25 @@ final class ComparisonReport {
   }
 
   /// Returns the CSV lines, one per round and metric.
-  private List<String> everything() {
+  private List<String> csvLines() {
     List<String> lines = new ArrayList<>();
     lines.add("case,server,round,figure,value");
-    for (Case one : comparison.cases()) {
+    for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (ServerKind server : ServerKind.values()) {
-        List<Map<Figure, Double>> rounds = comparison.turns(one, server).figures();
+        List<Map<BenchmarkMetric, Double>> rounds =
+            comparison.results(benchmarkCase, server).rounds();
         for (int round = 1; round <= rounds.size(); round++) {
-          for (Map.Entry<Figure, Double> figure : new TreeMap<>(rounds.get(round - 1)).entrySet()) {
+          for (Map.Entry<BenchmarkMetric, Double> metric :
+              new TreeMap<>(rounds.get(round - 1)).entrySet()) {
             lines.add(
                 String.format(
                     Locale.ROOT,
                     "\"%s\",%s,%d,%s,%.4f",
-                    one.name(),
+                    benchmarkCase.name(),
                     server,
                     round,
-                    figure.getKey(),
-                    figure.getValue()));
+                    metric.getKey(),
+                    metric.getValue()));
           }
         }
       }
@@ -172,16 +178,16 @@ final class ComparisonReport {
     return lines;
   }
 
-  static String plain(Map<Figure, Double> figures) {
-    return new TreeMap<>(figures)
+  static String format(Map<BenchmarkMetric, Double> metrics) {
+    return new TreeMap<>(metrics)
         .entrySet().stream()
-            .map(figure -> plain(figure.getValue()) + " " + figure.getKey().label)
+            .map(metric -> format(metric.getValue()) + " " + metric.getKey().label)
             .collect(Collectors.joining(", "));
   }
 
   /// Formats a number with three significant digits, or its whole integer part if that is longer.
   /// NaN yields an empty string, and the infinite latency of failed requests yields "fails".
-  private static String plain(double value) {
+  private static String format(double value) {
     if (Double.isNaN(value)) {
       return "";
     }

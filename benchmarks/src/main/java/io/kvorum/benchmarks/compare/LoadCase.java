@@ -1,12 +1,12 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.cluster.Chores;
-import io.kvorum.benchmarks.load.Access;
+import io.kvorum.benchmarks.cluster.MaintenanceOps;
+import io.kvorum.benchmarks.load.ConnectionSecurity;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.LoadResult;
-import io.kvorum.benchmarks.load.LoadResult.Second;
-import io.kvorum.benchmarks.load.Progress;
+import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -28,10 +28,10 @@ record LoadCase(
     int connections,
     int inFlight,
     Target target,
-    Access access,
-    List<Bar> bars)
-    implements Case {
-  private static final Duration SETTLING = Duration.ofSeconds(1);
+    ConnectionSecurity connectionSecurity,
+    List<Threshold> thresholds)
+    implements BenchmarkCase {
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
   /// The members that receive the requests.
   enum Target {
@@ -39,60 +39,75 @@ record LoadCase(
     FOLLOWER
   }
 
-  LoadCase(String name, Workload load, int connections, int inFlight, Bar... bars) {
-    this(name, load, connections, inFlight, Target.ALL_MEMBERS, Access.PLAIN, List.of(bars));
+  LoadCase(String name, Workload load, int connections, int inFlight, Threshold... thresholds) {
+    this(
+        name,
+        load,
+        connections,
+        inFlight,
+        Target.ALL_MEMBERS,
+        ConnectionSecurity.PLAIN,
+        List.of(thresholds));
   }
 
   LoadCase onFollower() {
-    return new LoadCase(name, load, connections, inFlight, Target.FOLLOWER, access, bars);
+    return new LoadCase(
+        name, load, connections, inFlight, Target.FOLLOWER, connectionSecurity, thresholds);
   }
 
   /// Returns this case over TLS.
-  LoadCase encrypted(SslContext with) {
+  LoadCase withTls(SslContext sslContext) {
     return new LoadCase(
-        name + " over TLS", load, connections, inFlight, target, Access.encrypted(with), bars);
+        name + " over TLS",
+        load,
+        connections,
+        inFlight,
+        target,
+        ConnectionSecurity.withTls(sslContext),
+        thresholds);
   }
 
   /// Returns this case with authenticated calls.
-  LoadCase as(String token) {
-    return new LoadCase(name, load, connections, inFlight, target, Access.ofUser(token), bars);
+  LoadCase withToken(String token) {
+    return new LoadCase(
+        name, load, connections, inFlight, target, ConnectionSecurity.withToken(token), thresholds);
   }
 
   @Override
-  public List<Second> warm(Cluster cluster, Duration time)
+  public List<SecondStats> warmUp(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     return run(cluster, Duration.ZERO, time).timeline();
   }
 
   @Override
-  public Map<Figure, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
-    if (access.token().isEmpty()) { // compaction requires root
-      Chores.compact(cluster.leader());
+    if (connectionSecurity.token().isEmpty()) { // compaction requires root
+      MaintenanceOps.compact(cluster.leader());
     }
-    LoadResult result = run(cluster, SETTLING, time);
-    Map<Figure, Double> figures = new EnumMap<>(Figure.class);
-    figures.put(Figure.THROUGHPUT, result.operationsPerSecond());
-    figures.put(Figure.EVENTS, result.unitsPerSecond());
-    figures.put(Figure.CPU, result.serverMicrosPerOperation());
-    figures.put(Figure.P50, result.millisAt(50));
-    figures.put(Figure.P99, result.millisAt(99));
-    figures.put(Figure.LOADER_CPU, result.loaderMicrosPerOperation());
-    return figures;
+    LoadResult result = run(cluster, SETTLE_TIME, time);
+    Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
+    metrics.put(BenchmarkMetric.THROUGHPUT, result.operationsPerSecond());
+    metrics.put(BenchmarkMetric.EVENTS, result.unitsPerSecond());
+    metrics.put(BenchmarkMetric.CPU, result.serverMicrosPerOperation());
+    metrics.put(BenchmarkMetric.P50, result.millisAt(50));
+    metrics.put(BenchmarkMetric.P99, result.millisAt(99));
+    metrics.put(BenchmarkMetric.LOADER_CPU, result.clientMicrosPerOperation());
+    return metrics;
   }
 
-  private LoadResult run(Cluster cluster, Duration settling, Duration time)
+  private LoadResult run(Cluster cluster, Duration warmUpTime, Duration time)
       throws IOException, InterruptedException {
     List<Long> servers = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       servers.add(member.pid());
     }
     LoadPlan plan =
-        LoadPlan.closed(endpoints(cluster), connections, inFlight)
-            .with(access)
-            .lasting(settling, time)
-            .measuring(servers);
-    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+        LoadPlan.closedLoop(endpoints(cluster), connections, inFlight)
+            .withSecurity(connectionSecurity)
+            .withDurations(warmUpTime, time)
+            .withServerPids(servers);
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       LoadResult result = generator.run(load);
       if (result.total().failed() > 0) {
         throw new IOException(name + ": operations failed: " + result.total().failures());
@@ -102,7 +117,7 @@ record LoadCase(
   }
 
   private List<String> endpoints(Cluster cluster) throws IOException {
-    if (access.encryption().isPresent()) {
+    if (connectionSecurity.sslContext().isPresent()) {
       return cluster.members().stream().map(member -> "127.0.0.1:" + member.tlsPort()).toList();
     }
     if (target == Target.ALL_MEMBERS) {

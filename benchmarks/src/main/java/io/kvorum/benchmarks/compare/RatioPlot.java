@@ -10,90 +10,95 @@ import java.util.Locale;
 final class RatioPlot {
   private static final int WIDTH = 900;
   private static final int LEFT = 420; // right edge of the labels
-  private static final int ROW = 26;
+  private static final int ROW_HEIGHT = 26;
   private static final int TOP = 60;
-  private static final double LEAST = 0.25; // the ratio at the left edge
-  private static final double MOST = 32;
+  private static final double MIN_RATIO = 0.25; // the ratio at the left edge
+  private static final double MAX_RATIO = 32;
   private static final double[] GRID = {0.25, 0.5, 1, 2, 4, 8, 16, 32};
 
   private final Comparison comparison;
-  private final String provenance;
+  private final String runInfo;
   private final List<String> elements = new ArrayList<>();
 
-  RatioPlot(Comparison comparison, String provenance) {
+  RatioPlot(Comparison comparison, String runInfo) {
     this.comparison = comparison;
-    this.provenance = provenance;
+    this.runInfo = runInfo;
   }
 
   String svg() {
-    int rows = comparison.cases().stream().mapToInt(one -> one.bars().size()).sum();
-    int height = TOP + rows * ROW + 30;
+    int rows =
+        comparison.cases().stream()
+            .mapToInt(benchmarkCase -> benchmarkCase.thresholds().size())
+            .sum();
+    int height = TOP + rows * ROW_HEIGHT + 30;
     elements.add(
         """
         <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">
         <rect width="100%%" height="100%%" fill="white"/>"""
             .formatted(WIDTH, height));
     text(10, 20, "start", "Improvement over etcd; dark marker: target, light marker: goal");
-    text(10, 38, "start", provenance);
-    for (double times : GRID) {
+    text(10, 38, "start", runInfo);
+    for (double factor : GRID) {
       element(
           "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\"/>",
-          x(times), x(times), TOP - 5, TOP + rows * ROW, times == 1 ? "#444" : "#ddd");
-      text(x(times), TOP + rows * ROW + 16, "middle", number(times) + "×");
+          x(factor), x(factor), TOP - 5, TOP + rows * ROW_HEIGHT, factor == 1 ? "#444" : "#ddd");
+      text(x(factor), TOP + rows * ROW_HEIGHT + 16, "middle", number(factor) + "×");
     }
     int y = TOP;
-    for (Case one : comparison.cases()) {
-      for (Bar bar : one.bars()) {
-        row(one, bar, y);
-        y += ROW;
+    for (BenchmarkCase benchmarkCase : comparison.cases()) {
+      for (Threshold threshold : benchmarkCase.thresholds()) {
+        row(benchmarkCase, threshold, y);
+        y += ROW_HEIGHT;
       }
     }
     elements.add("</svg>");
     return String.join("\n", elements) + "\n";
   }
 
-  private void row(Case one, Bar bar, int y) {
-    double ratio = comparison.ratio(one, bar.figure());
-    double times = better(bar, ratio);
-    text(LEFT - 8, y + 15, "end", one.name() + ": " + bar.figure().label);
-    if (Double.isNaN(times)) { // both servers failed
+  private void row(BenchmarkCase benchmarkCase, Threshold threshold, int y) {
+    double ratio = comparison.ratio(benchmarkCase, threshold.metric());
+    double factor = improvement(threshold, ratio);
+    text(LEFT - 8, y + 15, "end", benchmarkCase.name() + ": " + threshold.metric().label);
+    if (Double.isNaN(factor)) { // both servers failed
       return;
     }
-    double from = Math.min(x(1), x(times));
+    double from = Math.min(x(1), x(factor));
     element(
         "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>",
         from,
         y + 3,
-        Math.abs(x(times) - x(1)),
-        ROW - 8,
-        comparison.holds(one, bar) ? "#5a9" : "#d66");
-    mark(better(bar, bar.limit()), y, "#222");
-    mark(better(bar, bar.aim()), y, "#999");
-    text(Math.max(x(1), x(times)) + 6, y + 15, "start", "%.2f".formatted(times));
+        Math.abs(x(factor) - x(1)),
+        ROW_HEIGHT - 8,
+        comparison.isMet(benchmarkCase, threshold) ? "#5a9" : "#d66");
+    mark(improvement(threshold, threshold.limit()), y, "#222");
+    mark(improvement(threshold, threshold.goal()), y, "#999");
+    text(Math.max(x(1), x(factor)) + 6, y + 15, "start", "%.2f".formatted(factor));
   }
 
-  private static double better(Bar bar, double ratio) {
-    return bar.figure().moreIsBetter ? ratio : 1 / ratio;
+  private static double improvement(Threshold threshold, double ratio) {
+    return threshold.metric().higherIsBetter ? ratio : 1 / ratio;
   }
 
-  private void mark(double times, int y, String colour) {
-    if (Double.isNaN(times)) { // the target is not a ratio
+  private void mark(double factor, int y, String color) {
+    if (Double.isNaN(factor)) { // the target is not a ratio
       return;
     }
     element(
         "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\" stroke-width=\"2\"/>",
-        x(times), x(times), y + 1, y + ROW - 3, colour);
+        x(factor), x(factor), y + 1, y + ROW_HEIGHT - 3, color);
   }
 
-  private static double x(double times) {
-    double share = Math.log(Math.clamp(times, LEAST, MOST) / LEAST) / Math.log(MOST / LEAST);
-    return LEFT + share * (WIDTH - LEFT - 60);
+  private static double x(double factor) {
+    double fraction =
+        Math.log(Math.clamp(factor, MIN_RATIO, MAX_RATIO) / MIN_RATIO)
+            / Math.log(MAX_RATIO / MIN_RATIO);
+    return LEFT + fraction * (WIDTH - LEFT - 60);
   }
 
-  private void text(double x, int y, String anchor, String words) {
+  private void text(double x, int y, String anchor, String label) {
     element(
         "<text x=\"%.1f\" y=\"%d\" text-anchor=\"%s\">%s</text>",
-        x, y, anchor, words.replace("&", "&amp;").replace("<", "&lt;"));
+        x, y, anchor, label.replace("&", "&amp;").replace("<", "&lt;"));
   }
 
   private static String number(double value) {

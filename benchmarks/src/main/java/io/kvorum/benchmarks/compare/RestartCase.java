@@ -2,8 +2,8 @@ package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
-import io.kvorum.benchmarks.load.ProcessCost;
-import io.kvorum.benchmarks.load.Progress;
+import io.kvorum.benchmarks.load.ProcessUsage;
+import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -20,12 +20,13 @@ import java.util.concurrent.Executor;
 ///
 /// @param load the workload during which the member is killed; if empty, the idle member is stopped
 ///   gracefully
-record RestartCase(String name, List<Workload> load, List<Bar> bars) implements Case {
-  private static final Duration SETTLING = Duration.ofSeconds(2);
-  private static final Executor OWN_THREAD = task -> Thread.ofPlatform().daemon().start(task);
+record RestartCase(String name, List<Workload> load, List<Threshold> thresholds)
+    implements BenchmarkCase {
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
+  private static final Executor THREAD_PER_TASK = task -> Thread.ofPlatform().daemon().start(task);
 
   @Override
-  public Map<Figure, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
       throws IOException, InterruptedException {
     ClusterMember member = cluster.member(0);
     if (load.isEmpty()) {
@@ -33,22 +34,22 @@ record RestartCase(String name, List<Workload> load, List<Bar> bars) implements 
     } else {
       killUnderLoad(member, time);
     }
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     cluster.start();
-    double seconds = (System.nanoTime() - begun) / 1e9;
-    Thread.sleep(SETTLING);
-    double resident = ProcessCost.of(member.pid()).residentBytes() / (double) (1 << 20);
-    return Map.of(Figure.SECONDS, seconds, Figure.RESIDENT, resident);
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
+    Thread.sleep(SETTLE_TIME);
+    double resident = ProcessUsage.of(member.pid()).residentBytes() / (double) (1 << 20);
+    return Map.of(BenchmarkMetric.SECONDS, seconds, BenchmarkMetric.RESIDENT, resident);
   }
 
   private void killUnderLoad(ClusterMember member, Duration time)
       throws IOException, InterruptedException {
     LoadPlan plan =
-        LoadPlan.closed(List.of(member.endpoint()), 4, 16)
-            .lasting(Duration.ZERO, time.plusSeconds(1));
-    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+        LoadPlan.closedLoop(List.of(member.endpoint()), 4, 16)
+            .withDurations(Duration.ZERO, time.plusSeconds(1));
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       CompletableFuture<Void> running =
-          CompletableFuture.runAsync(() -> run(generator), OWN_THREAD);
+          CompletableFuture.runAsync(() -> run(generator), THREAD_PER_TASK);
       Thread.sleep(time);
       if (running.isDone()) {
         throw new IOException("the workload finished before the server was killed");

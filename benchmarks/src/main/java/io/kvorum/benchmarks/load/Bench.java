@@ -30,12 +30,12 @@ public final class Bench {
   public static void main(String[] arguments) {
     System.exit(
         new CommandLine(new Bench())
-            .setExecutionExceptionHandler((failure, command, _) -> failed(failure, command))
+            .setExecutionExceptionHandler((failure, command, _) -> reportError(failure, command))
             .execute(arguments));
   }
 
   /// Reports a usage, server or file error on one line.
-  private static int failed(Exception failure, CommandLine command) throws Exception {
+  private static int reportError(Exception failure, CommandLine command) throws Exception {
     if (!(failure instanceof IllegalArgumentException || failure instanceof IOException)) {
       throw failure;
     }

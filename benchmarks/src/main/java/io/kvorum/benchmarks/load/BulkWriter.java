@@ -27,17 +27,17 @@ import org.jspecify.annotations.Nullable;
 public final class BulkWriter {
   private static final int CONNECTIONS = 4;
   private static final long LARGE_PRIME = 2_654_435_761L;
-  private static final int PUTS_UNDER_WAY = 1024;
-  private static final Executor LATER =
+  private static final int MAX_IN_FLIGHT_PUTS = 1024;
+  private static final Executor RETRY_EXECUTOR =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
-  private static final long PATIENCE_SECONDS = 60;
-  private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long TIMEOUT_SECONDS = 60;
+  private static final long REPORT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final String label;
   private final String endpoint;
-  private final Values values;
+  private final ValueGenerator valueGenerator;
   private final SplittableRandom random = new SplittableRandom(20);
-  private final Semaphore room = new Semaphore(PUTS_UNDER_WAY);
+  private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT_PUTS);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   private long stride = 1;
@@ -45,49 +45,50 @@ public final class BulkWriter {
   /// Creates a writer.
   ///
   /// @param label the prefix of each output line
-  public BulkWriter(String label, String endpoint, Values values) {
+  public BulkWriter(String label, String endpoint, ValueGenerator valueGenerator) {
     this.label = label;
     this.endpoint = endpoint;
-    this.values = values;
+    this.valueGenerator = valueGenerator;
   }
 
   /// Writes keys with a large stride, so that revision order differs from key order. Each pass
   /// still covers every key once.
-  public BulkWriter scattering() {
+  public BulkWriter withScatteredOrder() {
     stride = LARGE_PRIME;
     return this;
   }
 
   /// Cycles through the keys until `puts` values are written, `putsPerTxn` per transaction, and
   /// waits for all responses.
-  public void write(Keys keys, int puts, int putsPerTxn) throws IOException, InterruptedException {
+  public void write(BenchmarkKeys benchmarkKeys, int puts, int putsPerTxn)
+      throws IOException, InterruptedException {
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < CONNECTIONS; i++) {
       channels.add(NettyChannelBuilder.forTarget(endpoint).usePlaintext().build());
     }
     List<KVStub> stubs = channels.stream().map(KVGrpc::newStub).toList();
     long startNanos = System.nanoTime();
-    long reportNanos = startNanos + REPORT_NANOS;
+    long reportNanos = startNanos + REPORT_INTERVAL_NANOS;
     try {
       int request = 0;
       for (int put = 0; put < puts; put += putsPerTxn) {
         int end = Math.min(put + putsPerTxn, puts);
-        take(end - put);
-        begin(stubs.get(request++ % CONNECTIONS), put, end, keys);
+        acquire(end - put);
+        sendBatch(stubs.get(request++ % CONNECTIONS), put, end, benchmarkKeys);
         if (System.nanoTime() > reportNanos) {
-          say(put, puts, startNanos);
-          reportNanos += REPORT_NANOS;
+          printProgress(put, puts, startNanos);
+          reportNanos += REPORT_INTERVAL_NANOS;
         }
       }
-      take(PUTS_UNDER_WAY);
-      say(puts, puts, startNanos);
+      acquire(MAX_IN_FLIGHT_PUTS);
+      printProgress(puts, puts, startNanos);
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
     }
   }
 
-  private void take(int many) throws IOException, InterruptedException {
-    if (!room.tryAcquire(many, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+  private void acquire(int count) throws IOException, InterruptedException {
+    if (!permits.tryAcquire(count, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new IOException(label + " is not accepting writes");
     }
     if (failure.get() != null) {
@@ -95,32 +96,32 @@ public final class BulkWriter {
     }
   }
 
-  private void begin(KVStub stub, int from, int to, Keys keys) {
+  private void sendBatch(KVStub stub, int from, int to, BenchmarkKeys benchmarkKeys) {
     if (to - from == 1) {
-      PutRequest put = put(keys, from);
-      send(1, answer -> stub.put(put, answer.as()));
+      PutRequest put = put(benchmarkKeys, from);
+      send(1, handler -> stub.put(put, handler.observer()));
       return;
     }
-    TxnRequest.Builder several = TxnRequest.newBuilder();
+    TxnRequest.Builder builder = TxnRequest.newBuilder();
     for (int put = from; put < to; put++) {
-      several.addSuccess(RequestOp.newBuilder().setRequestPut(put(keys, put)));
+      builder.addSuccess(RequestOp.newBuilder().setRequestPut(put(benchmarkKeys, put)));
     }
-    TxnRequest txn = several.build();
-    send(to - from, answer -> stub.txn(txn, answer.as()));
+    TxnRequest txn = builder.build();
+    send(to - from, handler -> stub.txn(txn, handler.observer()));
   }
 
-  private void send(int puts, Consumer<Answer> call) {
-    call.accept(new Answer(puts, call));
+  private void send(int puts, Consumer<ResponseHandler> call) {
+    call.accept(new ResponseHandler(puts, call));
   }
 
-  private PutRequest put(Keys keys, int number) {
+  private PutRequest put(BenchmarkKeys benchmarkKeys, int number) {
     return PutRequest.newBuilder()
-        .setKey(keys.key(number * stride % keys.count()))
-        .setValue(values.next(random))
+        .setKey(benchmarkKeys.key(number * stride % benchmarkKeys.count()))
+        .setValue(valueGenerator.next(random))
         .build();
   }
 
-  private void say(int done, int puts, long startNanos) {
+  private void printProgress(int done, int puts, long startNanos) {
     System.out.printf(
         Locale.ROOT,
         "%s: %,d of %,d puts, %d s%n",
@@ -131,33 +132,33 @@ public final class BulkWriter {
   }
 
   /// Releases a request's permits on completion, or retries it if the server was overloaded.
-  private final class Answer {
+  private final class ResponseHandler {
     private final int puts;
-    private final Consumer<Answer> call;
+    private final Consumer<ResponseHandler> call;
 
-    Answer(int puts, Consumer<Answer> call) {
+    ResponseHandler(int puts, Consumer<ResponseHandler> call) {
       this.puts = puts;
       this.call = call;
     }
 
-    <T> StreamObserver<T> as() {
+    <T> StreamObserver<T> observer() {
       return new StreamObserver<>() {
         @Override
-        public void onNext(T answer) {}
+        public void onNext(T handler) {}
 
         @Override
         public void onError(Throwable reason) {
           if (Status.fromThrowable(reason).getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-            LATER.execute(() -> send(puts, call));
+            RETRY_EXECUTOR.execute(() -> send(puts, call));
           } else {
             failure.compareAndSet(null, reason);
-            room.release(puts);
+            permits.release(puts);
           }
         }
 
         @Override
         public void onCompleted() {
-          room.release(puts);
+          permits.release(puts);
         }
       };
     }

@@ -12,7 +12,7 @@ final class CompareAndPutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new CompareAndPutLoad(data.keys(), data.values());
+    return new CompareAndPutWorkload(data.keys(), data.values());
   }
 
   @Override

@@ -12,38 +12,38 @@ import org.jspecify.annotations.Nullable;
 
 /// An HTTP/2 connection and the event loop that handles its responses.
 ///
-/// @param meter the event loop's recorder; several connections can share both
-public record Connection(ManagedChannel channel, EventLoop loop, Meter meter) {
+/// @param recorder the event loop's recorder; several connections can share both
+public record Connection(ManagedChannel channel, EventLoop loop, StatsRecorder recorder) {
 
   /// Makes a unary call.
   ///
-  /// @param failed called if the call fails
-  /// @param answered called with the serialized response
+  /// @param onFailure called if the call fails
+  /// @param onResponse called with the serialized response
   <Q> void call(
       MethodDescriptor<Q, byte[]> method,
       Q request,
-      Consumer<Status> failed,
-      Consumer<byte[]> answered) {
+      Consumer<Status> onFailure,
+      Consumer<byte[]> onResponse) {
     stream(
         method,
         request,
         new ClientCall.Listener<>() {
-          private byte @Nullable [] answer;
+          private byte @Nullable [] response;
 
           @Override
           public void onMessage(byte[] message) {
-            answer = message;
+            response = message;
           }
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            byte[] complete = answer;
+            byte[] received = response;
             if (!status.isOk()) {
-              failed.accept(status);
-            } else if (complete == null) {
-              failed.accept(Status.INTERNAL.withDescription("no response"));
+              onFailure.accept(status);
+            } else if (received == null) {
+              onFailure.accept(Status.INTERNAL.withDescription("no response"));
             } else {
-              answered.accept(complete);
+              onResponse.accept(received);
             }
           }
         });

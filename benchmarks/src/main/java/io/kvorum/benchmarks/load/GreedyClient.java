@@ -9,8 +9,8 @@ import java.io.Writer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Runs one [GreedyLoad] at a time over a single connection in a child JVM, so that it shares no
-/// threads or garbage collector with the caller. The child is reused across rounds to stay warm,
+/// Runs one [GreedyWorkload] at a time over a single connection in a child JVM, so that it shares
+/// no threads or garbage collector with the caller. The child is reused across rounds to stay warm,
 /// and exits with its parent. Not thread-safe.
 public final class GreedyClient {
   private final Writer commands;
@@ -39,14 +39,14 @@ public final class GreedyClient {
   }
 
   /// Starts the workload and returns once it is running.
-  public void start(GreedyLoad load, String endpoint, String token) throws IOException {
+  public void start(GreedyWorkload load, String endpoint, String token) throws IOException {
     var _ = send(load + " " + endpoint + " " + token);
   }
 
   /// Stops the workload and waits for in-flight requests.
   public Result stop() throws IOException {
-    String[] figures = send("stop").split(" ", -1);
-    return new Result(Double.parseDouble(figures[0]), Long.parseLong(figures[1]));
+    String[] fields = send("stop").split(" ", -1);
+    return new Result(Double.parseDouble(fields[0]), Long.parseLong(fields[1]));
   }
 
   private String send(String command) throws IOException {
@@ -66,9 +66,9 @@ public final class GreedyClient {
     try {
       for (String line = commands.readLine(); line != null; line = commands.readLine()) {
         String[] words = line.split(" ", -1);
-        GreedyLoad load = GreedyLoad.valueOf(words[0]);
-        LoadPlan plan = LoadPlan.closed(List.of(words[1]), 1, load.inFlight());
-        run(plan.with(Access.ofUser(words[2])), load.workload(), commands);
+        GreedyWorkload load = GreedyWorkload.valueOf(words[0]);
+        LoadPlan plan = LoadPlan.closedLoop(List.of(words[1]), 1, load.inFlight());
+        run(plan.withSecurity(ConnectionSecurity.withToken(words[2])), load.workload(), commands);
       }
       status = 0;
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -80,20 +80,20 @@ public final class GreedyClient {
 
   private static void run(LoadPlan plan, Workload workload, BufferedReader commands)
       throws IOException, InterruptedException {
-    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
-      LoadGenerator.Running running = generator.start(workload);
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
+      LoadGenerator.RunningWorkload runningWorkload = generator.start(workload);
       long startNanos = System.nanoTime();
       System.out.println("started");
       if (commands.readLine() == null) {
         return;
       }
-      long unfinished = running.stop();
+      long unfinished = runningWorkload.stop();
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      Tally tally = generator.tallyAt(System.nanoTime());
-      if (tally.failed() + unfinished > 0) {
-        System.err.printf("greedy client: %s, %d unfinished%n", tally.failures(), unfinished);
+      LoadStats stats = generator.collectStatsAt(System.nanoTime());
+      if (stats.failed() + unfinished > 0) {
+        System.err.printf("greedy client: %s, %d unfinished%n", stats.failures(), unfinished);
       }
-      System.out.println(tally.operations() / seconds + " " + (tally.failed() + unfinished));
+      System.out.println(stats.operations() / seconds + " " + (stats.failed() + unfinished));
     }
   }
 }

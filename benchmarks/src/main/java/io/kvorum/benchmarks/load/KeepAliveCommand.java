@@ -14,7 +14,7 @@ final class KeepAliveCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new KeepAliveLoad(Duration.ofSeconds(ttlSeconds));
+    return new KeepAliveWorkload(Duration.ofSeconds(ttlSeconds));
   }
 
   @Override

@@ -16,11 +16,11 @@ final class KeyOptions {
       description = "size of each value in bytes (${DEFAULT-VALUE})")
   private int valueSize;
 
-  Keys keys() {
-    return Keys.of(keys);
+  BenchmarkKeys keys() {
+    return BenchmarkKeys.of(keys);
   }
 
-  Values values() {
-    return new Values(valueSize);
+  ValueGenerator values() {
+    return new ValueGenerator(valueSize);
   }
 }

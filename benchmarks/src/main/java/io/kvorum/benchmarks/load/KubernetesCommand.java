@@ -32,7 +32,7 @@ final class KubernetesCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new KubernetesLoad(new Values(valueSize), objects, page);
+    return new KubernetesWorkload(new ValueGenerator(valueSize), objects, page);
   }
 
   @Override

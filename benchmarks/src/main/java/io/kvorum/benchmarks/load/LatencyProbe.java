@@ -56,13 +56,16 @@ public final class LatencyProbe implements AutoCloseable {
   /// Connects and grants the lease. A key is attached to it so that renewals include the cost of
   /// the permission check.
   ///
-  /// @param keys existing keys, of which the first 50 are listed
-  public LatencyProbe(String endpoint, Access access, Keys keys) {
+  /// @param benchmarkKeys existing keys, of which the first 50 are listed
+  public LatencyProbe(String endpoint, ConnectionSecurity security, BenchmarkKeys benchmarkKeys) {
     NettyChannelBuilder builder = NettyChannelBuilder.forTarget(endpoint);
-    access.prepare(builder);
+    security.configure(builder);
     channel = builder.directExecutor().disableRetry().build();
     list =
-        RangeRequest.newBuilder().setKey(keys.first()).setRangeEnd(keys.key(LISTED_KEYS)).build();
+        RangeRequest.newBuilder()
+            .setKey(benchmarkKeys.first())
+            .setRangeEnd(benchmarkKeys.key(LISTED_KEYS))
+            .build();
     long lease =
         LeaseGrpc.newBlockingStub(channel)
             .withDeadlineAfter(SETUP_TIMEOUT)

@@ -87,7 +87,7 @@ abstract class LoadCommand implements Callable<Integer> {
     LoadPlan plan =
         new LoadPlan(
             endpoints,
-            Access.PLAIN,
+            ConnectionSecurity.PLAIN,
             connections,
             inFlight,
             loops,
@@ -97,7 +97,7 @@ abstract class LoadCommand implements Callable<Integer> {
             servers);
     Workload workload = workload();
     LoadResult result;
-    try (LoadGenerator generator = new LoadGenerator(plan, Progress.onTerminal())) {
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.onTerminal())) {
       result = generator.run(workload);
     }
     LoadReport report = new LoadReport(name(), result);
@@ -112,7 +112,9 @@ abstract class LoadCommand implements Callable<Integer> {
   }
 
   /// Writes every key once.
-  final void fill(Keys keys, Values values) throws IOException, InterruptedException {
-    new BulkWriter("fill", endpoints.getFirst(), values).write(keys, keys.count(), PUTS_PER_TXN);
+  final void fill(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator)
+      throws IOException, InterruptedException {
+    new BulkWriter("fill", endpoints.getFirst(), valueGenerator)
+        .write(benchmarkKeys, benchmarkKeys.count(), PUTS_PER_TXN);
   }
 }

@@ -21,42 +21,42 @@ import java.util.concurrent.TimeoutException;
 /// Runs and measures a workload. Uses only a few event loops, because it shares the machine with
 /// the servers; the calling thread just keeps time. Linux only.
 public final class LoadGenerator implements AutoCloseable {
-  private static final int LARGEST_ANSWER = Integer.MAX_VALUE;
-  private static final int WINDOW = 4 << 20; // HTTP/2 flow-control window, in bytes
-  private static final long ENDING_SECONDS = 30;
+  private static final int MAX_RESPONSE_BYTES = Integer.MAX_VALUE;
+  private static final int FLOW_CONTROL_WINDOW = 4 << 20; // HTTP/2 flow-control window, in bytes
+  private static final long TIMEOUT_SECONDS = 30;
 
   private final LoadPlan plan;
-  private final Progress progress;
+  private final ProgressBar progressBar;
   private final List<EventLoopGroup> loops = new ArrayList<>(); // single-threaded
-  private final List<Meter> meters = new ArrayList<>(); // one per loop
+  private final List<StatsRecorder> recorders = new ArrayList<>(); // one per loop
   private final List<Connection> connections = new ArrayList<>();
 
-  public LoadGenerator(LoadPlan plan, Progress progress) {
+  public LoadGenerator(LoadPlan plan, ProgressBar progressBar) {
     this.plan = plan;
-    this.progress = progress;
+    this.progressBar = progressBar;
     for (int i = 0; i < plan.loops(); i++) {
       loops.add(new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory()));
-      meters.add(new Meter());
+      recorders.add(new StatsRecorder());
     }
     for (int i = 0; i < plan.connections(); i++) {
       int loop = i % plan.loops();
       String endpoint = plan.endpoints().get(i % plan.endpoints().size());
       connections.add(
           new Connection(
-              connect(endpoint, loops.get(loop)), loops.get(loop).next(), meters.get(loop)));
+              connect(endpoint, loops.get(loop)), loops.get(loop).next(), recorders.get(loop)));
     }
   }
 
   private ManagedChannel connect(String endpoint, EventLoopGroup loop) {
     NettyChannelBuilder channel = NettyChannelBuilder.forTarget(endpoint);
-    plan.access().prepare(channel);
+    plan.security().configure(channel);
     return channel
         .eventLoopGroup(loop)
         .channelType(EpollSocketChannel.class)
         .directExecutor()
         .disableRetry()
-        .flowControlWindow(WINDOW)
-        .maxInboundMessageSize(LARGEST_ANSWER)
+        .flowControlWindow(FLOW_CONTROL_WINDOW)
+        .maxInboundMessageSize(MAX_RESPONSE_BYTES)
         .build();
   }
 
@@ -64,88 +64,91 @@ public final class LoadGenerator implements AutoCloseable {
   ///
   /// @throws IOException if operations hang or a process cannot be measured
   public LoadResult run(Workload workload) throws IOException, InterruptedException {
-    Running running = start(workload);
-    List<LoadResult.Second> timeline = new ArrayList<>();
+    RunningWorkload runningWorkload = start(workload);
+    List<LoadResult.SecondStats> timeline = new ArrayList<>();
     long next = System.nanoTime();
     for (long second = 1; second <= plan.warmUp().toSeconds(); second++) {
       next += TimeUnit.SECONDS.toNanos(1);
-      timeline.add(LoadResult.Second.of(tallyAt(next)));
-      progress.warming(second, plan, timeline.getLast());
+      timeline.add(LoadResult.SecondStats.of(collectStatsAt(next)));
+      progressBar.showWarmUp(second, plan, timeline.getLast());
     }
-    for (long pid : plan.servers()) {
-      ProcessCost.resetPeak(pid);
+    for (long pid : plan.serverPids()) {
+      ProcessUsage.resetPeak(pid);
     }
-    ProcessCost loaderBefore = ProcessCost.of(ownPid());
-    ProcessCost serversBefore = ProcessCost.of(plan.servers());
+    ProcessUsage clientBefore = ProcessUsage.of(ownPid());
+    ProcessUsage serversBefore = ProcessUsage.of(plan.serverPids());
     Map<String, Double> threadsBefore = serverThreads();
-    long begun = System.nanoTime();
-    Tally total = Tally.empty();
-    for (long second = 1; second <= plan.measured().toSeconds(); second++) {
+    long startNanos = System.nanoTime();
+    LoadStats total = LoadStats.empty();
+    for (long second = 1; second <= plan.duration().toSeconds(); second++) {
       next += TimeUnit.SECONDS.toNanos(1);
-      Tally tally = tallyAt(next);
-      total = total.plus(tally);
-      timeline.add(LoadResult.Second.of(tally));
-      progress.measuring(second, plan, timeline.getLast());
+      LoadStats stats = collectStatsAt(next);
+      total = total.plus(stats);
+      timeline.add(LoadResult.SecondStats.of(stats));
+      progressBar.showMeasurement(second, plan, timeline.getLast());
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     LoadResult result =
         new LoadResult(
             plan,
             seconds,
             total,
             timeline,
-            ProcessCost.of(ownPid()).since(loaderBefore.cpuSeconds()),
-            ProcessCost.of(plan.servers()).since(serversBefore.cpuSeconds()),
+            ProcessUsage.of(ownPid()).since(clientBefore.cpuSeconds()),
+            ProcessUsage.of(plan.serverPids()).since(serversBefore.cpuSeconds()),
             since(threadsBefore, serverThreads()));
-    long unfinished = running.stop();
+    long unfinished = runningWorkload.stop();
     if (unfinished > 0) {
       throw new IOException(unfinished + " operations did not finish");
     }
-    progress.done();
+    progressBar.done();
     return result;
   }
 
   /// Starts the workload. It runs until stopped, regardless of the durations in the plan.
-  Running start(Workload workload) {
-    CountDownLatch ended = new CountDownLatch(plan.slots());
-    List<Slot> slots = slots(workload, ended);
+  RunningWorkload start(Workload workload) {
+    CountDownLatch finished = new CountDownLatch(plan.slots());
+    List<RequestSlot> slots = slots(workload, finished);
     long interval = plan.slotIntervalNanos();
     for (int i = 0; i < slots.size(); i++) {
       slots.get(i).start(interval * i / slots.size());
     }
-    return new Running(slots, ended);
+    return new RunningWorkload(slots, finished);
   }
 
   /// A running workload.
-  record Running(List<Slot> slots, CountDownLatch ended) {
+  record RunningWorkload(List<RequestSlot> slots, CountDownLatch finished) {
     /// Stops the workload and waits for in-flight operations.
     ///
     /// @return the number of operations that did not finish in time
     long stop() throws InterruptedException {
-      slots.forEach(Slot::stop);
-      return ended.await(ENDING_SECONDS, TimeUnit.SECONDS) ? 0 : ended.getCount();
+      slots.forEach(RequestSlot::stop);
+      return finished.await(TIMEOUT_SECONDS, TimeUnit.SECONDS) ? 0 : finished.getCount();
     }
   }
 
-  private List<Slot> slots(Workload workload, CountDownLatch ended) {
+  private List<RequestSlot> slots(Workload workload, CountDownLatch finished) {
     SplittableRandom random = new SplittableRandom(plan.slots());
-    List<Slot> slots = new ArrayList<>();
+    List<RequestSlot> slots = new ArrayList<>();
     for (int i = 0; i < plan.slots(); i++) {
       Connection connection = connections.get(i % connections.size());
-      Caller caller = workload.caller(connection, i, random.split());
-      slots.add(new Slot(connection, caller, plan.slotIntervalNanos(), ended));
+      LoadWorker worker = workload.newWorker(connection, i, random.split());
+      slots.add(new RequestSlot(connection, worker, plan.slotIntervalNanos(), finished));
     }
     return slots;
   }
 
   /// Sleeps until `nanos`, then collects the stats of all event loops.
-  Tally tallyAt(long nanos) throws IOException, InterruptedException {
+  LoadStats collectStatsAt(long nanos) throws IOException, InterruptedException {
     TimeUnit.NANOSECONDS.sleep(nanos - System.nanoTime());
-    Tally sum = Tally.empty();
-    for (int i = 0; i < meters.size(); i++) {
+    LoadStats sum = LoadStats.empty();
+    for (int i = 0; i < recorders.size(); i++) {
       EventLoop loop = loops.get(i).next();
       try {
-        sum = sum.plus(loop.submit(meters.get(i)::take).get(ENDING_SECONDS, TimeUnit.SECONDS));
+        sum =
+            sum.plus(
+                loop.submit(recorders.get(i)::snapshotAndReset)
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
       } catch (ExecutionException | TimeoutException e) {
         throw new IOException("an event loop is unresponsive", e);
       }
@@ -155,8 +158,8 @@ public final class LoadGenerator implements AutoCloseable {
 
   private Map<String, Double> serverThreads() throws IOException {
     Map<String, Double> all = new HashMap<>();
-    for (long pid : plan.servers()) {
-      ProcessCost.threads(pid).forEach((name, seconds) -> all.merge(name, seconds, Double::sum));
+    for (long pid : plan.serverPids()) {
+      ProcessUsage.threads(pid).forEach((name, seconds) -> all.merge(name, seconds, Double::sum));
     }
     return all;
   }

@@ -9,39 +9,39 @@ import java.util.List;
 /// @param inFlight the number of in-flight operations per connection
 /// @param loops the number of event loop threads that share the connections
 /// @param warmUp the warm-up time
-/// @param measured the measurement time
+/// @param duration the measurement time
 /// @param rate the total operations per second, or 0 for a closed loop
-/// @param servers the PIDs of processes whose CPU time and memory to measure; can be empty
+/// @param serverPids the PIDs of processes whose CPU time and memory to measure; can be empty
 public record LoadPlan(
     List<String> endpoints,
-    Access access,
+    ConnectionSecurity security,
     int connections,
     int inFlight,
     int loops,
     Duration warmUp,
-    Duration measured,
+    Duration duration,
     double rate,
-    List<Long> servers) {
+    List<Long> serverPids) {
 
   public LoadPlan {
     if (endpoints.isEmpty() || connections < 1 || inFlight < 1 || loops < 1) {
       throw new IllegalArgumentException(
           "endpoints, connections, operations in flight and event loops must be at least one");
     }
-    if (rate < 0 || measured.toSeconds() < 1 || warmUp.isNegative()) {
+    if (rate < 0 || duration.toSeconds() < 1 || warmUp.isNegative()) {
       throw new IllegalArgumentException(
           "rate and warm-up must not be negative, and the duration must be at least 1 s");
     }
     endpoints = List.copyOf(endpoints);
-    servers = List.copyOf(servers);
+    serverPids = List.copyOf(serverPids);
   }
 
   /// Creates a closed-loop plan on one event loop: each operation starts when the previous one
   /// completes.
-  public static LoadPlan closed(List<String> endpoints, int connections, int inFlight) {
+  public static LoadPlan closedLoop(List<String> endpoints, int connections, int inFlight) {
     return new LoadPlan(
         endpoints,
-        Access.PLAIN,
+        ConnectionSecurity.PLAIN,
         connections,
         inFlight,
         1,
@@ -51,24 +51,32 @@ public record LoadPlan(
         List.of());
   }
 
-  public LoadPlan with(Access newAccess) {
+  public LoadPlan withSecurity(ConnectionSecurity newSecurity) {
     return new LoadPlan(
-        endpoints, newAccess, connections, inFlight, loops, warmUp, measured, rate, servers);
+        endpoints, newSecurity, connections, inFlight, loops, warmUp, duration, rate, serverPids);
   }
 
-  public LoadPlan lasting(Duration newWarmUp, Duration newMeasured) {
+  public LoadPlan withDurations(Duration newWarmUp, Duration newDuration) {
     return new LoadPlan(
-        endpoints, access, connections, inFlight, loops, newWarmUp, newMeasured, rate, servers);
+        endpoints,
+        security,
+        connections,
+        inFlight,
+        loops,
+        newWarmUp,
+        newDuration,
+        rate,
+        serverPids);
   }
 
-  public LoadPlan measuring(List<Long> newServers) {
+  public LoadPlan withServerPids(List<Long> newServers) {
     return new LoadPlan(
-        endpoints, access, connections, inFlight, loops, warmUp, measured, rate, newServers);
+        endpoints, security, connections, inFlight, loops, warmUp, duration, rate, newServers);
   }
 
-  public LoadPlan at(double newRate) {
+  public LoadPlan withRate(double newRate) {
     return new LoadPlan(
-        endpoints, access, connections, inFlight, loops, warmUp, measured, newRate, servers);
+        endpoints, security, connections, inFlight, loops, warmUp, duration, newRate, serverPids);
   }
 
   int slots() {

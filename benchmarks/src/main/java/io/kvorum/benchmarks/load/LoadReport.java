@@ -20,7 +20,8 @@ import org.HdrHistogram.Histogram;
 /// Writes the results of a run as text, JSON or a CSV row.
 final class LoadReport {
   private static final double[] PERCENTILES = {50, 90, 99, 99.9};
-  private static final double BUSY = 0.01; // threads below this utilization are not listed
+  private static final double MIN_BUSY_CORES =
+      0.01; // threads below this utilization are not listed
 
   private final String name;
   private final LoadResult result;
@@ -31,26 +32,26 @@ final class LoadReport {
   }
 
   /// Returns all metrics by name. Times are in milliseconds unless the name says otherwise.
-  private Map<String, Object> figures() {
-    Map<String, Object> figures = new LinkedHashMap<>();
-    figures.put("load", name);
-    figures.put("connections", result.plan().connections());
-    figures.put("in_flight", result.plan().inFlight());
-    figures.put("rate", result.plan().rate());
-    figures.put("seconds", result.seconds());
-    figures.put("operations", result.total().operations());
-    figures.put("failed", result.total().failed());
-    figures.put("operations_per_second", result.operationsPerSecond());
-    figures.put("units_per_second", result.unitsPerSecond());
+  private Map<String, Object> metrics() {
+    Map<String, Object> metrics = new LinkedHashMap<>();
+    metrics.put("load", name);
+    metrics.put("connections", result.plan().connections());
+    metrics.put("in_flight", result.plan().inFlight());
+    metrics.put("rate", result.plan().rate());
+    metrics.put("seconds", result.seconds());
+    metrics.put("operations", result.total().operations());
+    metrics.put("failed", result.total().failed());
+    metrics.put("operations_per_second", result.operationsPerSecond());
+    metrics.put("units_per_second", result.unitsPerSecond());
     for (double percentile : PERCENTILES) {
-      figures.put(label(percentile).replace('.', '_') + "_ms", result.millisAt(percentile));
+      metrics.put(label(percentile).replace('.', '_') + "_ms", result.millisAt(percentile));
     }
-    figures.put("max_ms", result.millisAt(100));
-    figures.put("loader_cpu_us", result.loaderMicrosPerOperation());
-    figures.put("server_cpu_us", result.serverMicrosPerOperation()); // 0 if no process was measured
-    figures.put("server_resident_bytes", result.servers().residentBytes());
-    figures.put("server_peak_bytes", result.servers().peakBytes());
-    return figures;
+    metrics.put("max_ms", result.millisAt(100));
+    metrics.put("loader_cpu_us", result.clientMicrosPerOperation());
+    metrics.put("server_cpu_us", result.serverMicrosPerOperation()); // 0 if no process was measured
+    metrics.put("server_resident_bytes", result.servers().residentBytes());
+    metrics.put("server_peak_bytes", result.servers().peakBytes());
+    return metrics;
   }
 
   private static String label(double percentile) {
@@ -58,14 +59,14 @@ final class LoadReport {
   }
 
   void print(PrintStream out) {
-    say(
+    printLine(
         out,
         "%s: %d connections, %d in flight on each, %.1f s",
         name,
         result.plan().connections(),
         result.plan().inFlight(),
         result.seconds());
-    say(
+    printLine(
         out,
         "  operations  %,d, %,.1f per second; %,.1f units per second",
         result.total().operations(),
@@ -74,25 +75,25 @@ final class LoadReport {
     result
         .total()
         .failures()
-        .forEach((code, count) -> say(out, "  failed      %,d with %s", count, code));
+        .forEach((code, count) -> printLine(out, "  failed      %,d with %s", count, code));
     result
         .total()
         .latencies()
-        .forEach((kind, latencies) -> say(out, "  %-11s %s", kind, describe(latencies)));
+        .forEach((kind, latencies) -> printLine(out, "  %-11s %s", kind, describe(latencies)));
     if (result.total().operations() == 0) {
       return; // averages are undefined
     }
-    say(out, "  client      %.1f us of CPU per operation", result.loaderMicrosPerOperation());
-    if (result.plan().servers().isEmpty()) {
+    printLine(out, "  client      %.1f us of CPU per operation", result.clientMicrosPerOperation());
+    if (result.plan().serverPids().isEmpty()) {
       return;
     }
-    say(
+    printLine(
         out,
         "  servers     %.1f us of CPU per operation, resident %d MiB, peak %d MiB",
         result.serverMicrosPerOperation(),
         result.servers().residentBytes() >> 20,
         result.servers().peakBytes() >> 20);
-    say(out, "  threads     %s (cores)", String.join(", ", busyThreads()));
+    printLine(out, "  threads     %s (cores)", String.join(", ", busyThreads()));
   }
 
   private static String describe(Histogram latencies) {
@@ -115,7 +116,7 @@ final class LoadReport {
 
   private List<String> busyThreads() {
     return result.serverThreads().entrySet().stream()
-        .filter(thread -> thread.getValue() / result.seconds() >= BUSY)
+        .filter(thread -> thread.getValue() / result.seconds() >= MIN_BUSY_CORES)
         .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
         .map(
             thread ->
@@ -125,7 +126,7 @@ final class LoadReport {
   }
 
   @FormatMethod
-  private static void say(PrintStream out, String format, Object... values) {
+  private static void printLine(PrintStream out, String format, Object... values) {
     out.println(String.format(Locale.ROOT, format, values));
   }
 
@@ -133,8 +134,8 @@ final class LoadReport {
     try (JsonGenerator json = new JsonFactory().createGenerator(file.toFile(), JsonEncoding.UTF8)) {
       json.useDefaultPrettyPrinter();
       json.writeStartObject();
-      for (Map.Entry<String, Object> figure : figures().entrySet()) {
-        json.writePOJOField(figure.getKey(), figure.getValue());
+      for (Map.Entry<String, Object> metric : metrics().entrySet()) {
+        json.writePOJOField(metric.getKey(), metric.getValue());
       }
       json.writeObjectFieldStart("kinds");
       for (Map.Entry<String, Histogram> kind : result.total().latencies().entrySet()) {
@@ -160,12 +161,12 @@ final class LoadReport {
       }
       json.writeEndObject();
       json.writeArrayFieldStart("timeline");
-      for (LoadResult.Second second : result.timeline()) {
+      for (LoadResult.SecondStats secondStats : result.timeline()) {
         json.writeStartObject();
-        json.writeNumberField("operations", second.operations());
-        json.writeNumberField("p50_ms", second.p50() / 1e6);
-        json.writeNumberField("p99_ms", second.p99() / 1e6);
-        json.writeNumberField("max_ms", second.max() / 1e6);
+        json.writeNumberField("operations", secondStats.operations());
+        json.writeNumberField("p50_ms", secondStats.p50() / 1e6);
+        json.writeNumberField("p99_ms", secondStats.p99() / 1e6);
+        json.writeNumberField("max_ms", secondStats.max() / 1e6);
         json.writeEndObject();
       }
       json.writeEndArray();
@@ -177,9 +178,9 @@ final class LoadReport {
   void appendCsv(Path file) throws IOException {
     List<String> lines = new ArrayList<>();
     if (Files.notExists(file)) {
-      lines.add(String.join(",", figures().keySet()));
+      lines.add(String.join(",", metrics().keySet()));
     }
-    lines.add(String.join(",", figures().values().stream().map(LoadReport::plain).toList()));
+    lines.add(String.join(",", metrics().values().stream().map(LoadReport::format).toList()));
     var _ =
         Files.write(
             file,
@@ -189,9 +190,9 @@ final class LoadReport {
             StandardOpenOption.APPEND);
   }
 
-  private static String plain(Object figure) {
-    return figure instanceof Double number
+  private static String format(Object metric) {
+    return metric instanceof Double number
         ? String.format(Locale.ROOT, "%.3f", number)
-        : figure.toString();
+        : metric.toString();
   }
 }

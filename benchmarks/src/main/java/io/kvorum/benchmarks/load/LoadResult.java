@@ -9,23 +9,23 @@ import org.HdrHistogram.Histogram;
 /// @param seconds the measurement time
 /// @param total the stats for that period
 /// @param timeline per-second results since the first request, including the warm-up
-/// @param loader this process's CPU time during the measurement, and its memory
+/// @param client this process's CPU time during the measurement, and its memory
 /// @param servers the same, summed over all server processes; zero if none were specified
 /// @param serverThreads the servers' CPU seconds by thread name
 public record LoadResult(
     LoadPlan plan,
     double seconds,
-    Tally total,
-    List<Second> timeline,
-    ProcessCost loader,
-    ProcessCost servers,
+    LoadStats total,
+    List<SecondStats> timeline,
+    ProcessUsage client,
+    ProcessUsage servers,
     Map<String, Double> serverThreads) {
 
   /// The results of one second. Latencies are in nanoseconds.
-  public record Second(long operations, long p50, long p99, long max) {
-    static Second of(Tally tally) {
-      Histogram all = tally.all();
-      return new Second(
+  public record SecondStats(long operations, long p50, long p99, long max) {
+    static SecondStats of(LoadStats stats) {
+      Histogram all = stats.combined();
+      return new SecondStats(
           all.getTotalCount(),
           all.getValueAtPercentile(50),
           all.getValueAtPercentile(99),
@@ -46,12 +46,12 @@ public record LoadResult(
     return servers.cpuSeconds() * 1e6 / total.operations();
   }
 
-  public double loaderMicrosPerOperation() {
-    return loader.cpuSeconds() * 1e6 / total.operations();
+  public double clientMicrosPerOperation() {
+    return client.cpuSeconds() * 1e6 / total.operations();
   }
 
   /// The latency at the given percentile.
   public double millisAt(double percentile) {
-    return total.all().getValueAtPercentile(percentile) / 1e6;
+    return total.combined().getValueAtPercentile(percentile) / 1e6;
   }
 }

@@ -9,7 +9,7 @@ final class PutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new PutLoad(data.keys(), data.values());
+    return new PutWorkload(data.keys(), data.values());
   }
 
   @Override

@@ -20,7 +20,7 @@ final class RangeCommand extends LoadCommand {
       description =
           "KEY: a single key; SPAN: a range of --size keys; PAGE: all keys at one revision in"
               + " pages of --size; STREAM: like SPAN, with RangeStream (${DEFAULT-VALUE})")
-  private RangeLoad.Shape shape = RangeLoad.Shape.KEY;
+  private RangeWorkload.Shape shape = RangeWorkload.Shape.KEY;
 
   @Option(
       names = "--size",
@@ -36,10 +36,11 @@ final class RangeCommand extends LoadCommand {
 
   @Override
   Workload workload() throws IOException, InterruptedException {
-    RangeLoad load =
-        new RangeLoad(data.keys(), shape, shape == RangeLoad.Shape.KEY ? 1 : size, serializable);
+    RangeWorkload load =
+        new RangeWorkload(
+            data.keys(), shape, shape == RangeWorkload.Shape.KEY ? 1 : size, serializable);
     if (fill) {
-      fill(load.keys(), data.values());
+      fill(load.benchmarkKeys(), data.values());
     }
     return load;
   }

@@ -15,11 +15,11 @@ final class TxnMixedCommand extends LoadCommand {
       names = "--read-share",
       defaultValue = "0.5",
       description = "fraction of transactions that read, from 0 to 1 (${DEFAULT-VALUE})")
-  private double readShare;
+  private double readRatio;
 
   @Override
   Workload workload() {
-    return new TxnMixedLoad(data.keys(), data.values(), readShare);
+    return new TxnMixedWorkload(data.keys(), data.values(), readRatio);
   }
 
   @Override

@@ -19,7 +19,7 @@ final class TxnPutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new TxnPutLoad(data.keys(), data.values(), puts);
+    return new TxnPutWorkload(data.keys(), data.values(), puts);
   }
 
   @Override

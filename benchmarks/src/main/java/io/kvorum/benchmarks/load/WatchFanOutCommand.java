@@ -28,7 +28,7 @@ final class WatchFanOutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new FanOutLoad(data.keys(), data.values(), watchers, streams);
+    return new FanOutWorkload(data.keys(), data.values(), watchers, streams);
   }
 
   @Override

@@ -14,7 +14,7 @@ final class WatchLatencyCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new FanOutLoad(data.keys(), data.values(), 1, 1);
+    return new FanOutWorkload(data.keys(), data.values(), 1, 1);
   }
 
   @Override

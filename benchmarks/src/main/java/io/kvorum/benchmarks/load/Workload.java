@@ -8,5 +8,5 @@ public interface Workload {
   /// Creates a worker for one slot of a connection.
   ///
   /// @param index the worker's zero-based index, which lets each worker use its own keys
-  Caller caller(Connection connection, int index, SplittableRandom random);
+  LoadWorker newWorker(Connection connection, int index, SplittableRandom random);
 }

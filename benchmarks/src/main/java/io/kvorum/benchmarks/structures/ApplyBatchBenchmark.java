@@ -8,8 +8,8 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,25 +51,29 @@ public class ApplyBatchBenchmark {
   private final List<ByteString> puts = new ArrayList<>();
   private final List<ByteString> compareAndPuts = new ArrayList<>();
   private ScratchStore scratch;
-  private LoneApplier applier;
+  private StandaloneApplier applier;
   private int next;
 
   @Setup
   public void open() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
-    for (int number : Pairs.shuffled(KEYS)) {
+    for (int number : BenchmarkData.shuffled(KEYS)) {
       PutRequest put =
-          PutRequest.newBuilder().setKey(Pairs.key(number)).setValue(Pairs.value(random)).build();
-      puts.add(encoded(LogCommand.newBuilder().setPut(put)));
-      compareAndPuts.add(encoded(LogCommand.newBuilder().setTxn(ifPresent(put))));
+          PutRequest.newBuilder()
+              .setKey(BenchmarkData.key(number))
+              .setValue(BenchmarkData.value(random))
+              .build();
+      puts.add(encode(LogCommand.newBuilder().setPut(put)));
+      compareAndPuts.add(encode(LogCommand.newBuilder().setTxn(ifPresent(put))));
     }
-    scratch = ScratchStore.founded();
-    applier = new LoneApplier(scratch.store(), batch);
+    scratch = ScratchStore.bootstrapped();
+    applier = new StandaloneApplier(scratch.store(), batch);
     applier.apply(puts);
   }
 
-  private ByteString encoded(LogCommand.Builder command) {
-    return CommandCodec.encode(Requester.NOBODY, command, new ProposalId(LEADER, 1L + puts.size()));
+  private ByteString encode(LogCommand.Builder command) {
+    return CommandCodec.encode(
+        Principal.ANONYMOUS, command, new ProposalId(LEADER, 1L + puts.size()));
   }
 
   /// Builds a transaction whose compare always succeeds for an existing key, so that it can be
@@ -113,9 +117,10 @@ public class ApplyBatchBenchmark {
   public void close() throws IOException {
     applier.close();
     MvccStore store = scratch.store();
-    boolean hasAll = store.head() == 1 + applier.applied() && store.liveKeys() == KEYS;
+    boolean isComplete =
+        store.currentRevision() == 1 + applier.applied() && store.liveKeys() == KEYS;
     scratch.close();
-    if (!hasAll) {
+    if (!isComplete) {
       throw new IllegalStateException("not every command created a revision");
     }
   }

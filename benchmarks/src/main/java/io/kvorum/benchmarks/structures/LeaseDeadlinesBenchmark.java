@@ -5,8 +5,8 @@ import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseGeneration;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.LeaseLimits;
-import io.kvorum.lease.Leases;
-import io.kvorum.lease.Renewal;
+import io.kvorum.lease.LeaseRegistry;
+import io.kvorum.lease.RenewalResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +37,7 @@ public class LeaseDeadlinesBenchmark {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final int LEASES_PER_TICK = 500;
 
-  private static final int[] IDS = Pairs.shuffled(LEASES);
+  private static final int[] IDS = BenchmarkData.shuffled(LEASES);
 
   private static Lease lease(int position, long ttlSeconds, long grantIndex) {
     return Lease.granted(
@@ -47,29 +47,29 @@ public class LeaseDeadlinesBenchmark {
   /// Creates deadlines for leases granted sequentially during the first round of the clock.
   private static LeaseDeadlines granted(long ttlSeconds) {
     LeaseLimits limits = LeaseLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7));
-    LeaseDeadlines deadlines = LeaseDeadlines.promoted(new Leases(), limits, 0);
+    LeaseDeadlines deadlines = LeaseDeadlines.onPromotion(new LeaseRegistry(), limits, 0);
     for (int i = 0; i < LEASES; i++) {
-      deadlines.granted(lease(i, ttlSeconds, i), i * STEP_NANOS);
+      deadlines.onGranted(lease(i, ttlSeconds, i), i * STEP_NANOS);
     }
     return deadlines;
   }
 
   /// Leases that clients keep alive.
   @State(Scope.Thread)
-  public static class Attended {
+  public static class RenewedLeases {
     private final LeaseDeadlines deadlines = granted(3 * ROUND_SECONDS);
     private long nowNanos = ROUND_NANOS;
     private long nextTickNanos;
     private int next;
 
-    public Attended() {
+    public RenewedLeases() {
       while (next < LEASES - 1) {
         var _ = renew();
       }
       nextTickNanos = nowNanos;
     }
 
-    private Renewal renew() {
+    private RenewalResult renew() {
       nowNanos += STEP_NANOS;
       next = next == LEASES - 1 ? 0 : next + 1;
       return deadlines.renew(new LeaseId(1L + IDS[next]), nowNanos);
@@ -81,7 +81,7 @@ public class LeaseDeadlinesBenchmark {
       }
       nextTickNanos = nowNanos + TICK_NANOS;
       if (!deadlines.takeExpired(nowNanos, LEASES_PER_TICK).isEmpty()
-          || !deadlines.takeRemainingTtls(nowNanos, LEASES_PER_TICK).isEmpty()) {
+          || !deadlines.takeCheckpoints(nowNanos, LEASES_PER_TICK).isEmpty()) {
         throw new IllegalStateException("a lease was not renewed in time");
       }
     }
@@ -90,18 +90,18 @@ public class LeaseDeadlinesBenchmark {
   /// Renews one lease, including the amortized cost of the ticks, which occur twice per simulated
   /// second. Ticks are when the deadline heaps pick up extended deadlines.
   @Benchmark
-  public Renewal renew(Attended leases) {
-    Renewal renewal = leases.renew();
-    if (!(renewal instanceof Renewal.Renewed)) {
-      throw new IllegalStateException("not renewed: " + renewal);
+  public RenewalResult renew(RenewedLeases leases) {
+    RenewalResult renewalResult = leases.renew();
+    if (!(renewalResult instanceof RenewalResult.Renewed)) {
+      throw new IllegalStateException("not renewed: " + renewalResult);
     }
     leases.tickIfDue();
-    return renewal;
+    return renewalResult;
   }
 
   /// Leases that are never renewed. Each is granted again after it expires.
   @State(Scope.Thread)
-  public static class Abandoned {
+  public static class ExpiringLeases {
     private final LeaseDeadlines deadlines = granted(ROUND_SECONDS);
     private long nowNanos = ROUND_NANOS;
     private long grantIndex = LEASES;
@@ -110,16 +110,16 @@ public class LeaseDeadlinesBenchmark {
   /// Expires, revokes and regrants 500 leases at a time. Reports the time per lease.
   @Benchmark
   @OperationsPerInvocation(LEASES_PER_TICK)
-  public long expire(Abandoned leases) {
+  public long expire(ExpiringLeases leases) {
     leases.nowNanos += LEASES_PER_TICK * STEP_NANOS;
     List<Lease> expired = leases.deadlines.takeExpired(leases.nowNanos, LEASES_PER_TICK);
     if (expired.size() != LEASES_PER_TICK) {
       throw new IllegalStateException(expired.size() + " leases expired");
     }
     for (Lease lease : expired) {
-      leases.deadlines.revoked(lease.id());
+      leases.deadlines.onRevoked(lease.id());
       LeaseGeneration generation = new LeaseGeneration(leases.grantIndex++);
-      leases.deadlines.granted(
+      leases.deadlines.onGranted(
           Lease.granted(lease.id(), ROUND_SECONDS, generation), leases.nowNanos);
     }
     return leases.grantIndex;

@@ -51,7 +51,7 @@ public class LogAppendBenchmark {
   private static final LogIdentity IDENTITY = new LogIdentity(1, SELF, new UUID(1, 2));
   private static final Configuration CONFIGURATION = Configuration.ofVoters(List.of(SELF));
   private static final Ballot BALLOT = new Ballot(1, Optional.empty());
-  private static final EntryId FOUNDING = new EntryId(1, 1);
+  private static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
 
   /// The number of entries, two segments' worth, appended before the log prefix is dropped.
   private static final long DROP_ENTRIES = 128L * (1 << 20) / 256;
@@ -62,20 +62,21 @@ public class LogAppendBenchmark {
   @Param({"ALWAYS", "NEVER"})
   public LogOptions.Sync sync;
 
-  private final ByteString payload = Pairs.value(new SplittableRandom(1));
+  private final ByteString payload = BenchmarkData.value(new SplittableRandom(1));
   private Path directory;
   private SegmentedLog log;
   private long sequence;
-  private long last = FOUNDING.index();
-  private long dropped = FOUNDING.index();
+  private long last = BOOTSTRAP_ENTRY.index();
+  private long dropped = BOOTSTRAP_ENTRY.index();
 
   @Setup
   public void open() throws IOException {
     directory = ScratchStore.newDirectory();
     LogOptions options = LogOptions.defaults(System::nanoTime).withSync(sync);
     DirectoryFiles files = DirectoryFiles.at(directory);
-    SegmentedLog.create(files, IDENTITY, options, new SnapshotMarker(FOUNDING, CONFIGURATION));
-    log = SegmentedLog.open(files, IDENTITY, options, FOUNDING::index).log();
+    SegmentedLog.create(
+        files, IDENTITY, options, new SnapshotMarker(BOOTSTRAP_ENTRY, CONFIGURATION));
+    log = SegmentedLog.open(files, IDENTITY, options, BOOTSTRAP_ENTRY::index).log();
   }
 
   @Benchmark

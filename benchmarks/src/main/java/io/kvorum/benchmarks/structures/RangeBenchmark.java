@@ -39,10 +39,10 @@ public class RangeBenchmark {
   private static final int KEYS = 1_000_000;
   private static final int CHANGED_KEYS = 10_000;
   private static final int CHANGES = 8;
-  private static final int LOADED_AT_ONCE = 1_000;
+  private static final int LOAD_BATCH_SIZE = 1_000;
   private static final int CHUNK_ROWS = 512;
   private static final long CHUNK_BYTES = 256 << 10;
-  private static final long HEAD = 0;
+  private static final long CURRENT_REVISION = 0;
 
   private final SplittableRandom random = new SplittableRandom(1);
   private ScratchStore scratch;
@@ -52,7 +52,7 @@ public class RangeBenchmark {
   public void load() throws IOException {
     scratch = ScratchStore.open();
     putAll(KEYS);
-    revisionBefore = scratch.store().head();
+    revisionBefore = scratch.store().currentRevision();
     for (int i = 0; i < CHANGES; i++) {
       putAll(CHANGED_KEYS);
     }
@@ -61,11 +61,11 @@ public class RangeBenchmark {
 
   private void putAll(int keys) {
     MvccStore store = scratch.store();
-    for (int from = 0; from < keys; from += LOADED_AT_ONCE) {
+    for (int from = 0; from < keys; from += LOAD_BATCH_SIZE) {
       ApplyBatch batch = store.newBatch();
-      for (int number = from; number < from + LOADED_AT_ONCE; number++) {
+      for (int number = from; number < from + LOAD_BATCH_SIZE; number++) {
         WriteTxn txn = batch.write();
-        var _ = txn.put(Pairs.key(number), Pairs.value(random), 0);
+        var _ = txn.put(BenchmarkData.key(number), BenchmarkData.value(random), 0);
         var _ = txn.end();
       }
       var _ = batch.commit(store.appliedIndex() + 1, 1);
@@ -74,31 +74,31 @@ public class RangeBenchmark {
 
   @Benchmark
   public RangeResult oneKey() {
-    ByteString key = Pairs.key(random.nextInt(KEYS));
-    return read(RangeQuery.all(KeyRange.single(key)), HEAD, 1);
+    ByteString key = BenchmarkData.key(random.nextInt(KEYS));
+    return read(RangeQuery.all(KeyRange.single(key)), CURRENT_REVISION, 1);
   }
 
   @Benchmark
   public RangeResult range500() {
-    return read(RangeQuery.all(within(KEYS, 500)), HEAD, 500);
+    return read(RangeQuery.all(randomRange(KEYS, 500)), CURRENT_REVISION, 500);
   }
 
   @Benchmark
   public RangeResult range10000() {
-    return read(RangeQuery.all(within(KEYS, 10_000)), HEAD, 10_000);
+    return read(RangeQuery.all(randomRange(KEYS, 10_000)), CURRENT_REVISION, 10_000);
   }
 
   /// Reads the first page of the keyspace, with the total count.
   @Benchmark
   public RangeResult first500OfAll() {
-    RangeResult page = read(RangeQuery.all(KeyRange.all()).withLimit(500), HEAD, 500);
+    RangeResult page = read(RangeQuery.all(KeyRange.all()).withLimit(500), CURRENT_REVISION, 500);
     check(KEYS, page.count());
     return page;
   }
 
   @Benchmark
   public RangeResult range500BeforeChanges() {
-    return read(RangeQuery.all(within(CHANGED_KEYS, 500)), revisionBefore, 500);
+    return read(RangeQuery.all(randomRange(CHANGED_KEYS, 500)), revisionBefore, 500);
   }
 
   /// Reads in chunks, as the server does for responses that are too large to buffer.
@@ -106,7 +106,8 @@ public class RangeBenchmark {
   public void cursor10000(Blackhole blackhole) {
     int rows = 0;
     try (ReadTxn txn = scratch.store().read()) {
-      RangeCursor cursor = txn.at(HEAD).cursor(RangeQuery.all(within(KEYS, 10_000)));
+      RangeCursor cursor =
+          txn.at(CURRENT_REVISION).cursor(RangeQuery.all(randomRange(KEYS, 10_000)));
       while (!cursor.isExhausted()) {
         var chunk = cursor.next(CHUNK_ROWS, CHUNK_BYTES);
         rows += chunk.size();
@@ -116,9 +117,9 @@ public class RangeBenchmark {
     check(10_000, rows);
   }
 
-  private KeyRange within(int keys, int rows) {
+  private KeyRange randomRange(int keys, int rows) {
     int from = random.nextInt(keys - rows + 1);
-    return KeyRange.of(Pairs.key(from), Pairs.key(from + rows));
+    return KeyRange.of(BenchmarkData.key(from), BenchmarkData.key(from + rows));
   }
 
   private RangeResult read(RangeQuery query, long revision, int rows) {

@@ -14,29 +14,29 @@ import java.util.List;
 /// A store in a temporary directory that is deleted on close. The first thread to write becomes the
 /// store's writer thread.
 record ScratchStore(Path directory, MvccStore store) implements AutoCloseable {
-  private static final List<Member> FOUNDERS = List.of(Member.newBuilder().setId(1).build());
+  private static final List<Member> INITIAL_MEMBERS = List.of(Member.newBuilder().setId(1).build());
 
   /// Creates an empty store.
   static ScratchStore open() throws IOException {
-    return in(newDirectory());
+    return openIn(newDirectory());
   }
 
   /// Creates a store for an applier, bootstrapped as a single-member cluster.
-  static ScratchStore founded() throws IOException {
+  static ScratchStore bootstrapped() throws IOException {
     Path directory = newDirectory();
-    try (MvccStore founding = in(directory).store()) {
-      ApplyBatch batch = founding.newBatch();
-      ClusterState.found(batch, FOUNDERS);
+    try (MvccStore initial = openIn(directory).store()) {
+      ApplyBatch batch = initial.newBatch();
+      ClusterState.bootstrap(batch, INITIAL_MEMBERS);
       var _ = batch.commit(0, 0);
     }
-    return in(directory);
+    return openIn(directory);
   }
 
   static Path newDirectory() throws IOException {
     return Files.createTempDirectory("kvorum-benchmark-");
   }
 
-  private static ScratchStore in(Path directory) {
+  private static ScratchStore openIn(Path directory) {
     return new ScratchStore(directory, MvccStore.open(directory, StoreOptions.defaults()));
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.watch.WatchCreate;
+import io.kvorum.mvcc.watch.CreateWatchRequest;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.mvcc.watch.WatchMessage;
@@ -45,7 +45,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class WatchMatchingBenchmark {
   private static final int STREAMS = 100;
   private static final int KEYS = 10_000;
-  private static final int KEYS_OF_A_PREFIX = 10;
+  private static final int KEYS_PER_PREFIX = 10;
   private static final long NEVER_COMPACTED = -1;
 
   /// How watchers are distributed over the keys.
@@ -70,45 +70,48 @@ public class WatchMatchingBenchmark {
   @Setup
   public void watch() throws IOException {
     scratch = ScratchStore.open();
-    Executor here = Runnable::run;
-    hub = new WatchHub(scratch.store(), WatchLimits.STANDARD, here, System::nanoTime);
+    Executor directExecutor = Runnable::run;
+    hub = new WatchHub(scratch.store(), WatchLimits.DEFAULT, directExecutor, System::nanoTime);
     List<WatchStream> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
-      streams.add(hub.open(sink, here));
+      streams.add(hub.open(sink, directExecutor));
     }
-    int watchers = watched == Watched.PREFIXES ? KEYS / KEYS_OF_A_PREFIX : KEYS;
+    int watchers = watched == Watched.PREFIXES ? KEYS / KEYS_PER_PREFIX : KEYS;
     for (int i = 0; i < watchers; i++) {
-      streams.get(i % STREAMS).create(watcherOf(range(i)));
+      streams.get(i % STREAMS).create(createRequest(range(i)));
     }
     SplittableRandom random = new SplittableRandom(1);
-    for (int number : Pairs.shuffled(watched == Watched.ONE_KEY ? 1 : KEYS)) {
-      changes.add(change(Pairs.key(number), random));
+    for (int number : BenchmarkData.shuffled(watched == Watched.ONE_KEY ? 1 : KEYS)) {
+      changes.add(change(BenchmarkData.key(number), random));
     }
   }
 
   private KeyRange range(int watcher) {
     return switch (watched) {
-      case ONE_KEY -> KeyRange.single(Pairs.key(0));
-      case SINGLE_KEYS -> KeyRange.single(Pairs.key(watcher));
+      case ONE_KEY -> KeyRange.single(BenchmarkData.key(0));
+      case SINGLE_KEYS -> KeyRange.single(BenchmarkData.key(watcher));
       case PREFIXES -> KeyRange.of(prefix(watcher), prefix(watcher + 1));
     };
   }
 
   private static ByteString prefix(int number) {
-    ByteString first = Pairs.key(number * KEYS_OF_A_PREFIX);
+    ByteString first = BenchmarkData.key(number * KEYS_PER_PREFIX);
     return first.substring(0, first.size() - 1);
   }
 
-  private static WatchCreate watcherOf(KeyRange range) {
-    return new WatchCreate(
-        new WatchCreate.WatcherId.Next(), range, new WatchCreate.Start.Now(), Set.of());
+  private static CreateWatchRequest createRequest(KeyRange range) {
+    return new CreateWatchRequest(
+        new CreateWatchRequest.WatcherId.Auto(),
+        range,
+        new CreateWatchRequest.Start.Now(),
+        Set.of());
   }
 
   private static Change change(ByteString key, SplittableRandom random) {
     return new Change(
         Change.Kind.PUT,
-        new KeyValue(key, Pairs.value(random), 2, 3, 2, 0),
-        Optional.of(new KeyValue(key, Pairs.value(random), 2, 2, 1, 0)));
+        new KeyValue(key, BenchmarkData.value(random), 2, 3, 2, 0),
+        Optional.of(new KeyValue(key, BenchmarkData.value(random), 2, 2, 1, 0)));
   }
 
   @Benchmark
@@ -139,8 +142,8 @@ public class WatchMatchingBenchmark {
 
     @Override
     public void send(WatchMessage message) {
-      if (message instanceof WatchMessage.Events told) {
-        events += told.events().size();
+      if (message instanceof WatchMessage.Events batch) {
+        events += batch.events().size();
       }
     }
   }

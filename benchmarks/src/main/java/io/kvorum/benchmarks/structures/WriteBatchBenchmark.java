@@ -48,8 +48,8 @@ public class WriteBatchBenchmark {
   @Setup
   public void open() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
-    keys = Arrays.stream(Pairs.shuffled(KEYS)).mapToObj(Pairs::key).toList();
-    values = keys.stream().map(_ -> Pairs.value(random)).toList();
+    keys = Arrays.stream(BenchmarkData.shuffled(KEYS)).mapToObj(BenchmarkData::key).toList();
+    values = keys.stream().map(_ -> BenchmarkData.value(random)).toList();
     scratch = ScratchStore.open();
     write(KEYS);
   }
@@ -60,18 +60,18 @@ public class WriteBatchBenchmark {
     for (int left = PUTS; left > 0; left -= batch) {
       write(batch);
     }
-    return scratch.store().head();
+    return scratch.store().currentRevision();
   }
 
   private void write(int puts) {
-    ApplyBatch writing = scratch.store().newBatch();
+    ApplyBatch applyBatch = scratch.store().newBatch();
     for (int i = 0; i < puts; i++) {
       int next = (int) (index++ % KEYS);
-      WriteTxn txn = writing.write();
+      WriteTxn txn = applyBatch.write();
       var _ = txn.put(keys.get(next), values.get(next), 0);
       var _ = txn.end();
     }
-    if (writing.commit(index, 1).size() != puts) {
+    if (applyBatch.commit(index, 1).size() != puts) {
       throw new IllegalStateException(
           "a batch of " + puts + " puts produced a different number of changes");
     }
@@ -80,7 +80,7 @@ public class WriteBatchBenchmark {
   @TearDown
   public void close() throws IOException {
     MvccStore store = scratch.store();
-    boolean isComplete = store.head() == 1 + index && store.liveKeys() == KEYS;
+    boolean isComplete = store.currentRevision() == 1 + index && store.liveKeys() == KEYS;
     scratch.close();
     if (!isComplete) {
       throw new IllegalStateException("the store contents do not match the puts");

@@ -9,13 +9,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LatencyProbeIT {
-  private static final Keys KEYS = Keys.of(50);
+  private static final BenchmarkKeys KEYS = BenchmarkKeys.of(50);
 
   @Test
   void probe_serverDies_countsEveryRequestAsFailed(@TempDir Path directory) throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory);
-        LatencyProbe probe = new LatencyProbe(server.endpoint(), Access.PLAIN, KEYS)) {
-      new BulkWriter("fill", server.endpoint(), new Values(256)).write(KEYS, KEYS.count(), 50);
+        LatencyProbe probe = new LatencyProbe(server.endpoint(), ConnectionSecurity.PLAIN, KEYS)) {
+      new BulkWriter("fill", server.endpoint(), new ValueGenerator(256))
+          .write(KEYS, KEYS.count(), 50);
       LatencyProbe.Result healthy = probe.run(20, Duration.ofMillis(200));
 
       server.kill();

@@ -13,11 +13,12 @@ import org.junit.jupiter.api.Test;
 /// Tests the load generator with stub workloads that send no requests, so the expected results are
 /// known.
 class LoadGeneratorIT {
-  private static final LoadPlan LONE =
-      LoadPlan.closed(List.of("127.0.0.1:1"), 1, 1).lasting(Duration.ZERO, Duration.ofSeconds(2));
+  private static final LoadPlan SINGLE_CLIENT =
+      LoadPlan.closedLoop(List.of("127.0.0.1:1"), 1, 1)
+          .withDurations(Duration.ZERO, Duration.ofSeconds(2));
 
   @Test
-  void fixedRate_onePause_isChargedToEveryOperationThatWaited() throws Exception {
+  void fixedRate_onePause_countsTowardEveryDelayedOperation() throws Exception {
     AtomicBoolean paused = new AtomicBoolean();
     Workload pausing =
         (connection, _, _) ->
@@ -27,12 +28,12 @@ class LoadGeneratorIT {
                   connection
                       .loop()
                       .schedule(
-                          () -> done.succeeded("nothing", 1), pauseMillis, TimeUnit.MILLISECONDS);
+                          () -> done.onSuccess("nothing", 1), pauseMillis, TimeUnit.MILLISECONDS);
             };
 
-    LoadResult result = run(LONE.at(100), pausing);
+    LoadResult result = run(SINGLE_CLIENT.withRate(100), pausing);
 
-    long waited = result.total().all().getCountBetweenValues(250_000_000L, Long.MAX_VALUE);
+    long waited = result.total().combined().getCountBetweenValues(250_000_000L, Long.MAX_VALUE);
     assertThat(waited).as("operations charged for the pause").isGreaterThan(1);
     assertThat(result.total().operations()).isLessThanOrEqualTo(201);
   }
@@ -41,7 +42,7 @@ class LoadGeneratorIT {
   void closedLoop_countsOperationsAndUnits() throws Exception {
     Workload units = (connection, _, _) -> done -> connection.loop().execute(ok(done));
 
-    LoadResult result = run(LONE, units);
+    LoadResult result = run(SINGLE_CLIENT, units);
 
     assertThat(result.total().operations()).isPositive();
     assertThat(result.total().units()).isEqualTo(7 * result.total().operations());
@@ -51,7 +52,7 @@ class LoadGeneratorIT {
 
   @Test
   void failures_areCountedByCode_andNotTimed() throws Exception {
-    LoadResult result = run(LONE, (_, _, _) -> done -> done.failed(Status.UNAVAILABLE));
+    LoadResult result = run(SINGLE_CLIENT, (_, _, _) -> done -> done.onFailure(Status.UNAVAILABLE));
 
     assertThat(result.total().operations()).isZero();
     assertThat(result.total().failures()).containsOnlyKeys("UNAVAILABLE");
@@ -61,7 +62,7 @@ class LoadGeneratorIT {
 
   @Test
   void namedServers_areMeasured() throws Exception {
-    LoadPlan plan = LONE.measuring(List.of(ProcessHandle.current().pid()));
+    LoadPlan plan = SINGLE_CLIENT.withServerPids(List.of(ProcessHandle.current().pid()));
 
     LoadResult result =
         run(plan, (connection, _, _) -> done -> connection.loop().execute(ok(done)));
@@ -71,12 +72,12 @@ class LoadGeneratorIT {
     assertThat(result.serverThreads()).isNotEqualTo(Map.of());
   }
 
-  private static Runnable ok(Completion done) {
-    return () -> done.succeeded("thing", 7);
+  private static Runnable ok(OperationCallback done) {
+    return () -> done.onSuccess("thing", 7);
   }
 
   private static LoadResult run(LoadPlan plan, Workload workload) throws Exception {
-    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       return generator.run(workload);
     }
   }

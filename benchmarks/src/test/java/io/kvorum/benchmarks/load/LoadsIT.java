@@ -2,7 +2,7 @@ package io.kvorum.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.benchmarks.load.RangeLoad.Shape;
+import io.kvorum.benchmarks.load.RangeWorkload.Shape;
 import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// response must parse.
 @Tag("slow")
 class LoadsIT {
-  private static final Keys KEYS = Keys.of(1_000);
-  private static final Values VALUES = new Values(256);
+  private static final BenchmarkKeys KEYS = BenchmarkKeys.of(1_000);
+  private static final ValueGenerator VALUES = new ValueGenerator(256);
 
   private static ServerProcess server;
 
@@ -37,30 +37,30 @@ class LoadsIT {
 
   static List<Arguments> loads() {
     return List.of(
-        Arguments.of("put", new PutLoad(KEYS, VALUES), 1),
-        Arguments.of("range", new RangeLoad(KEYS, Shape.KEY, 1, false), 1),
-        Arguments.of("range", new RangeLoad(KEYS, Shape.SPAN, 500, true), 500),
-        Arguments.of("page", new RangeLoad(KEYS, Shape.PAGE, 100, false), 1),
-        Arguments.of("range", new RangeLoad(KEYS, Shape.STREAM, 700, false), 700),
-        Arguments.of("txn-put", new TxnPutLoad(KEYS, VALUES, 10), 10),
-        Arguments.of("txn-write", new TxnMixedLoad(KEYS, VALUES, 0.5), 1),
-        Arguments.of("compare-and-put", new CompareAndPutLoad(KEYS, VALUES), 0),
-        Arguments.of("event", new FanOutLoad(KEYS, VALUES, 100, 7), 100),
-        Arguments.of("late watch", new LateWatchLoad(KEYS, 2, 1_000), 1_000),
-        Arguments.of("keep-alive", new KeepAliveLoad(Duration.ofMinutes(1)), 1),
-        Arguments.of("update", new KubernetesLoad(VALUES, 300, 100), 0));
+        Arguments.of("put", new PutWorkload(KEYS, VALUES), 1),
+        Arguments.of("range", new RangeWorkload(KEYS, Shape.KEY, 1, false), 1),
+        Arguments.of("range", new RangeWorkload(KEYS, Shape.SPAN, 500, true), 500),
+        Arguments.of("page", new RangeWorkload(KEYS, Shape.PAGE, 100, false), 1),
+        Arguments.of("range", new RangeWorkload(KEYS, Shape.STREAM, 700, false), 700),
+        Arguments.of("txn-put", new TxnPutWorkload(KEYS, VALUES, 10), 10),
+        Arguments.of("txn-write", new TxnMixedWorkload(KEYS, VALUES, 0.5), 1),
+        Arguments.of("compare-and-put", new CompareAndPutWorkload(KEYS, VALUES), 0),
+        Arguments.of("event", new FanOutWorkload(KEYS, VALUES, 100, 7), 100),
+        Arguments.of("late watch", new UnsyncedWatchWorkload(KEYS, 2, 1_000), 1_000),
+        Arguments.of("keep-alive", new KeepAliveWorkload(Duration.ofMinutes(1)), 1),
+        Arguments.of("update", new KubernetesWorkload(VALUES, 300, 100), 0));
   }
 
   /// @param units the minimum number of units per operation
   @ParameterizedTest
   @MethodSource("loads")
-  void load_runs_withoutAFailure(String kind, Workload load, int units) throws Exception {
+  void workload_runs_withoutFailures(String kind, Workload load, int units) throws Exception {
     LoadPlan plan =
-        LoadPlan.closed(List.of(server.endpoint()), 2, 4)
-            .lasting(Duration.ZERO, Duration.ofSeconds(1));
+        LoadPlan.closedLoop(List.of(server.endpoint()), 2, 4)
+            .withDurations(Duration.ZERO, Duration.ofSeconds(1));
 
     LoadResult result;
-    try (LoadGenerator generator = new LoadGenerator(plan, Progress.none())) {
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       result = generator.run(load);
     }
 

@@ -17,11 +17,11 @@ public interface ClientCredentials {
     }
     String[] parts = password.isEmpty() ? user.split(":", 2) : new String[] {user, password};
     String secret = parts.length == 2 ? parts[1] : readPassword(prompt, ExitCode.ERROR);
-    return builder -> builder.credentials(parts[0], secret).sendSecretsUnencrypted();
+    return builder -> builder.credentials(parts[0], secret).allowPlaintextCredentials();
   }
 
   static ClientCredentials ofToken(String token) {
-    return builder -> builder.token(token).sendSecretsUnencrypted();
+    return builder -> builder.token(token).allowPlaintextCredentials();
   }
 
   /// Reads a password from the terminal without echoing it.

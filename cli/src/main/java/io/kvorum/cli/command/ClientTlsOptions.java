@@ -33,7 +33,7 @@ public record ClientTlsOptions(
     Client.Builder builder =
         Client.builder(endpoints.stream().map(this::url).toArray(String[]::new));
     if (caFile != null) {
-      builder.trustedAuthorities(caFile);
+      builder.trustedCertificates(caFile);
     }
     if (certFile != null && keyFile != null) {
       builder.certificate(certFile, keyFile);
@@ -43,7 +43,7 @@ public record ClientTlsOptions(
 
   String url(String endpoint) {
     return required || caFile != null || certFile != null
-        ? Endpoint.preferringTls(endpoint)
+        ? Endpoint.withTlsScheme(endpoint)
         : endpoint;
   }
 }

@@ -151,7 +151,7 @@ public final class CommandContext implements AutoCloseable {
     int limit = options.maxResponseBytes > 0 ? options.maxResponseBytes : maxResponseBytes;
     try {
       Client client =
-          host.transport().apply(builder).callTimeout(timeout).maxAnswerBytes(limit).build();
+          host.transport().apply(builder).callTimeout(timeout).maxResponseBytes(limit).build();
       clients.add(client);
       return client;
     } catch (IllegalArgumentException e) {

@@ -143,7 +143,7 @@ final class GlobalOptions {
     if (verifyDomain) {
       builder.serverName(discoveryDomain);
     }
-    return skipTlsVerify ? builder.trustAnyServer() : builder;
+    return skipTlsVerify ? builder.insecureSkipVerify() : builder;
   }
 
   ClientCredentials credentials() {

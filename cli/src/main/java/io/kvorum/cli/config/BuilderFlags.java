@@ -17,12 +17,12 @@ import java.util.function.LongConsumer;
 /// defaults. A setter is called only if its flag is given. As in etcd, many flags also treat 0 as
 /// "use the default".
 final class BuilderFlags {
-  private final Settings settings;
+  private final FlagValues flagValues;
   private final List<Notice> notices;
   private final KvorumServerBuilder builder = KvorumServer.builder();
 
-  BuilderFlags(Settings settings, List<Notice> notices) {
-    this.settings = settings;
+  BuilderFlags(FlagValues flagValues, List<Notice> notices) {
+    this.flagValues = flagValues;
     this.notices = notices;
   }
 
@@ -32,11 +32,11 @@ final class BuilderFlags {
   KvorumServerBuilder build(Optional<String> defaultHost) throws Refusal {
     builder.featureGates(featureGates());
     member();
-    TlsRules.apply(settings, builder, notices);
-    UrlRules.apply(settings, builder, defaultHost, notices);
-    DiscoveryRules.apply(settings, builder);
-    LoginRules.apply(settings, builder, notices);
-    CompactionRules.apply(settings, builder);
+    TlsConfigParser.apply(flagValues, builder, notices);
+    UrlConfigParser.apply(flagValues, builder, defaultHost, notices);
+    DiscoveryConfigParser.apply(flagValues, builder);
+    AuthConfigParser.apply(flagValues, builder, notices);
+    CompactionConfigParser.apply(flagValues, builder);
     network();
     consensus();
     storage();
@@ -46,64 +46,65 @@ final class BuilderFlags {
   }
 
   private void member() throws Refusal {
-    String name = settings.text("name");
-    if (!settings.isGiven("name")) {
+    String name = flagValues.getString("name");
+    if (!flagValues.isSet("name")) {
       notices.add(
           Notice.warn(
               "it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple members have the same default name",
               Notice.field("name", name)));
     }
-    given("name", settings::text, builder::name);
-    Optional<Path> dataDir = settings.file("data-dir");
-    builder.dataDir(dataDir.isPresent() ? dataDir.get() : Settings.path("name", name + ".etcd"));
-    settings.file("wal-dir").ifPresent(builder::walDir);
-    given("kvorum-etcd-version", settings::text, builder::etcdVersion);
+    given("name", flagValues::getString, builder::name);
+    Optional<Path> dataDir = flagValues.getPath("data-dir");
+    builder.dataDir(
+        dataDir.isPresent() ? dataDir.get() : FlagValues.toPath("name", name + ".etcd"));
+    flagValues.getPath("wal-dir").ifPresent(builder::walDir);
+    given("kvorum-etcd-version", flagValues::getString, builder::etcdVersion);
   }
 
   private void network() {
-    given("socket-reuse-port", settings::isOn, builder::socketReusePort);
-    given("enable-grpc-gateway", settings::isOn, builder::grpcGateway);
-    given("cors", settings::list, builder::cors);
-    given("host-whitelist", settings::list, builder::hostWhitelist);
-    given("grpc-keepalive-min-time", settings::duration, builder::grpcKeepAliveMinTime);
-    given("grpc-keepalive-interval", settings::duration, builder::grpcKeepAliveInterval);
-    given("grpc-keepalive-timeout", settings::duration, builder::grpcKeepAliveTimeout);
+    given("socket-reuse-port", flagValues::getBoolean, builder::socketReusePort);
+    given("enable-grpc-gateway", flagValues::getBoolean, builder::grpcGateway);
+    given("cors", flagValues::getList, builder::cors);
+    given("host-whitelist", flagValues::getList, builder::hostWhitelist);
+    given("grpc-keepalive-min-time", flagValues::getDuration, builder::grpcKeepAliveMinTime);
+    given("grpc-keepalive-interval", flagValues::getDuration, builder::grpcKeepAliveInterval);
+    given("grpc-keepalive-timeout", flagValues::getDuration, builder::grpcKeepAliveTimeout);
   }
 
   private void consensus() {
-    given("initial-cluster-token", settings::text, builder::initialClusterToken);
-    builder.existingCluster(settings.text("initial-cluster-state").equals("existing"));
-    given("force-new-cluster", settings::isOn, builder::forceNewCluster);
-    given("heartbeat-interval", settings::millis, builder::heartbeatInterval);
-    given("election-timeout", settings::millis, builder::electionTimeout);
-    given("pre-vote", settings::isOn, builder::preVote);
-    given("strict-reconfig-check", settings::isOn, builder::strictReconfigCheck);
-    given("max-learners", settings::smallNumber, builder::maxLearners);
+    given("initial-cluster-token", flagValues::getString, builder::initialClusterToken);
+    builder.existingCluster(flagValues.getString("initial-cluster-state").equals("existing"));
+    given("force-new-cluster", flagValues::getBoolean, builder::forceNewCluster);
+    given("heartbeat-interval", flagValues::getMillis, builder::heartbeatInterval);
+    given("election-timeout", flagValues::getMillis, builder::electionTimeout);
+    given("pre-vote", flagValues::getBoolean, builder::preVote);
+    given("strict-reconfig-check", flagValues::getBoolean, builder::strictReconfigCheck);
+    given("max-learners", flagValues::getInt, builder::maxLearners);
   }
 
   private void storage() throws Refusal {
     nonZero("quota-backend-bytes", builder::quotaBackendBytes);
     nonZero("snapshot-count", builder::snapshotCount);
     nonZero("snapshot-catchup-entries", builder::snapshotCatchUpEntries);
-    given("unsafe-no-fsync", settings::isOn, builder::unsafeNoFsync);
-    given("corrupt-check-time", settings::duration, builder::corruptCheckTime);
-    given("compact-hash-check-time", settings::duration, builder::compactHashCheckTime);
+    given("unsafe-no-fsync", flagValues::getBoolean, builder::unsafeNoFsync);
+    given("corrupt-check-time", flagValues::getDuration, builder::corruptCheckTime);
+    given("compact-hash-check-time", flagValues::getDuration, builder::compactHashCheckTime);
 
     // The schedule is validated even if there is no directory, and therefore no backup.
-    Optional<Path> directory = settings.file("snapshot-dir");
+    Optional<Path> directory = flagValues.getPath("snapshot-dir");
     BackupOptions backups =
         new BackupOptions(
             directory.orElse(Path.of("")),
-            settings.duration("snapshot-interval"),
-            settings.smallNumber("snapshot-keep"));
+            flagValues.getDuration("snapshot-interval"),
+            flagValues.getInt("snapshot-keep"));
     if (directory.isPresent()) {
       builder.backups(backups);
     }
   }
 
   private void limits() {
-    given("max-request-bytes", settings::smallNumber, builder::maxRequestBytes);
-    given("max-txn-ops", settings::smallNumber, builder::maxTxnOps);
+    given("max-request-bytes", flagValues::getInt, builder::maxRequestBytes);
+    given("max-txn-ops", flagValues::getInt, builder::maxTxnOps);
     nonZero("max-concurrent-streams", builder::maxConcurrentStreams);
     nonZero(
         "kvorum-max-connections",
@@ -111,37 +112,39 @@ final class BuilderFlags {
     nonZero("kvorum-storage-memory-bytes", builder::storageMemoryBytes);
     nonZero("kvorum-read-memory-bytes", builder::readMemoryBytes);
     nonZero("kvorum-network-memory-bytes", builder::networkMemoryBytes);
-    if (!settings.duration("watch-progress-notify-interval").isZero()) {
+    if (!flagValues.getDuration("watch-progress-notify-interval").isZero()) {
       given(
           "watch-progress-notify-interval",
-          settings::duration,
+          flagValues::getDuration,
           builder::watchProgressNotifyInterval);
     }
   }
 
   private void observability() throws Refusal {
-    switch (settings.text("metrics")) {
+    switch (flagValues.getString("metrics")) {
       case "basic", "" -> {}
       case "extensive" -> builder.extensiveMetrics(true);
       case String other -> throw Refusal.invalid("unknown metrics detail \"" + other + "\"");
     }
     given(
-        "warning-unary-request-duration", settings::duration, builder::warningUnaryRequestDuration);
-    given("warning-apply-duration", settings::duration, builder::warningApplyDuration);
-    if (settings.isOn("enable-distributed-tracing")) {
+        "warning-unary-request-duration",
+        flagValues::getDuration,
+        builder::warningUnaryRequestDuration);
+    given("warning-apply-duration", flagValues::getDuration, builder::warningApplyDuration);
+    if (flagValues.getBoolean("enable-distributed-tracing")) {
       builder.tracing(
           new TracingOptions(
-              settings.text("distributed-tracing-address"),
-              settings.text("distributed-tracing-service-name"),
-              settings.text("distributed-tracing-instance-id"),
-              settings.smallNumber("distributed-tracing-sampling-rate")));
+              flagValues.getString("distributed-tracing-address"),
+              flagValues.getString("distributed-tracing-service-name"),
+              flagValues.getString("distributed-tracing-instance-id"),
+              flagValues.getInt("distributed-tracing-sampling-rate")));
     }
   }
 
   /// Parses `--feature-gates`, such as `Name=true,Other=false`.
   private Map<String, Boolean> featureGates() throws Refusal {
     Map<String, Boolean> gates = new TreeMap<>();
-    for (String gate : settings.list("feature-gates")) {
+    for (String gate : flagValues.getList("feature-gates")) {
       String[] parts = gate.split("\\s*=\\s*", 2);
       if (parts.length < 2) {
         throw Refusal.invalid("missing bool value for " + gate);
@@ -153,14 +156,14 @@ final class BuilderFlags {
   }
 
   private <T> void given(String flag, Function<String, T> read, Consumer<T> setter) {
-    if (settings.isGiven(flag)) {
+    if (flagValues.isSet(flag)) {
       setter.accept(read.apply(flag));
     }
   }
 
   private void nonZero(String flag, LongConsumer setter) {
-    if (settings.isGiven(flag) && settings.number(flag) != 0) {
-      setter.accept(settings.number(flag));
+    if (flagValues.isSet(flag) && flagValues.getLong(flag) != 0) {
+      setter.accept(flagValues.getLong(flag));
     }
   }
 }

@@ -20,8 +20,8 @@ public sealed interface CommandLine {
 
   /// The configuration is invalid: log `notices` and then `reason` using `logging`, and exit with
   /// code 1.
-  record Refuse(LogConfig logging, List<Notice> notices, Notice reason) implements CommandLine {
-    public Refuse {
+  record Fail(LogConfig logging, List<Notice> notices, Notice reason) implements CommandLine {
+    public Fail {
       notices = List.copyOf(notices);
     }
   }

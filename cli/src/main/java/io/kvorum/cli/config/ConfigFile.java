@@ -74,7 +74,7 @@ final class ConfigFile {
           Map.of("username", "discovery-user", "password", "discovery-password"));
 
   private final FlagTable table;
-  private final NavigableMap<String, String> texts = new TreeMap<>();
+  private final NavigableMap<String, String> values = new TreeMap<>();
 
   private ConfigFile(FlagTable table) {
     this.table = table;
@@ -85,44 +85,44 @@ final class ConfigFile {
     if (load(path) instanceof Map<?, ?> map) {
       file.addAll(map, key -> key.equals(FLAG_ONLY) ? Optional.empty() : table.find(key));
     }
-    return file.texts;
+    return file.values;
   }
 
   private static Object load(Path path) throws Refusal {
     try {
       if (Files.size(path) > MAX_BYTES) {
-        throw unreadable(path, "larger than 1 MiB");
+        throw loadError(path, "larger than 1 MiB");
       }
       String text = Files.readString(path, StandardCharsets.UTF_8);
       Object tree = new Load(LoadSettings.builder().build()).loadFromString(text);
       if (tree != null && !(tree instanceof Map<?, ?>)) {
-        throw unreadable(path, "not a map of settings");
+        throw loadError(path, "not a map of settings");
       }
       return tree == null ? Map.of() : tree;
     } catch (IOException | YamlEngineException e) {
-      throw unreadable(path, ErrorMessages.of(e).lines().findFirst().orElse("unreadable"));
+      throw loadError(path, ErrorMessages.of(e).lines().findFirst().orElse("unreadable"));
     }
   }
 
-  private static Refusal unreadable(Path path, String error) {
-    return Refusal.because(
+  private static Refusal loadError(Path path, String error) {
+    return Refusal.of(
         Notice.fatal(
             "failed to load the configuration file",
             Notice.field("path", path.toString()),
             Notice.field("error", error)));
   }
 
-  /// @param flagOf resolves a key to its flag, if any
-  private void addAll(Map<?, ?> map, Function<String, Optional<Flag>> flagOf) throws Refusal {
+  /// @param flagLookup resolves a key to its flag, if any
+  private void addAll(Map<?, ?> map, Function<String, Optional<Flag>> flagLookup) throws Refusal {
     for (Map.Entry<?, ?> entry : map.entrySet()) {
       String key = String.valueOf(entry.getKey()).toLowerCase(Locale.ROOT);
       if (entry.getValue() instanceof Map<?, ?> nested) {
         addNested(key, nested);
         continue;
       }
-      Optional<Flag> flag = flagOf.apply(key);
+      Optional<Flag> flag = flagLookup.apply(key);
       if (flag.isPresent() && entry.getValue() != null) {
-        texts.put(flag.get().name(), text(flag.get(), entry.getValue()));
+        values.put(flag.get().name(), toFlagValue(flag.get(), entry.getValue()));
       }
     }
   }
@@ -134,7 +134,7 @@ final class ConfigFile {
     }
   }
 
-  private static String text(Flag flag, Object value) throws Refusal {
+  private static String toFlagValue(Flag flag, Object value) throws Refusal {
     String text =
         switch (value) {
           case List<?> list -> String.join(",", list.stream().map(String::valueOf).toList());
@@ -142,13 +142,13 @@ final class ConfigFile {
               GoDuration.format(Duration.ofNanos(number.longValue()));
           default -> String.valueOf(value);
         };
-    boolean wordedDuration = flag.kind() == Flag.Kind.DURATION && !(value instanceof Number);
-    Optional<String> problem =
-        wordedDuration
+    boolean isNonNumericDuration = flag.kind() == Flag.Kind.DURATION && !(value instanceof Number);
+    Optional<String> error =
+        isNonNumericDuration
             ? Optional.of("durations must be given as integer nanoseconds")
-            : GoFlagSyntax.problemWith(flag, text);
-    if (problem.isPresent()) {
-      throw Refusal.invalid("config file: " + flag.name() + ": " + problem.get());
+            : GoFlagParser.validate(flag, text);
+    if (error.isPresent()) {
+      throw Refusal.invalid("config file: " + flag.name() + ": " + error.get());
     }
     return text;
   }

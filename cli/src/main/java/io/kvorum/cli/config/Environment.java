@@ -21,12 +21,12 @@ final class Environment {
       Map<String, String> fromCommandLine,
       List<Notice> notices)
       throws Refusal {
-    NavigableMap<String, String> rest = new TreeMap<>(variables);
-    NavigableMap<String, String> texts = new TreeMap<>();
+    NavigableMap<String, String> remaining = new TreeMap<>(variables);
+    NavigableMap<String, String> values = new TreeMap<>();
     for (Flag flag : table.all()) {
       String variable = flag.environmentName();
-      String text = rest.remove(variable);
-      if (text == null || text.isEmpty()) {
+      String value = remaining.remove(variable);
+      if (value == null || value.isEmpty()) {
         continue;
       }
       if (flag.name().equals("version")) {
@@ -34,35 +34,35 @@ final class Environment {
         continue;
       }
       if (fromCommandLine.containsKey(flag.name())) {
-        throw Refusal.because(
+        throw Refusal.of(
             Notice.fatal(
                 "conflicting environment variable is shadowed by corresponding command-line flag"
                     + " (either unset environment variable or disable flag))",
                 Notice.field("environment-variable", variable)));
       }
-      texts.put(flag.name(), checked(flag, variable, text));
+      values.put(flag.name(), validate(flag, variable, value));
       notices.add(
           Notice.info(
               "recognized and used environment variable",
               Notice.field("variable-name", variable),
-              Notice.field("variable-value", flag.isSecret() ? "***" : text)));
+              Notice.field("variable-value", flag.isSecret() ? "***" : value)));
     }
-    rest.keySet().stream()
+    remaining.keySet().stream()
         .filter(name -> name.startsWith(PREFIX))
         .forEach(name -> notices.add(unrecognized(name)));
-    return texts;
+    return values;
   }
 
-  private static String checked(Flag flag, String variable, String text) throws Refusal {
-    Optional<String> problem = GoFlagSyntax.problemWith(flag, text);
-    if (problem.isPresent()) {
-      throw Refusal.because(
+  private static String validate(Flag flag, String variable, String value) throws Refusal {
+    Optional<String> error = GoFlagParser.validate(flag, value);
+    if (error.isPresent()) {
+      throw Refusal.of(
           Notice.fatal(
               "failed to set flag from environment",
               Notice.field("environment-variable", variable),
-              Notice.field("error", problem.get())));
+              Notice.field("error", error.get())));
     }
-    return text;
+    return value;
   }
 
   private static Notice unrecognized(String variable) {

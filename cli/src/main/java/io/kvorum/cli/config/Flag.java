@@ -8,11 +8,11 @@ import java.util.Optional;
 
 /// A flag definition from the [FlagTable].
 ///
-/// @param initial the default value, as a string
+/// @param defaultValue the default value, as a string
 /// @param choices the allowed values; if empty, any value of the flag's type is allowed
 /// @param help the description, with command-line literals in backticks
 record Flag(
-    String name, Kind kind, String initial, List<String> choices, String help, Policy policy) {
+    String name, Kind kind, String defaultValue, List<String> choices, String help, Policy policy) {
 
   /// A flag's value type. Validation follows Go's `flag` package, so the server accepts exactly the
   /// values that etcd does.
@@ -31,7 +31,7 @@ record Flag(
         BigInteger.ONE.shiftLeft(32).subtract(BigInteger.ONE);
 
     /// Returns Go's error message if `text` is not a valid value of this type.
-    Optional<String> problemWith(String text) {
+    Optional<String> validate(String text) {
       return switch (this) {
         case TEXT -> Optional.empty();
         case BOOL -> parseBool(text).isPresent() ? Optional.empty() : Optional.of("parse error");
@@ -40,7 +40,7 @@ record Flag(
         case UINT32 -> parseInteger(text, BigInteger.ZERO, MAX_UINT32);
         case DURATION ->
             GoDuration.parse(text).isPresent() ? Optional.empty() : Optional.of("parse error");
-        case URLS -> ListenUrl.problemWith(text);
+        case URLS -> ListenUrl.validateList(text);
       };
     }
 
@@ -56,12 +56,12 @@ record Flag(
       };
     }
 
-    private static Optional<String> parseInteger(String text, BigInteger least, BigInteger most) {
+    private static Optional<String> parseInteger(String text, BigInteger min, BigInteger max) {
       Optional<BigInteger> value = integer(text);
       if (value.isEmpty()) {
         return Optional.of("parse error");
       }
-      boolean fits = value.get().compareTo(least) >= 0 && value.get().compareTo(most) <= 0;
+      boolean fits = value.get().compareTo(min) >= 0 && value.get().compareTo(max) <= 0;
       return fits ? Optional.empty() : Optional.of("value out of range");
     }
 
@@ -75,8 +75,8 @@ record Flag(
         if (bare.startsWith("-") || bare.startsWith("+")) {
           return Optional.empty();
         }
-        BigInteger size = new BigInteger(bare.replace("_", ""), radix);
-        return Optional.of(text.startsWith("-") ? size.negate() : size);
+        BigInteger magnitude = new BigInteger(bare.replace("_", ""), radix);
+        return Optional.of(text.startsWith("-") ? magnitude.negate() : magnitude);
       } catch (NumberFormatException e) {
         return Optional.empty();
       }
@@ -109,18 +109,18 @@ record Flag(
     /// The value takes effect.
     record Effective() implements Policy {}
 
-    /// The flag is accepted but ignored. A non-default value logs a warning that includes `why`.
-    record Ignored(String why) implements Policy {}
+    /// The flag is accepted but ignored. A non-default value logs a warning that includes `reason`.
+    record Ignored(String reason) implements Policy {}
 
     /// The flag is unsupported. A non-default value fails startup with an error that includes
-    /// `why`.
-    record Refused(String why) implements Policy {}
+    /// `reason`.
+    record Unsupported(String reason) implements Policy {}
 
     /// A deprecated alias for the flag `name`. Accepted with a warning.
     record RenamedTo(String name) implements Policy {}
 
     /// A deprecated flag that has been replaced by a feature gate. Accepted with a warning.
-    record NowGate(String gate) implements Policy {}
+    record ReplacedByGate(String gate) implements Policy {}
   }
 
   Flag {

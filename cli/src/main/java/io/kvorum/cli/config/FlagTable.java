@@ -13,7 +13,7 @@ import java.util.SequencedMap;
 /// etcd had. The help of the server and the tables of spec/operations.md §1 are made from this
 /// list.
 ///
-/// [Settings] does what the last column says, and [BuilderFlags] decides what the values mean.
+/// [FlagValues] does what the last column says, and [BuilderFlags] decides what the values mean.
 final class FlagTable {
   /// One row per flag, grouped under section headings. Flags that differ only in name share a row.
   /// The columns are:
@@ -195,7 +195,7 @@ final class FlagTable {
       cluster-active-size cluster-remove-delay cluster-sync-interval config debug enable-v2 force max-result-buffer max-retry-attempts peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv | bool | false | | no effect: it belongs to old releases
       """;
 
-  private static final String GATE = "feature-gates=";
+  private static final String GATE_PREFIX = "feature-gates=";
 
   static final FlagTable SERVER = new FlagTable();
 
@@ -219,7 +219,7 @@ final class FlagTable {
   private Flag flag(String name, String[] cells) {
     String second = cells[1].strip();
     if (cells.length == 2) {
-      return oldName(name, second);
+      return deprecatedAlias(name, second);
     }
     boolean isChoice = second.contains("/");
     return new Flag(
@@ -235,19 +235,24 @@ final class FlagTable {
     String[] parts = text.split(": ", 2);
     return switch (parts[0]) {
       case "no effect" -> new Policy.Ignored(parts[1]);
-      case "refused" -> new Policy.Refused(parts[1]);
+      case "refused" -> new Policy.Unsupported(parts[1]);
       default -> throw new IllegalStateException("unknown flag policy: " + text);
     };
   }
 
-  private Flag oldName(String name, String successor) {
-    if (successor.startsWith(GATE)) {
-      Policy gate = new Policy.NowGate(successor.substring(GATE.length()));
+  private Flag deprecatedAlias(String name, String replacement) {
+    if (replacement.startsWith(GATE_PREFIX)) {
+      Policy gate = new Policy.ReplacedByGate(replacement.substring(GATE_PREFIX.length()));
       return new Flag(name, Flag.Kind.BOOL, "false", List.of(), "", gate);
     }
-    Flag now = find(successor).orElseThrow();
+    Flag target = find(replacement).orElseThrow();
     return new Flag(
-        name, now.kind(), now.initial(), now.choices(), "", new Policy.RenamedTo(successor));
+        name,
+        target.kind(),
+        target.defaultValue(),
+        target.choices(),
+        "",
+        new Policy.RenamedTo(replacement));
   }
 
   private void add(String section, Flag flag) {

@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 /// Parses and formats durations in Go's syntax: `1h30m`, `300ms`, `1.5s`, `0`. Flags use this
 /// format, and tools expect it in logs.
 public final class GoDuration {
-  private static final Pattern WHOLE = Pattern.compile("[+-]?([0-9]*\\.?[0-9]*[a-zµμ]+)+");
-  private static final Pattern PART =
+  private static final Pattern DURATION = Pattern.compile("[+-]?([0-9]*\\.?[0-9]*[a-zµμ]+)+");
+  private static final Pattern COMPONENT =
       Pattern.compile("(?=\\.?[0-9])([0-9]*)\\.?([0-9]*)(ns|us|µs|μs|ms|s|m|h)");
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
@@ -22,29 +22,29 @@ public final class GoDuration {
     if (text.equals("0") || text.equals("+0") || text.equals("-0")) {
       return Optional.of(Duration.ZERO);
     }
-    if (!WHOLE.matcher(text).matches()) {
+    if (!DURATION.matcher(text).matches()) {
       return Optional.empty();
     }
     boolean signed = text.startsWith("-") || text.startsWith("+");
     try {
-      long nanos = sumOfParts(signed ? text.substring(1) : text);
+      long nanos = parseNanos(signed ? text.substring(1) : text);
       return Optional.of(Duration.ofNanos(text.startsWith("-") ? -nanos : nanos));
     } catch (NumberFormatException | ArithmeticException e) {
       return Optional.empty();
     }
   }
 
-  private static long sumOfParts(String text) {
-    Matcher part = PART.matcher(text);
+  private static long parseNanos(String text) {
+    Matcher matcher = COMPONENT.matcher(text);
     long sum = 0;
-    while (part.lookingAt()) {
-      long unit = nanosPer(part.group(3));
-      long whole = part.group(1).isEmpty() ? 0 : Long.parseLong(part.group(1));
+    while (matcher.lookingAt()) {
+      long unit = nanosPer(matcher.group(3));
+      long whole = matcher.group(1).isEmpty() ? 0 : Long.parseLong(matcher.group(1));
       sum = Math.addExact(sum, Math.multiplyExact(whole, unit));
-      sum = Math.addExact(sum, fraction(part.group(2), unit));
-      part.region(part.end(), text.length());
+      sum = Math.addExact(sum, fraction(matcher.group(2), unit));
+      matcher.region(matcher.end(), text.length());
     }
-    if (part.regionStart() < text.length()) {
+    if (matcher.regionStart() < text.length()) {
       throw new NumberFormatException(text);
     }
     return sum;
@@ -75,22 +75,22 @@ public final class GoDuration {
       return "0s";
     }
     String sign = duration.isNegative() ? "-" : "";
-    Duration size = duration.abs();
-    if (size.compareTo(Duration.ofSeconds(1)) < 0) {
-      return sign + belowOneSecond(size.toNanos());
+    Duration magnitude = duration.abs();
+    if (magnitude.compareTo(Duration.ofSeconds(1)) < 0) {
+      return sign + formatSubsecond(magnitude.toNanos());
     }
     StringBuilder text = new StringBuilder(sign);
-    if (size.toHours() > 0) {
-      text.append(size.toHours()).append('h');
+    if (magnitude.toHours() > 0) {
+      text.append(magnitude.toHours()).append('h');
     }
-    if (size.toMinutes() > 0) {
-      text.append(size.toMinutesPart()).append('m');
+    if (magnitude.toMinutes() > 0) {
+      text.append(magnitude.toMinutesPart()).append('m');
     }
-    long nanos = size.toSecondsPart() * NANOS_PER_SECOND + size.toNanosPart();
+    long nanos = magnitude.toSecondsPart() * NANOS_PER_SECOND + magnitude.toNanosPart();
     return text.append(decimal(nanos, NANOS_PER_SECOND)).append('s').toString();
   }
 
-  private static String belowOneSecond(long nanos) {
+  private static String formatSubsecond(long nanos) {
     if (nanos >= 1_000_000) {
       return decimal(nanos, 1_000_000) + "ms";
     }

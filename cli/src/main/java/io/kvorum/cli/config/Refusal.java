@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
 /// Thrown for an invalid configuration. Never escapes this package: `ServerFlags` converts it to a
-/// [CommandLine.Refuse].
+/// [CommandLine.Fail].
 final class Refusal extends Exception {
   private final Notice notice;
 
@@ -16,7 +16,7 @@ final class Refusal extends Exception {
     return new Refusal(Notice.invalidFlags(error));
   }
 
-  static Refusal because(Notice notice) {
+  static Refusal of(Notice notice) {
     return new Refusal(notice);
   }
 

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /// Renders the `--help` and `--version` output.
 final class Usage {
-  static final String LINE =
+  static final String SYNOPSIS =
       """
       Usage:
 
@@ -43,21 +43,21 @@ final class Usage {
 
   /// Deprecated aliases get a single line that points to their replacement.
   private static void append(StringBuilder text, Flag flag) {
-    String fate =
+    String note =
         switch (flag.policy()) {
           case Flag.Policy.Effective effective -> "";
-          case Flag.Policy.Ignored(var why) -> "No effect: " + why + ".";
-          case Flag.Policy.Refused(var why) -> "Refused: " + why + ".";
+          case Flag.Policy.Ignored(var reason) -> "No effect: " + reason + ".";
+          case Flag.Policy.Unsupported(var reason) -> "Refused: " + reason + ".";
           case Flag.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";
-          case Flag.Policy.NowGate(var gate) ->
+          case Flag.Policy.ReplacedByGate(var gate) ->
               "Deprecated: use --feature-gates=" + gate + "=true.";
         };
     text.append("  --").append(flag.name());
     if (!flag.help().isEmpty()) {
-      text.append(" '").append(flag.initial()).append("'\n   ");
+      text.append(" '").append(flag.defaultValue()).append("'\n   ");
       text.append(' ').append(flag.help().replace("`", ""));
     }
-    text.append(fate.isEmpty() ? "" : " ").append(fate).append('\n');
+    text.append(note.isEmpty() ? "" : " ").append(note).append('\n');
   }
 
   /// Returns four lines, the first of which is parsed by tools.

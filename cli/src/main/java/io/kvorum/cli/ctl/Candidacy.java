@@ -8,8 +8,8 @@ import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
 import io.kvorum.client.KeyRange;
-import io.kvorum.client.coordination.Hold;
-import io.kvorum.client.coordination.LostException;
+import io.kvorum.client.coordination.LockHandle;
+import io.kvorum.client.coordination.LockLostException;
 import io.kvorum.client.coordination.Session;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.time.Duration;
@@ -21,7 +21,10 @@ import java.util.function.Consumer;
 /// @param key the winning key, read after it won
 /// @param interrupted completes on SIGINT or SIGTERM
 record Candidacy(
-    CommandContext context, Hold handle, RangeResponse key, CompletableFuture<Void> interrupted) {
+    CommandContext context,
+    LockHandle handle,
+    RangeResponse key,
+    CompletableFuture<Void> interrupted) {
   static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
 
   /// Opens a session, waits until it wins `name`, runs `action`, and releases the session.
@@ -34,15 +37,15 @@ record Candidacy(
     Client client = context.clientWithoutTimeout();
     try (Session session = await(Session.open(client, ttl))) {
       CompletableFuture<Void> interrupted = context.host().trapSignals().get();
-      CompletableFuture<Hold> won = session.campaign(name, value);
+      CompletableFuture<LockHandle> won = session.campaign(name, value);
       await(CompletableFuture.anyOf(interrupted, won));
       if (interrupted.isDone()) {
         throw new CommandException("interrupted while waiting");
       }
-      Hold handle = await(won);
+      LockHandle handle = await(won);
       RangeResponse key = await(client.kv().get(Get.of(KeyRange.key(handle.key()))));
       action.accept(new Candidacy(context, handle, key, interrupted));
-    } catch (LostException _) {
+    } catch (LockLostException _) {
       throw sessionExpired();
     }
   }

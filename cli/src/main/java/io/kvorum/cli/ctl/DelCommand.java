@@ -53,6 +53,6 @@ final class DelCommand implements Callable<Integer> {
               .formatted(quote(key), quote(end), RANGE_DELAY.toSeconds()));
       Thread.sleep(RANGE_DELAY);
     }
-    return prevKv ? delete.withPrevious() : delete;
+    return prevKv ? delete.withPrevKv() : delete;
   }
 }

@@ -5,7 +5,7 @@ import static io.kvorum.cli.command.Rpcs.await;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.coordination.Observation;
+import io.kvorum.client.coordination.LeaderObserver;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -45,9 +45,9 @@ final class ElectCommand implements Runnable {
   }
 
   private void observe() {
-    Observation observation = new Observation(context.clientWithoutTimeout(), name);
+    LeaderObserver leaderObserver = new LeaderObserver(context.clientWithoutTimeout(), name);
     CompletableFuture<Void> interrupted = context.host().trapSignals().get();
-    while (await(CompletableFuture.anyOf(interrupted, observation.next()))
+    while (await(CompletableFuture.anyOf(interrupted, leaderObserver.next()))
         instanceof RangeResponse leader) {
       if (leader.getKvsCount() > 0) {
         context.printer().print(leader.toBuilder().clearCount().build()); // as etcdctl does

@@ -111,7 +111,7 @@ final class GetCommand implements Runnable {
       throw CommandException.badArguments("--print-value-only requires --write-out=simple");
     }
     Kv kv = context.client().kv();
-    RangeResponse response = await(stream ? kv.getInPieces(get) : kv.get(get));
+    RangeResponse response = await(stream ? kv.getStreamed(get) : kv.get(get));
     if (valuesOnly) {
       context.printer().printValues(response);
     } else {

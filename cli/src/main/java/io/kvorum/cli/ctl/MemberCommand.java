@@ -27,7 +27,7 @@ record MemberCommand(CommandContext context) {
 
   @Command(description = "List the members.")
   void list(@Mixin ConsistencyOption consistency) {
-    context.print(consistency.isSerializable() ? members().listLocally() : members().list());
+    context.print(consistency.isSerializable() ? members().listSerializable() : members().list());
   }
 
   @Command(description = "Add a member and print the settings to start it with.")

@@ -48,9 +48,9 @@ final class WatchOptions {
       spec = spec.from(revision);
     }
     if (prevKv) {
-      spec = spec.withPrevious();
+      spec = spec.withPrevKv();
     }
-    return new Subscription(progressNotify ? spec.withProgress() : spec, command);
+    return new Subscription(progressNotify ? spec.withProgressNotify() : spec, command);
   }
 
   private static List<String> orFromEnvironment(

@@ -27,17 +27,17 @@ record LogLine(
     String caller,
     String message,
     List<Field> fields) {
-  private static final DateTimeFormatter TIME =
+  private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSX", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
   /// Messages and fields can quote client input, so their length must be bounded.
-  private static final int MAX_TEXT_CHARS = 2 << 10;
+  private static final int MAX_STRING_CHARS = 2 << 10;
 
   private static final int MAX_STACK_TRACE_CHARS = 32 << 10;
   private static final int MAX_LIST_ELEMENTS = 64;
 
-  private static final String OWN = "io.kvorum.";
+  private static final String KVORUM_LOGGER_PREFIX = "io.kvorum.";
 
   LogLine {
     fields = List.copyOf(fields);
@@ -50,8 +50,8 @@ record LogLine(
     String name = event.getLoggerName();
     return new LogLine(
         event.getLevel().toString().toLowerCase(Locale.ROOT),
-        TIME.format(event.getInstant()),
-        name.startsWith(OWN) ? Optional.empty() : Optional.of(name),
+        TIME_FORMAT.format(event.getInstant()),
+        name.startsWith(KVORUM_LOGGER_PREFIX) ? Optional.empty() : Optional.of(name),
         caller(event),
         truncate(String.valueOf(event.getFormattedMessage())),
         fields(event));
@@ -64,8 +64,8 @@ record LogLine(
     }
     String type = frames[0].getClassName();
     int end = type.lastIndexOf('.');
-    String folder = end < 0 ? "" : type.substring(type.lastIndexOf('.', end - 1) + 1, end) + "/";
-    return folder + frames[0].getFileName() + ":" + frames[0].getLineNumber();
+    String directory = end < 0 ? "" : type.substring(type.lastIndexOf('.', end - 1) + 1, end) + "/";
+    return directory + frames[0].getFileName() + ":" + frames[0].getLineNumber();
   }
 
   private static List<Field> fields(ILoggingEvent event) {
@@ -74,7 +74,7 @@ record LogLine(
     if (event.getKeyValuePairs() != null) {
       for (KeyValuePair pair : event.getKeyValuePairs()) {
         hasError |= pair.key.equals("error");
-        fields.add(new Field(pair.key, plain(pair)));
+        fields.add(new Field(pair.key, toFieldValue(pair)));
       }
     }
     if (event.getThrowableProxy() != null) {
@@ -90,7 +90,7 @@ record LogLine(
   }
 
   /// Keeps the types that JSON can represent, and converts everything else to a bounded string.
-  private static Object plain(KeyValuePair pair) {
+  private static Object toFieldValue(KeyValuePair pair) {
     return switch (pair.value) {
       case null -> "";
       case Boolean flag -> flag;
@@ -113,7 +113,7 @@ record LogLine(
   }
 
   private static String truncate(String text) {
-    return truncate(text, MAX_TEXT_CHARS);
+    return truncate(text, MAX_STRING_CHARS);
   }
 
   private static String truncate(String text, int maxChars) {

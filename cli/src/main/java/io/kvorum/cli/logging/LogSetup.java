@@ -26,19 +26,19 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 /// `--log-level`), replacing any previous configuration. Called on the main thread.
 public final class LogSetup {
   /// `--log-level` applies only to Kvorum's own loggers. Third-party loggers stay at WARN.
-  private static final String OWN = "io.kvorum";
+  private static final String KVORUM_LOGGER = "io.kvorum";
 
   /// gRPC's transport warns about normal client behavior, such as canceling a stream during a
   /// write, so only its errors are logged.
-  private static final String CLIENT_STREAMS = "io.grpc.netty";
+  private static final String GRPC_TRANSPORT_LOGGER = "io.grpc.netty";
 
   private LogSetup() {}
 
   /// Configures logging for the whole process, including `java.util.logging`.
   ///
-  /// @throws LogFailure if a log file is not writable, in which case the previous configuration is
-  ///   unchanged
-  public static void apply(LogConfig logging) throws LogFailure {
+  /// @throws LoggingSetupException if a log file is not writable, in which case the previous
+  ///   configuration is unchanged
+  public static void apply(LogConfig logging) throws LoggingSetupException {
     for (LogOutput output : logging.outputs()) {
       if (output instanceof LogOutput.File(var path)) {
         requireWritable(path);
@@ -48,16 +48,16 @@ public final class LogSetup {
     context.reset();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
-    context.getLogger(CLIENT_STREAMS).setLevel(Level.ERROR);
-    context.getLogger(OWN).setLevel(levelOf(logging.level()));
-    LogSampling sampling = new LogSampling();
+    context.getLogger(GRPC_TRANSPORT_LOGGER).setLevel(Level.ERROR);
+    context.getLogger(KVORUM_LOGGER).setLevel(levelOf(logging.level()));
+    LogSamplingFilter sampling = new LogSamplingFilter();
     sampling.start();
     for (LogOutput output : logging.outputs()) {
       OutputStreamAppender<ILoggingEvent> appender = appender(context, output, logging.rotation());
       EncoderBase<ILoggingEvent> encoder =
           switch (logging.format()) {
-            case JSON -> new JsonLines();
-            case CONSOLE -> new ConsoleLines();
+            case JSON -> new JsonLogEncoder();
+            case CONSOLE -> new ConsoleLogEncoder();
           };
       encoder.setContext(context);
       encoder.start();
@@ -72,19 +72,20 @@ public final class LogSetup {
   }
 
   /// Fails fast, because Logback would silently drop the output.
-  private static void requireWritable(Path path) throws LogFailure {
+  private static void requireWritable(Path path) throws LoggingSetupException {
     try {
       createIfMissing(path);
     } catch (IOException e) {
-      throw new LogFailure("cannot write log output " + path + ": " + ErrorMessages.of(e), e);
+      throw new LoggingSetupException(
+          "cannot write log output " + path + ": " + ErrorMessages.of(e), e);
     }
   }
 
   /// Creates the file ahead of Logback, which would leave its permissions to the umask.
   private static void createIfMissing(Path path) throws IOException {
-    Path folder = path.toAbsolutePath().getParent();
-    if (folder != null) {
-      PrivateFiles.createDirectories(folder);
+    Path directory = path.toAbsolutePath().getParent();
+    if (directory != null) {
+      PrivateFiles.createDirectories(directory);
     }
     PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
   }
@@ -101,27 +102,29 @@ public final class LogSetup {
   private static OutputStreamAppender<ILoggingEvent> appender(
       LoggerContext context, LogOutput output, Optional<LogRotation> rotation) {
     return switch (output) {
-      case LogOutput.StandardError _ -> console("System.err");
-      case LogOutput.StandardOutput _ -> console("System.out");
+      case LogOutput.StandardError _ -> consoleAppender("System.err");
+      case LogOutput.StandardOutput _ -> consoleAppender("System.out");
       case LogOutput.File(var path) ->
-          rotation.map(rules -> rotating(context, path, rules)).orElseGet(() -> appending(path));
+          rotation
+              .map(options -> rollingAppender(context, path, options))
+              .orElseGet(() -> fileAppender(path));
     };
   }
 
-  private static OutputStreamAppender<ILoggingEvent> console(String target) {
+  private static OutputStreamAppender<ILoggingEvent> consoleAppender(String target) {
     ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
     appender.setTarget(target);
     return appender;
   }
 
-  private static OutputStreamAppender<ILoggingEvent> appending(Path path) {
+  private static OutputStreamAppender<ILoggingEvent> fileAppender(Path path) {
     FileAppender<ILoggingEvent> appender = new FileAppender<>();
     appender.setFile(path.toString());
     return appender;
   }
 
-  private static OutputStreamAppender<ILoggingEvent> rotating(
-      LoggerContext context, Path path, LogRotation rules) {
+  private static OutputStreamAppender<ILoggingEvent> rollingAppender(
+      LoggerContext context, Path path, LogRotation options) {
     RollingFileAppender<ILoggingEvent> appender =
         new RollingFileAppender<>() {
           @Override
@@ -138,14 +141,15 @@ public final class LogSetup {
     policy.setFileNamePattern(
         path
             + "-%d{yyyy-MM-dd"
-            + (rules.localTime() ? "" : ", UTC")
+            + (options.localTime() ? "" : ", UTC")
             + "}.%i"
-            + (rules.compress() ? ".gz" : ""));
-    policy.setMaxFileSize(new FileSize(rules.maxMegabytes() * FileSize.MB_COEFFICIENT));
-    policy.setMaxHistory(rules.maxAgeDays());
-    if (rules.maxBackups() > 0) {
+            + (options.compress() ? ".gz" : ""));
+    policy.setMaxFileSize(new FileSize(options.maxMegabytes() * FileSize.MB_COEFFICIENT));
+    policy.setMaxHistory(options.maxAgeDays());
+    if (options.maxBackups() > 0) {
       policy.setTotalSizeCap(
-          new FileSize((long) rules.maxBackups() * rules.maxMegabytes() * FileSize.MB_COEFFICIENT));
+          new FileSize(
+              (long) options.maxBackups() * options.maxMegabytes() * FileSize.MB_COEFFICIENT));
     }
     policy.start();
     appender.setRollingPolicy(policy);

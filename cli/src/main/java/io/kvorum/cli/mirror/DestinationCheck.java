@@ -28,7 +28,7 @@ record DestinationCheck(
               .formatted(marker.clusterId(), clusterId));
     }
     Get modified =
-        Get.of(range).changedSince(marker.modRevision() + 1).keysOnly().limit(SAMPLE_KEYS);
+        Get.of(range).minModRevision(marker.modRevision() + 1).keysOnly().limit(SAMPLE_KEYS);
     Optional<ByteString> foreign =
         destination.get(modified).getKvsList().stream()
             .map(KeyValue::getKey)

@@ -124,7 +124,7 @@ final class Mirror {
         source
             .client()
             .watch()
-            .watch(WatchSpec.of(range).from(revision + 1).withProgress(), events);
+            .watch(WatchSpec.of(range).from(revision + 1).withProgressNotify(), events);
     try {
       sync(revision, writes);
       log.print("in sync at revision " + revision + " of the source; following its changes");

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 final class GcWatchdog {
   private static final Logger log = LoggerFactory.getLogger(GcWatchdog.class);
 
-  private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final double MAX_GC_SHARE = 0.9;
-  private static final double FULL_HEAP_SHARE = 0.75;
+  private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final double MAX_GC_RATIO = 0.9;
+  private static final double FULL_HEAP_RATIO = 0.75;
 
   /// The excess of bad samples over good ones that triggers a halt.
   private static final int MAX_STRIKES = 10;
@@ -48,11 +48,11 @@ final class GcWatchdog {
                 log.atError()
                     .addKeyValue("max-heap-bytes", Runtime.getRuntime().maxMemory())
                     .addKeyValue("remedy", "give the member more memory, or reduce its load")
-                    .addKeyValue("status", FatalErrors.EXIT_BROKEN_PROGRAM)
+                    .addKeyValue("status", FatalErrorHandler.EXIT_INTERNAL_ERROR)
                     .log(
                         "the heap is full and the JVM is thrashing in garbage collection; stopping member");
               } finally {
-                halt.accept(FatalErrors.EXIT_BROKEN_PROGRAM);
+                halt.accept(FatalErrorHandler.EXIT_INTERNAL_ERROR);
               }
             });
   }
@@ -67,25 +67,25 @@ final class GcWatchdog {
   }
 
   private void sampleUntilThrashing(LongSupplier nanoClock) {
-    LockSupport.parkNanos(SAMPLE_NANOS); // keeps JMX class loading off the startup path
+    LockSupport.parkNanos(SAMPLE_INTERVAL_NANOS); // keeps JMX class loading off the startup path
     GarbageCollectorMXBean[] collectors =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().endsWith("Cycles")) // concurrent, no pauses
             .toArray(GarbageCollectorMXBean[]::new);
     Runtime heap = Runtime.getRuntime();
-    long sinceNanos = nanoClock.getAsLong();
-    long sinceGcNanos = gcNanos(collectors);
+    long lastNanos = nanoClock.getAsLong();
+    long lastGcNanos = gcNanos(collectors);
     boolean isThrashing = false;
     while (!isThrashing) {
-      LockSupport.parkNanos(SAMPLE_NANOS);
+      LockSupport.parkNanos(SAMPLE_INTERVAL_NANOS);
       long nowNanos = nanoClock.getAsLong();
       long gcNanos = gcNanos(collectors);
       isThrashing =
           sample(
-              (double) (gcNanos - sinceGcNanos) / (nowNanos - sinceNanos),
+              (double) (gcNanos - lastGcNanos) / (nowNanos - lastNanos),
               (double) (heap.totalMemory() - heap.freeMemory()) / heap.maxMemory());
-      sinceNanos = nowNanos;
-      sinceGcNanos = gcNanos;
+      lastNanos = nowNanos;
+      lastGcNanos = gcNanos;
     }
   }
 
@@ -99,10 +99,10 @@ final class GcWatchdog {
 
   /// Records a sample and returns whether the JVM is thrashing.
   ///
-  /// @param gcShare the fraction of time spent in GC since the previous sample
-  /// @param heapShare the fraction of the maximum heap in use
-  boolean sample(double gcShare, double heapShare) {
-    boolean isBad = gcShare >= MAX_GC_SHARE && heapShare >= FULL_HEAP_SHARE;
+  /// @param gcRatio the fraction of time spent in GC since the previous sample
+  /// @param heapRatio the fraction of the maximum heap in use
+  boolean sample(double gcRatio, double heapRatio) {
+    boolean isBad = gcRatio >= MAX_GC_RATIO && heapRatio >= FULL_HEAP_RATIO;
     strikes = isBad ? strikes + 1 : Math.max(0, strikes - 1);
     return strikes >= MAX_STRIKES;
   }

@@ -5,13 +5,13 @@ import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.Notice;
 import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.logging.LogConfig;
-import io.kvorum.cli.logging.LogFailure;
 import io.kvorum.cli.logging.LogSetup;
+import io.kvorum.cli.logging.LoggingSetupException;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.server.ConfigException;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
-import io.kvorum.server.StartFailure;
+import io.kvorum.server.StartupException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,26 +31,24 @@ public final class ServerCommand {
 
   private ServerCommand() {}
 
-  public static void main(String[] arguments) {
+  public static void main(String[] args) {
     DnsCache.disable();
-    switch (ServerFlags.parse(List.of(arguments), System.getenv(), ServerFlags::defaultHost)) {
+    switch (ServerFlags.parse(List.of(args), System.getenv(), ServerFlags::defaultHost)) {
       case CommandLine.Print(var out, var err, var status) -> {
         System.out.print(out);
         System.err.print(err);
         System.exit(status);
       }
-      case CommandLine.Refuse(var logging, var notices, var reason) -> {
+      case CommandLine.Fail(var logging, var notices, var reason) -> {
         setUpLogging(logging);
-        notices.forEach(ServerCommand::say);
-        say(reason);
+        notices.forEach(ServerCommand::logNotice);
+        logNotice(reason);
         System.exit(1);
       }
       case CommandLine.Run(var builder, var logging, var notices) -> {
         setUpLogging(logging);
-        log.atInfo()
-            .addKeyValue("args", ServerFlags.withoutSecrets(List.of(arguments)))
-            .log("Running: ");
-        notices.forEach(ServerCommand::say);
+        log.atInfo().addKeyValue("args", ServerFlags.redactSecrets(List.of(args))).log("Running: ");
+        notices.forEach(ServerCommand::logNotice);
         run(builder);
       }
     }
@@ -59,7 +57,7 @@ public final class ServerCommand {
   private static void setUpLogging(LogConfig logging) {
     try {
       LogSetup.apply(logging);
-    } catch (LogFailure e) {
+    } catch (LoggingSetupException e) {
       System.err.println(ErrorMessages.of(e));
       System.exit(1);
     }
@@ -73,7 +71,7 @@ public final class ServerCommand {
     try {
       server =
           builder
-              .onFailure(FatalErrors.ofProcess()::stop)
+              .onFailure(FatalErrorHandler.forProcess()::stop)
               .onRemoval(
                   () -> {
                     isRemoved.set(true);
@@ -81,15 +79,15 @@ public final class ServerCommand {
                   })
               .start();
     } catch (ConfigException e) {
-      say(Notice.invalidFlags(ErrorMessages.of(e)));
+      logNotice(Notice.invalidFlags(ErrorMessages.of(e)));
       System.exit(1);
       return;
-    } catch (StartFailure e) {
-      LoggingEventBuilder line = log.atError().addKeyValue("error", e);
-      if (FatalErrors.isBrokenStorage(e)) {
-        line = line.addKeyValue("remedy", FatalErrors.remedyFor(e));
+    } catch (StartupException e) {
+      LoggingEventBuilder event = log.atError().addKeyValue("error", e);
+      if (FatalErrorHandler.isCausedByStorage(e)) {
+        event = event.addKeyValue("remedy", FatalErrorHandler.remedyFor(e));
       }
-      line.log(e.isDiscoveryFailure() ? "discovery failed" : "failed to start");
+      event.log(e.isDiscoveryFailure() ? "discovery failed" : "failed to start");
       System.exit(1);
       return;
     }
@@ -106,7 +104,7 @@ public final class ServerCommand {
                       }
                       close(server, server.requestTimeout().plus(SHUTDOWN_GRACE));
                     }));
-    ServiceManager.tellReady(System.getenv());
+    SystemdNotifier.notifyReady(System.getenv());
   }
 
   /// Closes the member, waiting at most `timeout`, because closing can block indefinitely on a
@@ -123,17 +121,17 @@ public final class ServerCommand {
     }
   }
 
-  private static void say(Notice notice) {
+  private static void logNotice(Notice notice) {
     Level level =
         switch (notice.severity()) {
           case INFO -> Level.INFO;
           case WARN -> Level.WARN;
           case FATAL -> Level.ERROR;
         };
-    LoggingEventBuilder line = log.atLevel(level);
+    LoggingEventBuilder event = log.atLevel(level);
     for (Notice.Field field : notice.fields()) {
-      line = line.addKeyValue(field.key(), field.value());
+      event = event.addKeyValue(field.key(), field.value());
     }
-    line.log(notice.message());
+    event.log(notice.message());
   }
 }

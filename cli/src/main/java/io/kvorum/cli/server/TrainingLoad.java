@@ -18,16 +18,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The client workload for [StartUpTraining]: concurrent puts, reads and compare-and-swap
+/// The client workload for [StartupTraining]: concurrent puts, reads and compare-and-swap
 /// transactions, followed by revoking a lease with many keys. It runs in a separate process so that
 /// client-side gRPC usage does not pollute the server's profile.
 final class TrainingLoad {
-  private static final long NANOS = 5_000_000_000L;
+  private static final long DURATION_NANOS = 5_000_000_000L;
   private static final int CONNECTIONS = 4;
   private static final int CLIENTS = 16; // per connection
   private static final int KEYS = 1000; // per client
   private static final int VALUE_BYTES = 256;
-  private static final long LEASE = 1;
+  private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;
   private static final int REVOKES = 3;
   private static final int PUTS_PER_TXN = 100;
@@ -46,25 +46,25 @@ final class TrainingLoad {
         authority);
   }
 
-  public static void main(String[] arguments) throws InterruptedException {
-    Thread.setDefaultUncaughtExceptionHandler(FatalErrors.ofProcess());
-    putAndGet(arguments[0]);
+  public static void main(String[] args) throws InterruptedException {
+    Thread.setDefaultUncaughtExceptionHandler(FatalErrorHandler.forProcess());
+    putAndGet(args[0]);
     ManagedChannel channel =
-        Grpc.newChannelBuilder(arguments[0], InsecureChannelCredentials.create()).build();
+        Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();
     for (int i = 0; i < REVOKES; i++) {
       revoke(channel);
     }
   }
 
   private static void putAndGet(String authority) throws InterruptedException {
-    long end = System.nanoTime() + NANOS;
+    long deadlineNanos = System.nanoTime() + DURATION_NANOS;
     List<Thread> clients = new ArrayList<>();
     for (int connection = 0; connection < CONNECTIONS; connection++) {
       ManagedChannel channel =
           Grpc.newChannelBuilder(authority, InsecureChannelCredentials.create()).build();
       for (int client = 0; client < CLIENTS; client++) {
         String prefix = "training/" + connection + "/" + client + "/";
-        clients.add(Thread.startVirtualThread(() -> client(channel, prefix, end)));
+        clients.add(Thread.startVirtualThread(() -> runClient(channel, prefix, deadlineNanos)));
       }
     }
     for (Thread client : clients) {
@@ -72,17 +72,17 @@ final class TrainingLoad {
     }
   }
 
-  private static void client(Channel channel, String prefix, long end) {
-    KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(channel);
+  private static void runClient(Channel channel, String prefix, long deadlineNanos) {
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
-    for (int i = 0; System.nanoTime() < end; i++) {
+    for (int i = 0; System.nanoTime() < deadlineNanos; i++) {
       ByteString key = ByteString.copyFromUtf8(prefix + i % KEYS);
       PutRequest put = PutRequest.newBuilder().setKey(key).setValue(value).build();
       RangeRequest get = RangeRequest.newBuilder().setKey(key).build();
-      var _ = keys.put(put);
+      var _ = kv.put(put);
       if (i % 4 == 0) {
-        var _ = keys.range(get);
-        var _ = keys.txn(putIfUnchanged(put, get, i));
+        var _ = kv.range(get);
+        var _ = kv.txn(putIfUnchanged(put, get, i));
       }
     }
   }
@@ -101,17 +101,17 @@ final class TrainingLoad {
 
   private static void revoke(Channel channel) {
     LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(channel);
-    var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(60).build());
+    var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE_ID).setTTL(60).build());
     for (int first = 0; first < ATTACHED_KEYS; first += PUTS_PER_TXN) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (int key = first; key < first + PUTS_PER_TXN; key++) {
         ByteString name = ByteString.copyFromUtf8("attached/" + key);
         txn.addSuccess(
             RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(name).setLease(LEASE)));
+                .setRequestPut(PutRequest.newBuilder().setKey(name).setLease(LEASE_ID)));
       }
       var _ = KVGrpc.newBlockingStub(channel).txn(txn.build());
     }
-    var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+    var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE_ID).build());
   }
 }

@@ -3,11 +3,11 @@ package io.kvorum.cli.snapshot;
 import static java.util.function.Predicate.not;
 
 import io.kvorum.backup.BackupRestore;
-import io.kvorum.backup.DigestRule;
+import io.kvorum.backup.DigestPolicy;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.InitialCluster;
@@ -89,7 +89,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     SnapshotCommand.requireRegularFile(file);
-    if (revisionBump < 0 || revisionBump > BackupRestore.MOST_RAISE) {
+    if (revisionBump < 0 || revisionBump > BackupRestore.MAX_REVISION_BUMP) {
       throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
     }
     if (markCompacted != (revisionBump > 0)) {
@@ -111,13 +111,13 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private long restore(BackupRestore.Target target) throws IOException {
-    DigestRule digest = skipHashCheck ? DigestRule.IGNORED : DigestRule.DEMANDED;
+    DigestPolicy digest = skipHashCheck ? DigestPolicy.IGNORED : DigestPolicy.REQUIRED;
     RestoreProgress progress =
         new RestoreProgress(Files.size(file), System::nanoTime, context.host().err());
     try {
       return new BackupRestore(file, digest, revisionBump, target)
           .run(LogOptions.defaults(System::nanoTime), progress);
-    } catch (DataFailure e) {
+    } catch (DataDirectoryException e) {
       throw new CommandException(e);
     }
   }
@@ -129,11 +129,11 @@ final class RestoreCommand implements Callable<Integer> {
             .orElseThrow(
                 () -> new CommandException("invalid --initial-cluster: " + initialCluster));
     try {
-      Optional<String> error = cluster.refusal(name, ListenUrl.listOf(peerUrls));
+      Optional<String> error = cluster.verifyBootstrap(name, ListenUrl.parseList(peerUrls));
       if (error.isPresent()) {
         throw new CommandException(error.get());
       }
-    } catch (ListenUrl.BadUrl e) {
+    } catch (ListenUrl.InvalidUrlException e) {
       throw new CommandException(e);
     }
     return new BackupRestore.Target(

@@ -12,22 +12,22 @@ final class RestoreProgress implements LongConsumer {
   private final long totalBytes;
   private final LongSupplier nanoClock;
   private final PrintStream output;
-  private long reportedNanos;
+  private long lastReportNanos;
 
   /// @param totalBytes the file size, which may include unused space
   RestoreProgress(long totalBytes, LongSupplier nanoClock, PrintStream output) {
     this.totalBytes = totalBytes;
     this.nanoClock = nanoClock;
     this.output = output;
-    this.reportedNanos = nanoClock.getAsLong();
+    this.lastReportNanos = nanoClock.getAsLong();
   }
 
   /// @param bytes the number of bytes restored so far
   @Override
   public void accept(long bytes) {
     long nowNanos = nanoClock.getAsLong();
-    if (nowNanos - reportedNanos >= INTERVAL_NANOS) {
-      reportedNanos = nowNanos;
+    if (nowNanos - lastReportNanos >= INTERVAL_NANOS) {
+      lastReportNanos = nowNanos;
       output.printf("restored %d of at most %d MiB%n", bytes >> 20, totalBytes >> 20);
     }
   }

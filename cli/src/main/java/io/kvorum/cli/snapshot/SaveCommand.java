@@ -11,7 +11,7 @@ import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.Maintenance;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.DataDirectoryException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
@@ -72,7 +72,7 @@ public final class SaveCommand implements Callable<Integer> {
     Optional<Path> wal = Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of);
     try {
       new OfflineBackup(directory, wal).saveTo(file, LogOptions.defaults(System::nanoTime));
-    } catch (IOException | DataFailure e) {
+    } catch (IOException | DataDirectoryException e) {
       throw new CommandException(e);
     }
     context.println("Snapshot saved at " + file);

@@ -1,8 +1,8 @@
 package io.kvorum.cli.snapshot;
 
-import io.kvorum.backup.BackupCheck;
-import io.kvorum.backup.BackupFacts;
-import io.kvorum.backup.DigestRule;
+import io.kvorum.backup.BackupSummary;
+import io.kvorum.backup.BackupVerifier;
+import io.kvorum.backup.DigestPolicy;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.CommandMain;
@@ -50,12 +50,16 @@ public record SnapshotCommand(CommandContext context) {
       @Option(names = "--timeout", hidden = true) @Nullable Duration ignoredLockTimeout)
       throws IOException {
     requireRegularFile(file);
-    BackupFacts facts = BackupCheck.of(file, DigestRule.CHECKED_IF_PRESENT);
+    BackupSummary summary = BackupVerifier.verify(file, DigestPolicy.CHECKED_IF_PRESENT);
     context
         .printer()
         .print(
             new SnapshotReport(
-                facts.hash(), facts.revision(), facts.keys(), facts.bytes(), facts.version()));
+                summary.hash(),
+                summary.revision(),
+                summary.keys(),
+                summary.bytes(),
+                summary.version()));
   }
 
   /// Reading a backup needs random access, so a pipe does not work.

@@ -50,7 +50,7 @@ class ConfigFileTest {
     assertThat(config.listeners().reusePort()).isTrue();
     assertThat(config.storage().quotaBytes()).hasValue(4096);
     assertThat(((CommandLine.Run) parsed).logging().outputs()).hasSize(2);
-    assertThat(config.gates().isOn("InitialCorruptCheck")).isTrue();
+    assertThat(config.gates().isEnabled("InitialCorruptCheck")).isTrue();
   }
 
   @Test
@@ -73,7 +73,7 @@ class ConfigFileTest {
         .isEqualTo(
             new MemberConfig.Discovery.Registry(
                 "t",
-                new MemberConfig.Discovery.AskedCluster(
+                new MemberConfig.Discovery.ClientConfig(
                     List.of("http://a:1", "https://b:1"),
                     Duration.ofSeconds(3),
                     Optional.of(Path.of("ca.crt")),
@@ -83,7 +83,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void discoveryServiceWithUser_given_isAskedAsThisUser() throws Exception {
+  void discoveryServiceWithUser_given_authenticatesAsThatUser() throws Exception {
     CommandLine parsed =
         parse(
             """
@@ -95,8 +95,9 @@ class ConfigFileTest {
             """);
 
     assertThat(config(parsed).identity().discovery())
-        .extracting(discovery -> ((MemberConfig.Discovery.Registry) discovery).service().user())
-        .isEqualTo(Optional.of(new MemberConfig.Discovery.KnownUser.WithPassword("u", "p")));
+        .extracting(
+            discovery -> ((MemberConfig.Discovery.Registry) discovery).service().credentials())
+        .isEqualTo(Optional.of(new MemberConfig.Discovery.UserCredentials.WithPassword("u", "p")));
   }
 
   @Test
@@ -107,10 +108,10 @@ class ConfigFileTest {
   }
 
   @Test
-  void durationWithAUnit_given_isRefused() throws Exception {
+  void durationWithAUnit_given_isRejected() throws Exception {
     CommandLine parsed = parse("grpc-keepalive-timeout: 10m");
 
-    assertThat(((CommandLine.Refuse) parsed).reason().toString())
+    assertThat(((CommandLine.Fail) parsed).reason().toString())
         .contains("grpc-keepalive-timeout: durations are integers of nanoseconds");
   }
 
@@ -119,8 +120,7 @@ class ConfigFileTest {
     CommandLine parsed =
         parse("peer-transport-security:\n  allowed-cn: [a, b]\nclient-transport-security: {}\n");
 
-    assertThat(config(parsed).encryption().members().trust().commonNames())
-        .containsExactly("a", "b");
+    assertThat(config(parsed).encryption().peers().trust().commonNames()).containsExactly("a", "b");
   }
 
   /// The settings of etcd's sample file, except names, URLs and directories.
@@ -246,19 +246,19 @@ class ConfigFileTest {
   }
 
   @Test
-  void brokenFile_given_isRefusedWithItsPath() throws Exception {
+  void brokenFile_given_isRejectedWithItsPath() throws Exception {
     CommandLine parsed = parse("a: [1");
 
-    assertThat(((CommandLine.Refuse) parsed).reason().message())
+    assertThat(((CommandLine.Fail) parsed).reason().message())
         .isEqualTo("failed to load the configuration file");
   }
 
   @Test
-  void missingFile_given_isRefused() {
+  void missingFile_given_isRejected() {
     CommandLine parsed =
         ServerFlags.parse(
             List.of("--config-file", directory + "/none.yaml"), Map.of(), Optional::empty);
 
-    assertThat(parsed).isInstanceOf(CommandLine.Refuse.class);
+    assertThat(parsed).isInstanceOf(CommandLine.Fail.class);
   }
 }

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 
 /// Checks that the server's help and the tables in spec/operations.md §1 match [FlagTable].
 class FlagTableTest {
-  private static final Path PAGE = Path.of("..", "docs", "spec", "operations.md");
+  private static final Path SPEC = Path.of("..", "docs", "spec", "operations.md");
 
   /// The regenerated document. If the test fails, copy it to `docs/spec`.
-  private static final Path MADE = Path.of("target", "operations.md");
+  private static final Path GENERATED = Path.of("target", "operations.md");
 
   @Test
-  void tablesOfTheSpecification_comparedWithTheFlags_areTheSame() throws IOException {
-    String page = Files.readString(PAGE);
+  void specTables_comparedWithFlags_match() throws IOException {
+    String page = Files.readString(SPEC);
     String made = page;
 
     for (Map.Entry<String, List<Flag>> section : FlagTable.SERVER.sections().entrySet()) {
@@ -31,10 +31,10 @@ class FlagTableTest {
 
     if (!made.equals(page)) {
       Files.createDirectories(Path.of("target"));
-      Files.writeString(MADE, made);
+      Files.writeString(GENERATED, made);
     }
     assertThat(page.lines())
-        .as("copy cli/%s to docs/spec", MADE)
+        .as("copy cli/%s to docs/spec", GENERATED)
         .containsExactlyElementsOf(made.lines().toList());
   }
 
@@ -56,31 +56,31 @@ class FlagTableTest {
     List<String> names = new ArrayList<>();
     for (int i = 0; i < flags.size(); i++) {
       names.add("`" + flags.get(i).name() + "`");
-      String about = about(flags.get(i));
-      if (i + 1 == flags.size() || !about(flags.get(i + 1)).equals(about)) {
-        rows.append("| ").append(String.join(", ", names)).append(about);
+      String describe = describe(flags.get(i));
+      if (i + 1 == flags.size() || !describe(flags.get(i + 1)).equals(describe)) {
+        rows.append("| ").append(String.join(", ", names)).append(describe);
         names.clear();
       }
     }
     return rows.toString();
   }
 
-  private static String about(Flag flag) {
-    String initial = flag.initial().isEmpty() ? "" : "`" + flag.initial() + "`";
+  private static String describe(Flag flag) {
+    String initial = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";
     String fate =
         switch (flag.policy()) {
           case Policy.Effective _ -> "yes";
           case Policy.Ignored(var why) -> "no effect: " + why;
-          case Policy.Refused(var why) -> "refused: " + why;
+          case Policy.Unsupported(var why) -> "refused: " + why;
           case Policy.RenamedTo(var name) -> "means `--" + name + "`";
-          case Policy.NowGate(var gate) -> "means `--feature-gates=" + gate + "`";
+          case Policy.ReplacedByGate(var gate) -> "means `--feature-gates=" + gate + "`";
         };
     String cells = " | " + String.join(" | ", initial, flag.help(), fate) + " |\n";
     return cells.replaceAll("\\|  (?=\\|)", "| ");
   }
 
   @Test
-  void help_printed_hasEveryFlagWithItsMeaning() {
+  void help_printed_describesEveryFlag() {
     String help = Usage.flags(FlagTable.SERVER);
 
     for (Flag flag : FlagTable.SERVER.all()) {

@@ -24,14 +24,14 @@ class GoDurationTest {
     "4µs, PT0.000004S",
     "2540400h10m10.000000000s, PT2540400H10M10S",
   })
-  void goText_parsed_isTheDuration(String text, Duration expected) {
+  void goDuration_parsed_hasExpectedValue(String text, Duration expected) {
     assertThat(GoDuration.parse(text)).contains(expected);
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"", "3", "-", "s", ".s", "1x", "1 s", "1h-3m", "10000000h", "1e3s", "1hm"})
-  void otherText_parsed_isRefused(String text) {
+  void invalidDuration_parsed_isRejected(String text) {
     assertThat(GoDuration.parse(text)).isEmpty();
   }
 
@@ -47,7 +47,7 @@ class GoDurationTest {
     "PT-3S, -3s",
     "PT0.000000009S, 9ns",
   })
-  void duration_formatted_isGoText(Duration duration, String expected) {
+  void duration_formatted_matchesGo(Duration duration, String expected) {
     assertThat(GoDuration.format(duration)).isEqualTo(expected);
   }
 }

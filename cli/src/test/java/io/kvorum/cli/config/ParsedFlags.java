@@ -38,16 +38,16 @@ final class ParsedFlags {
     return config(run(arguments));
   }
 
-  static String refusal(Map<String, String> environment, String... arguments) {
+  static String errorMessage(Map<String, String> environment, String... arguments) {
     CommandLine parsed = parse(environment, arguments);
-    if (!(parsed instanceof CommandLine.Refuse refuse)) {
+    if (!(parsed instanceof CommandLine.Fail fail)) {
       return String.valueOf(assertThrows(ConfigException.class, () -> config(parsed)).getMessage());
     }
-    return refuse.reason().fields().stream()
+    return fail.reason().fields().stream()
         .filter(field -> field.key().equals("error"))
         .map(Notice.Field::value)
         .findFirst()
-        .orElse(refuse.reason().message());
+        .orElse(fail.reason().message());
   }
 
   /// Returns the warnings of the flag parser.

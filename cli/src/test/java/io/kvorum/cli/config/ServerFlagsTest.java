@@ -1,9 +1,9 @@
 package io.kvorum.cli.config;
 
 import static io.kvorum.cli.config.ParsedFlags.config;
+import static io.kvorum.cli.config.ParsedFlags.errorMessage;
 import static io.kvorum.cli.config.ParsedFlags.loggedWarnings;
 import static io.kvorum.cli.config.ParsedFlags.parse;
-import static io.kvorum.cli.config.ParsedFlags.refusal;
 import static io.kvorum.cli.config.ParsedFlags.run;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,11 +36,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests flag and environment variable parsing (spec/operations.md §1.1–§1.6, §5.15).
 class ServerFlagsTest {
   @Test
-  void requestSizeTooLargeForTheHeap_parsed_isRefusedWithTheLimit() {
+  void requestSizeTooLargeForTheHeap_parsed_isRejectedWithTheLimit() {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    long tooMany = RequestSizes.mostRequestBytes(heapBytes) + 1;
+    long tooMany = RequestSizes.maxRequestBytes(heapBytes) + 1;
 
-    assertThat(refusal(Map.of(), "--max-request-bytes=" + tooMany))
+    assertThat(errorMessage(Map.of(), "--max-request-bytes=" + tooMany))
         .contains("--max-request-bytes must be at most " + (tooMany - 1));
   }
 
@@ -50,11 +50,11 @@ class ServerFlagsTest {
     MemberConfig.Listeners apart =
         config("--listen-client-http-urls=http://localhost:2383").listeners();
 
-    assertThat(together.served())
-        .extracting(MemberConfig.Listeners.Served::traffic)
+    assertThat(together.servedUrls())
+        .extracting(MemberConfig.Listeners.ServedUrl::traffic)
         .containsExactly("grpc+http");
-    assertThat(apart.served())
-        .extracting(served -> served.url().port() + " " + served.traffic())
+    assertThat(apart.servedUrls())
+        .extracting(servedUrl -> servedUrl.url().port() + " " + servedUrl.traffic())
         .containsExactly("2379 grpc", "2383 http");
   }
 
@@ -79,12 +79,12 @@ class ServerFlagsTest {
     assertThat(config.requests().maxConcurrentStreams()).isEqualTo(4_294_967_295L);
     assertThat(config.requests().watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
     assertThat(run().logging()).isEqualTo(LogConfig.defaults());
-    assertThat(config.gates().isOn("FastLeaseKeepAlive")).isTrue();
+    assertThat(config.gates().isEnabled("FastLeaseKeepAlive")).isTrue();
     assertThat(config.reportedVersion()).isEqualTo("3.7.0");
   }
 
   @Test
-  void memoryForAnswersAndNetwork_parsed_leavesAReserveForPeers() {
+  void memoryForResponsesAndNetwork_parsed_leavesAReserveForPeers() {
     MemberConfig.Requests requests =
         config("--kvorum-read-memory-bytes=50000000", "--kvorum-network-memory-bytes=30000000")
             .requests();
@@ -136,7 +136,7 @@ class ServerFlagsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--pre-vote false", "-- false", "false", "--name=n1 false --pre-vote"})
-  void leftoverWord_parsed_exits1WithItsText(String line) {
+  void unexpectedArgument_parsed_isReportedAndExits1(String line) {
     assertThat(parse(Map.of(), line.split(" ")))
         .isEqualTo(new CommandLine.Print("", "\"false\" is not a valid flag\n", 1));
   }
@@ -170,8 +170,8 @@ class ServerFlagsTest {
   }
 
   @Test
-  void variable_flagAlsoGiven_refusesTheStart() {
-    assertThat(refusal(Map.of("ETCD_NAME", "n7"), "--name=n8"))
+  void variable_flagAlsoGiven_failsStartup() {
+    assertThat(errorMessage(Map.of("ETCD_NAME", "n7"), "--name=n8"))
         .isEqualTo(
             "conflicting environment variable is shadowed by corresponding command-line flag"
                 + " (either unset environment variable or disable flag))");
@@ -249,8 +249,8 @@ class ServerFlagsTest {
         "--kvorum-etcd-version=4.0.0"
             + "|--kvorum-etcd-version must look like 3.6.5 (set to 4.0.0)",
       })
-  void valuesThatDoNotFit_parsed_refuseTheStart(String flag, String error) {
-    assertThat(refusal(Map.of(), flag)).isEqualTo(error);
+  void invalidValues_parsed_failStartup(String flag, String error) {
+    assertThat(errorMessage(Map.of(), flag)).isEqualTo(error);
   }
 
   @Test
@@ -285,14 +285,16 @@ class ServerFlagsTest {
   }
 
   @Test
-  void kindsOfTokens_parsed_haveTheirOptions() {
-    assertThat(logins("--auth-token=simple", "--auth-token-ttl=60", "--client-cert-auth"))
-        .isEqualTo(new MemberConfig.Logins(new TokenKind.Simple(Duration.ofMinutes(1)), 10, true));
-    assertThat(logins("--auth-token-ttl=0").tokens())
-        .isEqualTo(new TokenKind.Simple(Duration.ofMinutes(5)));
-    assertThat(logins("--auth-token=jwt,pub-key=p,priv-key=k,sign-method=ES256,ttl=10m").tokens())
+  void tokenTypes_parsed_haveTheirOptions() {
+    assertThat(authConfig("--auth-token=simple", "--auth-token-ttl=60", "--client-cert-auth"))
         .isEqualTo(
-            new TokenKind.Signed(
+            new MemberConfig.AuthConfig(new TokenKind.Simple(Duration.ofMinutes(1)), 10, true));
+    assertThat(authConfig("--auth-token-ttl=0").tokens())
+        .isEqualTo(new TokenKind.Simple(Duration.ofMinutes(5)));
+    assertThat(
+            authConfig("--auth-token=jwt,pub-key=p,priv-key=k,sign-method=ES256,ttl=10m").tokens())
+        .isEqualTo(
+            new TokenKind.Jwt(
                 "ES256",
                 Optional.of(Path.of("p")),
                 Optional.of(Path.of("k")),
@@ -301,12 +303,12 @@ class ServerFlagsTest {
         .contains("unknown JWT options [Field[key=keys, value=expiry]]");
   }
 
-  private static MemberConfig.Logins logins(String... flags) {
-    return config(flags).requests().logins();
+  private static MemberConfig.AuthConfig authConfig(String... flags) {
+    return config(flags).requests().auth();
   }
 
   @Test
-  void argumentUnreadableInTheLocale_parsed_saysHowToStart() {
+  void argumentUndecodableInLocale_parsed_suggestsFix() {
     CommandLine parsed = parse(Map.of(), "--name=n\uFFFD\uFFFDd");
 
     assertThat(((CommandLine.Print) parsed).standardError()).contains("start with LC_ALL=C.UTF-8");
@@ -329,9 +331,9 @@ class ServerFlagsTest {
   }
 
   @Test
-  void retentionTooLarge_inRevisions_refusesTheStart() {
+  void retentionTooLarge_inRevisions_failsStartup() {
     String error =
-        refusal(
+        errorMessage(
             Map.of(),
             "--auto-compaction-mode=revision",
             "--auto-compaction-retention=99999999999999999999");
@@ -342,7 +344,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void oldSpellings_parsed_meanTheNewNamesAndWarn() {
+  void deprecatedNames_parsed_mapToNewNamesAndWarn() {
     CommandLine.Run run =
         run(
             "--experimental-watch-progress-notify-interval=5s",
@@ -351,8 +353,8 @@ class ServerFlagsTest {
             "--name=n1");
 
     assertThat(config(run).requests().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
-    assertThat(config(run).gates().isOn("InitialCorruptCheck")).isTrue();
-    assertThat(config(run).observation().slowApply()).isEqualTo(Duration.ofMillis(250));
+    assertThat(config(run).gates().isEnabled("InitialCorruptCheck")).isTrue();
+    assertThat(config(run).observability().slowApply()).isEqualTo(Duration.ofMillis(250));
     assertThat(warnings(run)).hasSize(3).allMatch(text -> text.startsWith("deprecated flag"));
   }
 
@@ -376,27 +378,27 @@ class ServerFlagsTest {
   }
 
   @Test
-  void gatesOfAStage_parsed_changeThoseThatAreNotNamed() {
+  void featureGatesByStage_parsed_affectOnlyUnlistedGates() {
     FeatureGates gates =
         config("--feature-gates=AllAlpha=true,InitialCorruptCheck=false,AllBeta=false").gates();
 
-    assertThat(gates.isOn("CompactHashCheck")).isTrue();
-    assertThat(gates.isOn("InitialCorruptCheck")).isFalse();
-    assertThat(gates.isOn("FastLeaseKeepAlive")).isFalse();
+    assertThat(gates.isEnabled("CompactHashCheck")).isTrue();
+    assertThat(gates.isEnabled("InitialCorruptCheck")).isFalse();
+    assertThat(gates.isEnabled("FastLeaseKeepAlive")).isFalse();
   }
 
   @Test
   void traces_parsed_goToTheCollector() {
     String enabled = "--experimental-enable-distributed-tracing";
 
-    assertThat(config("--distributed-tracing-address=c:1").observation().traces()).isEmpty();
-    assertThat(config(enabled).observation().traces())
+    assertThat(config("--distributed-tracing-address=c:1").observability().traces()).isEmpty();
+    assertThat(config(enabled).observability().traces())
         .contains(new MemberConfig.TraceCollector("localhost:4317", "etcd", "", 0));
-    assertThat(refusal(Map.of(), enabled, "--distributed-tracing-sampling-rate=1000001"))
+    assertThat(errorMessage(Map.of(), enabled, "--distributed-tracing-sampling-rate=1000001"))
         .isEqualTo(
             "distributed tracing configurition is not valid: (tracing sampling rate must be less"
                 + " than 1000000)");
-    assertThat(refusal(Map.of(), enabled, "--distributed-tracing-address=http://c:1"))
+    assertThat(errorMessage(Map.of(), enabled, "--distributed-tracing-address=http://c:1"))
         .isEqualTo("--distributed-tracing-address: not host:port: http://c:1");
   }
 
@@ -464,7 +466,7 @@ class ServerFlagsTest {
   @ParameterizedTest
   @MethodSource("allFlagNames")
   void everyFlag_givenItsDocumentedDefault_matchesTheBuildersDefault(String name) {
-    String initial = FlagTable.SERVER.find(name).orElseThrow().initial();
+    String initial = FlagTable.SERVER.find(name).orElseThrow().defaultValue();
     String required = "--advertise-client-urls=http://localhost:2379";
 
     CommandLine parsed = parse(Map.of(), required, "--" + name + "=" + initial);

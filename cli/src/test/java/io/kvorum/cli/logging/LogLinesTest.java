@@ -31,16 +31,16 @@ class LogLinesTest {
   private Path file;
 
   @BeforeEach
-  void nameFile() {
+  void setUp() {
     file = directory.resolve("member.log");
   }
 
   @AfterEach
-  void restore() throws LogFailure {
+  void restore() throws LoggingSetupException {
     LogSetup.apply(LogConfig.defaults());
   }
 
-  private void use(LogLevel level, LogFormat format) throws LogFailure {
+  private void use(LogLevel level, LogFormat format) throws LoggingSetupException {
     LogSetup.apply(
         new LogConfig(level, format, List.of(new LogOutput.File(file)), Optional.empty()));
   }
@@ -79,7 +79,7 @@ class LogLinesTest {
   }
 
   @Test
-  void pathAsField_logged_isOneText() throws Exception {
+  void pathAsField_logged_isOneString() throws Exception {
     use(LogLevel.INFO, LogFormat.JSON);
 
     log.atInfo().addKeyValue("data-dir", Path.of("var", "default.etcd")).log("starting");
@@ -158,7 +158,7 @@ class LogLinesTest {
   }
 
   @Test
-  void fileWhereTheFolderShouldBe_applied_isRefused() throws Exception {
+  void fileWhereTheDirectoryShouldBe_applied_isRejected() throws Exception {
     Files.createFile(file);
     Path below = file.resolve("member.log");
 
@@ -172,7 +172,7 @@ class LogLinesTest {
                     Optional.empty()));
 
     assertThatThrownBy(applying)
-        .isInstanceOf(LogFailure.class)
+        .isInstanceOf(LoggingSetupException.class)
         .hasMessageStartingWith("cannot write log output " + below + ": ");
   }
 }

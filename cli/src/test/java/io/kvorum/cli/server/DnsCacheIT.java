@@ -50,7 +50,7 @@ class DnsCacheIT {
     private MovingPeer() {}
 
     public static void main(String[] flags) throws IOException {
-      Thread.currentThread().setUncaughtExceptionHandler(FatalErrors.ofProcess());
+      Thread.currentThread().setUncaughtExceptionHandler(FatalErrorHandler.forProcess());
       ServerCommand.main(flags);
 
       assertThatThrownBy(() -> InetAddress.getAllByName("peer"))

@@ -14,7 +14,7 @@ class GcWatchdogIT {
   private final GcWatchdog watchdog = new GcWatchdog();
 
   @Test
-  void fullHeap_suspendedDuringCollectionsAgainAndAgain_isNoAlarm() {
+  void fullHeap_repeatedlySuspendedDuringGc_doesNotTrigger() {
     for (int i = 0; i < 100; i++) {
       assertThat(watchdog.sample(0.9999, 0.95)).isFalse();
       assertThat(watchdog.sample(0.1, 0.95)).isFalse();
@@ -22,7 +22,7 @@ class GcWatchdogIT {
   }
 
   @Test
-  void heapWithRoom_busyHostStretchesEveryPause_isNoAlarm() {
+  void heapWithRoom_busyHostStretchesEveryPause_doesNotTrigger() {
     for (int i = 0; i < 100; i++) {
       assertThat(watchdog.sample(0.99, 0.5)).isFalse();
     }
@@ -53,7 +53,7 @@ class GcWatchdogIT {
             .start();
 
     try {
-      assertThat(process.waitFor()).isEqualTo(FatalErrors.EXIT_BROKEN_PROGRAM);
+      assertThat(process.waitFor()).isEqualTo(FatalErrorHandler.EXIT_INTERNAL_ERROR);
       assertThat(output).content().contains("the JVM is thrashing in garbage collection");
     } finally {
       process.destroyForcibly();

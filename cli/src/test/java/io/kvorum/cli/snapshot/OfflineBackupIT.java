@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
-import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
 import java.io.IOException;
@@ -60,7 +60,7 @@ class OfflineBackupIT {
       }
     }
     put(member(data).walDir(wal), "logged");
-    SnapshotFolder.deleteTree(database);
+    SnapshotDirectory.deleteTree(database);
     Files.move(flushed, database); // as after a crash, which loses the memtables
     List<Map<Path, Integer>> before = List.of(hashes(data), hashes(wal));
     Path file = Files.createDirectory(directory.resolve("backups")).resolve("backup.db");
@@ -80,7 +80,7 @@ class OfflineBackupIT {
   }
 
   @Test
-  void runningOrMissingMember_saved_isRefused() throws Exception {
+  void runningOrMissingMember_saved_isRejected() throws Exception {
     Path data = directory.resolve("running");
     Path file = directory.resolve("backup.db");
 

@@ -51,69 +51,73 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
 
   /// Builds a transaction that appends a key to a queue. An existing key keeps its position.
   ///
-  /// @param ifThere operations to run if the key already exists
-  public static Txn entry(ByteString key, ByteString value, long lease, Op... ifThere) {
+  /// @param ifExists operations to run if the key already exists
+  public static Txn enqueueTxn(ByteString key, ByteString value, long lease, Op... ifExists) {
     Get own = Get.of(KeyRange.key(key));
     return Txn.when(Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, 0))
         .then(Put.of(key, value).lease(lease), own)
-        .otherwise(ifThere)
+        .otherwise(ifExists)
         .otherwise(own);
   }
 
-  /// Extracts the queued key from the response to [#entry].
-  public static QueuedKey entered(ByteString name, TxnResponse answer) {
-    KeyValue own = answer.getResponses(answer.getResponsesCount() - 1).getResponseRange().getKvs(0);
+  /// Extracts the queued key from the response to [#enqueueTxn].
+  public static QueuedKey fromEnqueueResponse(ByteString name, TxnResponse response) {
+    KeyValue own =
+        response.getResponses(response.getResponsesCount() - 1).getResponseRange().getKvs(0);
     return new QueuedKey(name, own.getKey(), own.getCreateRevision());
   }
 
   /// Receives updates on a key's position in its queue.
-  public interface Follower {
+  public interface Listener {
     /// Called when older keys exist. Can be called again when one of them is deleted.
-    default void waits() {}
+    default void onWaiting() {}
 
     /// Called when the key is the oldest. Can be called more than once.
     ///
     /// @param header the header of the response that showed this
-    void isFirst(ResponseHeader header);
+    void onAcquired(ResponseHeader header);
 
-    /// Called when the key was deleted ([LostException]) or its state cannot be determined. No
+    /// Called when the key was deleted ([LockLostException]) or its state cannot be determined. No
     /// further callbacks follow.
-    void isLost(Throwable reason);
+    void onLost(Throwable reason);
   }
 
   /// Tracks this key's position in the queue until it is deleted.
-  public void follow(Steps steps, Follower follower) {
-    steps.next(
-        store ->
-            store.get(
+  public void track(RequestSequencer sequencer, Listener listener) {
+    sequencer.submit(
+        coordinationStore ->
+            coordinationStore.get(
                 Get.of(queue(name))
                     .keysOnly()
-                    .createdUntil(createRevision)
+                    .maxCreateRevision(createRevision)
                     .sorted(SortTarget.CREATE, SortOrder.DESCEND)
                     .limit(2)),
-        found -> judge(found, steps, follower),
-        follower::isLost);
+        response -> checkPosition(response, sequencer, listener),
+        listener::onLost);
   }
 
-  /// @param found this key and its predecessor, if they exist
-  private void judge(RangeResponse found, Steps steps, Follower follower) {
-    if (found.getKvsCount() == 0 || found.getKvs(0).getCreateRevision() != createRevision) {
-      follower.isLost(LostException.ofDeletedKey());
+  /// @param response this key and its predecessor, if they exist
+  private void checkPosition(
+      RangeResponse response, RequestSequencer sequencer, Listener listener) {
+    if (response.getKvsCount() == 0 || response.getKvs(0).getCreateRevision() != createRevision) {
+      listener.onLost(LockLostException.keyDeleted());
       return;
     }
-    if (found.getKvsCount() == 1) {
-      follower.isFirst(found.getHeader());
+    if (response.getKvsCount() == 1) {
+      listener.onAcquired(response.getHeader());
     } else {
-      follower.waits();
+      listener.onWaiting();
     }
     // The predecessor might have been just another waiter, so recheck after every deletion.
     List<WatchSpec> deletions =
-        found.getKvsList().stream()
-            .map(pair -> WatchSpec.of(KeyRange.key(pair.getKey())).withoutPuts())
-            .map(watch -> watch.from(found.getHeader().getRevision() + 1))
+        response.getKvsList().stream()
+            .map(kv -> WatchSpec.of(KeyRange.key(kv.getKey())).withoutPuts())
+            .map(watch -> watch.from(response.getHeader().getRevision() + 1))
             .toList();
-    steps.next(
-        store -> store.change(deletions), revision -> follow(steps, follower), follower::isLost);
+    sequencer.submit(
+        coordinationStore -> coordinationStore.awaitChange(deletions),
+        revision -> track(sequencer, listener),
+        listener::onLost);
   }
 
   /// Returns a guard that holds while this key exists.
@@ -124,12 +128,12 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   /// Builds a transaction that updates the value if the key still exists.
   ///
   /// @param lease the lease that the key is attached to
-  public Txn update(ByteString value, long lease) {
+  public Txn updateTxn(ByteString value, long lease) {
     return Txn.when(guard()).then(Put.of(key, value).lease(lease));
   }
 
   /// Builds a transaction that deletes this key, but never a recreated key with the same name.
-  public Txn removal() {
+  public Txn deleteTxn() {
     return Txn.when(guard()).then(Delete.of(KeyRange.key(key)));
   }
 }

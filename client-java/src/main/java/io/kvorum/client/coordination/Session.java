@@ -21,34 +21,37 @@ import java.util.concurrent.TimeUnit;
 ///
 /// If the process dies or cannot reach the cluster for the TTL, the session expires and its locks
 /// are released. The session detects this before the cluster does ([KeepAlive]). However, a process
-/// can pause between checking [Hold#isHeld] and writing, so the protected resource should check the
-/// fencing token ([Hold#token]) and reject any token lower than one it has already seen.
+/// can pause between checking [LockHandle#isHeld] and writing, so the protected resource should
+/// check the fencing token ([LockHandle#fencingToken]) and reject any token lower than one it has
+/// already seen.
 ///
 /// Thread-safe. Each call to [#lock] or [#campaign] takes its own position in the queue, so threads
 /// that share a session also exclude each other.
 public final class Session implements AutoCloseable {
   private final Client client;
   private final KeepAlive keepAlive;
-  private final Store store;
-  private final CompletableFuture<LostException> ended = new CompletableFuture<>();
-  private volatile boolean isOver;
+  private final CoordinationStore coordinationStore;
+  private final CompletableFuture<LockLostException> terminated = new CompletableFuture<>();
+  private volatile boolean isTerminated;
 
   // Confined to the store's serial executor.
-  private final Map<ByteString, Hold> holds = new LinkedHashMap<>();
-  private long entries;
+  private final Map<ByteString, LockHandle> handles = new LinkedHashMap<>();
+  private long keySuffix;
 
   private Session(Client client, KeepAlive keepAlive) {
     this.client = client;
     this.keepAlive = keepAlive;
-    this.store = new ClientStore(client);
+    this.coordinationStore = new RemoteCoordinationStore(client);
     var unused =
         keepAlive
             .lost()
             .thenAccept(
-                why ->
-                    store
-                        .turns()
-                        .execute(() -> end(new LostException("the session has ended", why))));
+                cause ->
+                    coordinationStore
+                        .serialExecutor()
+                        .execute(
+                            () ->
+                                terminate(new LockLostException("the session has ended", cause))));
   }
 
   /// Opens a session.
@@ -68,91 +71,94 @@ public final class Session implements AutoCloseable {
 
   /// Whether this session's locks are currently guaranteed to be valid.
   public boolean isAlive() {
-    return !isOver && keepAlive.remaining().compareTo(Duration.ZERO) > 0;
+    return !isTerminated && keepAlive.remaining().compareTo(Duration.ZERO) > 0;
   }
 
   /// Completes with the reason when the session expires or is closed.
-  public CompletableFuture<LostException> ended() {
-    return ended.copy();
+  public CompletableFuture<LockLostException> terminated() {
+    return terminated.copy();
   }
 
-  /// Acquires a lock. The future completes once the lock is held, or fails with [LostException] if
-  /// the session terminates first. To stop waiting, cancel the future; `orTimeout` has the same
+  /// Acquires a lock. The future completes once the lock is held, or fails with [LockLostException]
+  /// if the session terminates first. To stop waiting, cancel the future; `orTimeout` has the same
   /// effect.
   ///
   /// The name must not start with another lock's name followed by a slash, or the two would share a
   /// queue.
-  public CompletableFuture<Hold> lock(String name) {
+  public CompletableFuture<LockHandle> lock(String name) {
     return campaign(name, "");
   }
 
   /// Campaigns in an election. The future completes when this session becomes the leader. Otherwise
   /// behaves like [#lock].
   ///
-  /// @param value the value published to observers ([Observation]) while leading, such as an
+  /// @param value the value published to observers ([LeaderObserver]) while leading, such as an
   ///   address
-  public CompletableFuture<Hold> campaign(String name, String value) {
+  public CompletableFuture<LockHandle> campaign(String name, String value) {
     return campaign(ByteString.copyFromUtf8(name), ByteString.copyFromUtf8(value));
   }
 
   /// Like [#campaign(String, String)], for binary names and values. A lock is an election with an
   /// empty value.
-  public CompletableFuture<Hold> campaign(ByteString name, ByteString value) {
-    CompletableFuture<Hold> turn = new CompletableFuture<>();
-    store.turns().execute(() -> enter(name, value, turn));
-    return turn;
+  public CompletableFuture<LockHandle> campaign(ByteString name, ByteString value) {
+    CompletableFuture<LockHandle> acquired = new CompletableFuture<>();
+    coordinationStore.serialExecutor().execute(() -> enqueue(name, value, acquired));
+    return acquired;
   }
 
-  private void enter(ByteString name, ByteString value, CompletableFuture<Hold> turn) {
-    if (isOver) {
-      tell(() -> turn.completeExceptionally(new LostException("the session has ended")));
+  private void enqueue(ByteString name, ByteString value, CompletableFuture<LockHandle> acquired) {
+    if (isTerminated) {
+      dispatch(
+          () -> acquired.completeExceptionally(new LockLostException("the session has ended")));
       return;
     }
     ByteString key = QueuedKey.keyOf(name, lease());
-    if (holds.containsKey(key)) {
-      entries++;
-      key = key.concat(ByteString.copyFromUtf8("-" + entries));
+    if (handles.containsKey(key)) {
+      keySuffix++;
+      key = key.concat(ByteString.copyFromUtf8("-" + keySuffix));
     }
-    Hold hold = new Hold(this, name, key, turn);
-    holds.put(key, hold);
-    hold.enter(value);
+    LockHandle handle = new LockHandle(this, name, key, acquired);
+    handles.put(key, handle);
+    handle.enqueue(value);
   }
 
-  Store store() {
-    return store;
+  CoordinationStore store() {
+    return coordinationStore;
   }
 
   /// Unregisters a handle whose key is permanently deleted, so that the key can be reused.
-  void forget(Hold hold) {
-    holds.remove(hold.key(), hold);
+  void unregister(LockHandle handle) {
+    handles.remove(handle.key(), handle);
   }
 
   /// Runs a task that might call application code.
-  void tell(Runnable task) {
+  void dispatch(Runnable task) {
     client.executor().execute(task);
   }
 
-  private void end(LostException reason) {
-    isOver = true;
+  private void terminate(LockLostException reason) {
+    isTerminated = true;
     keepAlive.close(); // a late response must not renew an abandoned lease
-    List.copyOf(holds.values()).forEach(hold -> hold.sessionEnded(reason));
-    holds.clear();
-    tell(() -> ended.complete(reason));
+    List.copyOf(handles.values()).forEach(handle -> handle.onSessionTerminated(reason));
+    handles.clear();
+    dispatch(() -> terminated.complete(reason));
   }
 
   /// Releases all locks and leaderships of this session. Blocks until the cluster confirms it or
   /// the lease expires.
   @Override
   public void close() {
-    isOver = true;
-    store.turns().execute(() -> end(new LostException("the session was closed")));
+    isTerminated = true;
+    coordinationStore
+        .serialExecutor()
+        .execute(() -> terminate(new LockLostException("the session was closed")));
     long remainingNanos = keepAlive.remaining().toNanos();
     if (remainingNanos > 0) {
       var unused =
           client
               .lease()
               .revoke(lease())
-              .handle((answer, failure) -> answer != null)
+              .handle((response, failure) -> response != null)
               .completeOnTimeout(false, remainingNanos, TimeUnit.NANOSECONDS)
               .join();
     }

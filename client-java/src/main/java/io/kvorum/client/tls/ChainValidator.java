@@ -142,7 +142,7 @@ final class ChainValidator {
       checkWildcards(path.get(i), path.subList(0, i));
     }
     if (!issued.isEmpty()) {
-      checkMayIssue(root, issued.size() - 1);
+      checkCanIssue(root, issued.size() - 1);
     }
     for (X509Certificate certificate : path) {
       List<String> usages = certificate.getExtendedKeyUsage();
@@ -156,7 +156,7 @@ final class ChainValidator {
     }
   }
 
-  private static void checkMayIssue(X509Certificate root, int intermediates)
+  private static void checkCanIssue(X509Certificate root, int intermediates)
       throws CertificateException {
     if (root.getVersion() < 3) {
       return; // it has no extensions

@@ -29,43 +29,43 @@ public final class Der {
   private Der() {}
 
   public static byte[] sequence(byte[]... parts) {
-    return value(SEQUENCE, parts);
+    return encode(SEQUENCE, parts);
   }
 
   /// Wraps a value in an explicit context-specific tag.
-  public static byte[] tagged(int number, byte[] value) {
-    return value(CONTEXT | CONSTRUCTED | number, value);
+  public static byte[] explicit(int number, byte[] value) {
+    return encode(CONTEXT | CONSTRUCTED | number, value);
   }
 
   /// Encodes content with an implicit context-specific tag.
   public static byte[] implicit(int number, byte[] content) {
-    return value(CONTEXT | number, content);
+    return encode(CONTEXT | number, content);
   }
 
   public static byte[] integer(BigInteger value) {
-    return value(INTEGER, value.toByteArray());
+    return encode(INTEGER, value.toByteArray());
   }
 
   static byte[] nullValue() {
-    return value(NULL);
+    return encode(NULL);
   }
 
-  public static byte[] octets(byte[] content) {
-    return value(OCTET_STRING, content);
+  public static byte[] octetString(byte[] content) {
+    return encode(OCTET_STRING, content);
   }
 
-  public static byte[] bits(byte[] content) {
+  public static byte[] bitString(byte[] content) {
     byte[] unusedBits = {0};
-    return value(BIT_STRING, unusedBits, content);
+    return encode(BIT_STRING, unusedBits, content);
   }
 
   /// Encodes an object identifier given in dotted notation, such as `2.5.29.17`.
   public static byte[] oid(String dotted) {
-    String[] numbers = dotted.split("\\.", -1);
+    String[] arcs = dotted.split("\\.", -1);
     ByteArrayOutputStream content = new ByteArrayOutputStream();
-    content.write(40 * Integer.parseInt(numbers[0]) + Integer.parseInt(numbers[1]));
-    for (int i = 2; i < numbers.length; i++) {
-      int number = Integer.parseInt(numbers[i]);
+    content.write(40 * Integer.parseInt(arcs[0]) + Integer.parseInt(arcs[1]));
+    for (int i = 2; i < arcs.length; i++) {
+      int number = Integer.parseInt(arcs[i]);
       for (int shift = 28; shift > 0; shift -= 7) {
         if (number >>> shift != 0) {
           content.write(0x80 | number >>> shift);
@@ -73,19 +73,20 @@ public final class Der {
       }
       content.write(number & 0x7f);
     }
-    return value(OBJECT_IDENTIFIER, content.toByteArray());
+    return encode(OBJECT_IDENTIFIER, content.toByteArray());
   }
 
   public static byte[] time(Instant instant) {
     ZonedDateTime time = instant.atZone(ZoneOffset.UTC);
-    boolean isLong = time.getYear() >= FIRST_GENERALIZED_YEAR;
+    boolean isGeneralized = time.getYear() >= FIRST_GENERALIZED_YEAR;
     String text =
-        DateTimeFormatter.ofPattern((isLong ? "yyyy" : "yy") + "MMddHHmmss'Z'", Locale.ROOT)
+        DateTimeFormatter.ofPattern((isGeneralized ? "yyyy" : "yy") + "MMddHHmmss'Z'", Locale.ROOT)
             .format(time);
-    return value(isLong ? GENERALIZED_TIME : UTC_TIME, text.getBytes(StandardCharsets.US_ASCII));
+    return encode(
+        isGeneralized ? GENERALIZED_TIME : UTC_TIME, text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  private static byte[] value(int tag, byte[]... parts) {
+  private static byte[] encode(int tag, byte[]... parts) {
     int length = 0;
     for (byte[] part : parts) {
       length += part.length;

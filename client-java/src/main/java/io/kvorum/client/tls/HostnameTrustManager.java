@@ -29,24 +29,24 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager
 
   private static final Pattern IPV4 = Pattern.compile("[0-9]+(\\.[0-9]+){3}");
 
-  private final X509ExtendedTrustManager chains;
+  private final X509ExtendedTrustManager delegate;
 
-  /// Wraps `chains`. Connections must not have an endpoint identification algorithm when it runs.
-  public HostnameTrustManager(X509ExtendedTrustManager chains) {
-    this.chains = chains;
+  /// Wraps `delegate`. Connections must not have an endpoint identification algorithm when it runs.
+  public HostnameTrustManager(X509ExtendedTrustManager delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    chains.checkServerTrusted(chain, authType, engine);
+    delegate.checkServerTrusted(chain, authType, engine);
     verify(engine.getPeerHost(), chain[0]);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    chains.checkServerTrusted(chain, authType, socket);
+    delegate.checkServerTrusted(chain, authType, socket);
     verify(((SSLSocket) socket).getHandshakeSession().getPeerHost(), chain[0]);
   }
 
@@ -105,25 +105,25 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    chains.checkClientTrusted(chain, authType, engine);
+    delegate.checkClientTrusted(chain, authType, engine);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    chains.checkClientTrusted(chain, authType, socket);
+    delegate.checkClientTrusted(chain, authType, socket);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    chains.checkClientTrusted(chain, authType);
+    delegate.checkClientTrusted(chain, authType);
   }
 
   @Override
   public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine)
       throws CertificateException {
-    if (chains instanceof ResumableX509ExtendedTrustManager resumable) {
+    if (delegate instanceof ResumableX509ExtendedTrustManager resumable) {
       resumable.resumeClientTrusted(chain, engine);
     }
   }
@@ -131,13 +131,13 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager
   @Override
   public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
       throws CertificateException {
-    if (chains instanceof ResumableX509ExtendedTrustManager resumable) {
+    if (delegate instanceof ResumableX509ExtendedTrustManager resumable) {
       resumable.resumeServerTrusted(chain, engine);
     }
   }
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return chains.getAcceptedIssuers();
+    return delegate.getAcceptedIssuers();
   }
 }

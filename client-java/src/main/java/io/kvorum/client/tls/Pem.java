@@ -45,12 +45,12 @@ public final class Pem {
 
   private Pem() {}
 
-  private record Block(String type, String text) {
+  private record Block(String type, String base64) {
     /// Returns the decoded content, or an empty array, which every parser rejects, if the Base64 is
     /// malformed.
     byte[] content() {
       try {
-        return Base64.getMimeDecoder().decode(text);
+        return Base64.getMimeDecoder().decode(base64);
       } catch (IllegalArgumentException e) {
         return new byte[0];
       }
@@ -85,13 +85,13 @@ public final class Pem {
       byte[] content = block.content();
       switch (block.type) {
         case "PRIVATE KEY" -> {
-          return privateKeyOf(content);
+          return decodePrivateKey(content);
         }
         case "RSA PRIVATE KEY" -> {
-          return privateKeyOf(wrapped(RSA, content));
+          return decodePrivateKey(toPkcs8(RSA, content));
         }
         case "EC PRIVATE KEY" -> {
-          return privateKeyOf(wrapped(Der.sequence(EC, curve(content)), content));
+          return decodePrivateKey(toPkcs8(Der.sequence(EC, curve(content)), content));
         }
         case ENCRYPTED ->
             throw new InvalidKeyException("the private key is encrypted, which is not supported");
@@ -102,13 +102,13 @@ public final class Pem {
   }
 
   /// Whether a private key matches a certificate's public key.
-  public static boolean isKeyOf(PrivateKey key, X509Certificate certificate)
+  public static boolean keyMatches(PrivateKey key, X509Certificate certificate)
       throws GeneralSecurityException {
-    PublicKey certified = certificate.getPublicKey();
-    if (key instanceof RSAKey rsa && certified instanceof RSAKey other) {
+    PublicKey certificateKey = certificate.getPublicKey();
+    if (key instanceof RSAKey rsa && certificateKey instanceof RSAKey other) {
       return rsa.getModulus().equals(other.getModulus());
     }
-    if (!key.getAlgorithm().equals(certified.getAlgorithm())) {
+    if (!key.getAlgorithm().equals(certificateKey.getAlgorithm())) {
       return false;
     }
     Signature signature =
@@ -116,7 +116,7 @@ public final class Pem {
             key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : key.getAlgorithm());
     signature.initSign(key);
     byte[] signed = signature.sign();
-    signature.initVerify(certified);
+    signature.initVerify(certificateKey);
     try {
       return signature.verify(signed);
     } catch (SignatureException e) {
@@ -132,10 +132,10 @@ public final class Pem {
     for (Block block : blocks(file)) {
       switch (block.type) {
         case "PUBLIC KEY" -> {
-          return publicKeyOf(block.content());
+          return decodePublicKey(block.content());
         }
         case "RSA PUBLIC KEY" -> {
-          return publicKeyOf(Der.sequence(RSA, Der.bits(block.content())));
+          return decodePublicKey(Der.sequence(RSA, Der.bitString(block.content())));
         }
         case "CERTIFICATE" -> {
           return certificates(file).get(0).getPublicKey();
@@ -146,7 +146,7 @@ public final class Pem {
     throw new InvalidKeyException("the file contains no public key");
   }
 
-  private static PublicKey publicKeyOf(byte[] x509) throws GeneralSecurityException {
+  private static PublicKey decodePublicKey(byte[] x509) throws GeneralSecurityException {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(x509));
@@ -167,7 +167,7 @@ public final class Pem {
     return blocks;
   }
 
-  private static PrivateKey privateKeyOf(byte[] pkcs8) throws GeneralSecurityException {
+  private static PrivateKey decodePrivateKey(byte[] pkcs8) throws GeneralSecurityException {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
@@ -179,8 +179,8 @@ public final class Pem {
   }
 
   /// Wraps an algorithm-specific key in PKCS #8, the only format that the JDK reads.
-  private static byte[] wrapped(byte[] algorithm, byte[] key) {
-    return Der.sequence(Der.integer(BigInteger.ZERO), algorithm, Der.octets(key));
+  private static byte[] toPkcs8(byte[] algorithm, byte[] key) {
+    return Der.sequence(Der.integer(BigInteger.ZERO), algorithm, Der.octetString(key));
   }
 
   /// Returns the named curve of an `EC PRIVATE KEY`.
@@ -207,9 +207,9 @@ public final class Pem {
     in.get(); // the tag
     int length = in.get() & 0xff;
     if (length > 0x7f) {
-      int digits = length & 0x7f;
+      int lengthBytes = length & 0x7f;
       length = 0;
-      for (int i = 0; i < digits; i++) {
+      for (int i = 0; i < lengthBytes; i++) {
         length = (length << 8) | (in.get() & 0xff);
       }
     }

@@ -1,5 +1,5 @@
-/// Client-side TLS support: PEM parsing ([Pem]), certificate reloading ([Certificates]) and
-/// readable handshake errors ([TlsMistake]). Other Kvorum modules also use this package.
+/// Client-side TLS support: PEM parsing ([Pem]), certificate reloading ([ReloadingTlsContext]) and
+/// readable handshake errors ([TlsMismatchException]). Other Kvorum modules also use this package.
 /// Applications configure TLS through [io.kvorum.client.Client.Builder].
 @NullMarked
 package io.kvorum.client.tls;

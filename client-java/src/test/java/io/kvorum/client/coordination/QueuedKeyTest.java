@@ -20,25 +20,25 @@ import org.junit.jupiter.api.Test;
 /// keys.
 class QueuedKeyTest {
   private static final ByteString NAME = ByteString.copyFromUtf8("n");
-  private static final KeyValue OWN = pair("n/7", 5);
-  private static final KeyValue BEFORE = pair("n/3", 4);
+  private static final KeyValue OWN = keyValue("n/7", 5);
+  private static final KeyValue PREDECESSOR = keyValue("n/3", 4);
 
-  private static KeyValue pair(String key, long created) {
+  private static KeyValue keyValue(String key, long created) {
     return KeyValue.newBuilder()
         .setKey(ByteString.copyFromUtf8(key))
         .setCreateRevision(created)
         .build();
   }
 
-  private static RangeResponse found(long revision, KeyValue... pairs) {
+  private static RangeResponse found(long revision, KeyValue... kvs) {
     return RangeResponse.newBuilder()
         .setHeader(ResponseHeader.newBuilder().setRevision(revision))
-        .addAllKvs(List.of(pairs))
+        .addAllKvs(List.of(kvs))
         .build();
   }
 
   /// Responds only when the test completes its futures. Runs tasks inline.
-  private static final class SilentStore implements Store {
+  private static final class ManualStore implements CoordinationStore {
     final List<CompletableFuture<RangeResponse>> reads = new ArrayList<>();
     final List<CompletableFuture<Long>> changes = new ArrayList<>();
     List<WatchSpec> watches = List.of();
@@ -55,52 +55,52 @@ class QueuedKeyTest {
     }
 
     @Override
-    public CompletableFuture<Long> change(List<WatchSpec> specs) {
+    public CompletableFuture<Long> awaitChange(List<WatchSpec> specs) {
       watches = specs;
       changes.add(new CompletableFuture<>());
       return changes.get(changes.size() - 1);
     }
 
     @Override
-    public boolean mayPass(Throwable failure) {
+    public boolean isRetryable(Throwable failure) {
       return false;
     }
 
     @Override
-    public Executor turns() {
+    public Executor serialExecutor() {
       return Runnable::run;
     }
   }
 
-  private final SilentStore store = new SilentStore();
-  private final List<Object> told = new ArrayList<>();
+  private final ManualStore store = new ManualStore();
+  private final List<Object> notifications = new ArrayList<>();
 
-  private void follow(RangeResponse place) {
+  private void follow(RangeResponse position) {
     new QueuedKey(NAME, OWN.getKey(), OWN.getCreateRevision())
-        .follow(
-            new Steps(store),
-            new QueuedKey.Follower() {
+        .track(
+            new RequestSequencer(store),
+            new QueuedKey.Listener() {
               @Override
-              public void waits() {
-                told.add("waits");
+              public void onWaiting() {
+                notifications.add("waits");
               }
 
               @Override
-              public void isFirst(ResponseHeader header) {
-                told.add(header.getRevision());
+              public void onAcquired(ResponseHeader header) {
+                notifications.add(header.getRevision());
               }
 
               @Override
-              public void isLost(Throwable reason) {
-                told.add(reason);
+              public void onLost(Throwable reason) {
+                notifications.add(reason);
               }
             });
-    store.reads.get(0).complete(place);
+    store.reads.get(0).complete(position);
   }
 
   /// Matches etcd's lease ID format.
   @Test
-  void keysOfLeases_areHexadecimal_withASignIfNegative() {
+  void leaseKeys_areSignedHexadecimal() {
     assertThat(QueuedKey.keyOf(NAME, 0x1fL).toStringUtf8()).isEqualTo("n/1f");
     assertThat(QueuedKey.keyOf(NAME, -31).toStringUtf8()).isEqualTo("n/-1f");
     assertThat(QueuedKey.keyOf(NAME, Long.MIN_VALUE).toStringUtf8())
@@ -108,33 +108,33 @@ class QueuedKeyTest {
   }
 
   @Test
-  void key_aloneInItsQueue_isTheFirstAndIsWatched() {
+  void key_aloneInQueue_isFirstAndWatched() {
     follow(found(5, OWN));
 
-    assertThat(told).containsExactly(5L);
+    assertThat(notifications).containsExactly(5L);
     assertThat(store.watches).containsExactly(WatchSpec.of("n/7").withoutPuts().from(6));
   }
 
   @Test
-  void keyBehindAnother_whosePlaceBecomesFree_looksAgain() {
-    follow(found(5, OWN, BEFORE));
-    assertThat(told).containsExactly("waits");
+  void queuedKey_predecessorDeleted_rereadsQueue() {
+    follow(found(5, OWN, PREDECESSOR));
+    assertThat(notifications).containsExactly("waits");
     assertThat(store.watches).hasSize(2);
 
     store.changes.get(0).complete(9L);
     store.reads.get(1).complete(found(9, OWN));
 
-    assertThat(told).containsExactly("waits", 9L);
+    assertThat(notifications).containsExactly("waits", 9L);
   }
 
   @Test
-  void keyThatIsGone_isLost_evenIfItsPredecessorIsStillThere() {
-    follow(found(5, OWN, BEFORE));
+  void deletedKey_isLost_evenIfPredecessorExists() {
+    follow(found(5, OWN, PREDECESSOR));
 
     store.changes.get(0).complete(6L);
-    store.reads.get(1).complete(found(6, BEFORE));
+    store.reads.get(1).complete(found(6, PREDECESSOR));
 
-    assertThat(told).hasSize(2).last().isInstanceOf(LostException.class);
+    assertThat(notifications).hasSize(2).last().isInstanceOf(LockLostException.class);
     assertThat(store.changes).hasSize(1);
   }
 }

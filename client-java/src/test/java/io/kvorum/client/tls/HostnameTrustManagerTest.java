@@ -27,7 +27,7 @@ class HostnameTrustManagerTest {
   }
 
   @Test
-  void certificate_verified_isValidOnlyForItsAlternativeNames() throws Exception {
+  void certificate_verified_isValidOnlyForSubjectAltNames() throws Exception {
     X509Certificate certificate =
         new CertificateBuilder()
             .subject("CN=common")

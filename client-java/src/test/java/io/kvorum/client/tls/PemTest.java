@@ -42,22 +42,22 @@ class PemTest {
 
   @ParameterizedTest
   @EnumSource(names = {"rsa2048", "ecp256", "ecp384", "ed25519"})
-  void keyInTheGeneralForm_read_belongsToItsCertificateOnly(Algorithm algorithm) throws Exception {
+  void pkcs8Key_read_matchesOnlyItsCertificate(Algorithm algorithm) throws Exception {
     X509Bundle own = selfSigned(algorithm);
 
     var key = Pem.privateKey(bytes(own.getPrivateKeyPEM()));
 
-    assertThat(Pem.isKeyOf(key, own.getCertificate())).isTrue();
-    assertThat(Pem.isKeyOf(key, selfSigned(algorithm).getCertificate())).isFalse();
-    assertThat(Pem.isKeyOf(key, selfSigned(Algorithm.ecp384).getCertificate())).isFalse();
+    assertThat(Pem.keyMatches(key, own.getCertificate())).isTrue();
+    assertThat(Pem.keyMatches(key, selfSigned(algorithm).getCertificate())).isFalse();
+    assertThat(Pem.keyMatches(key, selfSigned(Algorithm.ecp384).getCertificate())).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"rsa.pem", "ec.pem"})
-  void keyInTheFormOfItsAlgorithm_read_belongsToItsCertificate(String name) throws Exception {
+  void algorithmSpecificKey_read_matchesItsCertificate(String name) throws Exception {
     byte[] file = resource(name);
 
-    assertThat(Pem.isKeyOf(Pem.privateKey(file), Pem.certificates(file).get(0))).isTrue();
+    assertThat(Pem.keyMatches(Pem.privateKey(file), Pem.certificates(file).get(0))).isTrue();
   }
 
   @ParameterizedTest
@@ -77,14 +77,14 @@ class PemTest {
         -----END EC PRIVATE KEY-----
         """
       })
-  void encryptedKey_read_isRefusedWithTheReason(String file) {
+  void encryptedKey_read_isRejectedWithReason(String file) {
     assertThatThrownBy(() -> Pem.privateKey(bytes(file)))
         .isInstanceOf(GeneralSecurityException.class)
         .hasMessage("the private key is encrypted, which is not supported");
   }
 
   @Test
-  void fileWithoutKeyOrCertificate_read_isRefusedWithTheReason() throws Exception {
+  void fileWithoutKeyOrCertificate_read_isRejectedWithReason() throws Exception {
     X509Bundle own = selfSigned(Algorithm.ecp256);
 
     assertThatThrownBy(() -> Pem.privateKey(bytes(own.getCertificatePEM())))
@@ -97,15 +97,15 @@ class PemTest {
   /// exception.
   @ParameterizedTest
   @ValueSource(strings = {"rsa.pem", "ec.pem"})
-  void damagedKey_read_failsAsDeclaredIfAtAll(String name) throws Exception {
+  void corruptKey_read_throwsOnlyDeclaredException(String name) throws Exception {
     byte[] file = resource(name);
     int start = new String(file, StandardCharsets.US_ASCII).indexOf("-----BEGIN", 1);
 
     for (int at = start; at < file.length; at++) {
-      byte[] damaged = file.clone();
-      damaged[at] ^= 3;
+      byte[] corrupt = file.clone();
+      corrupt[at] ^= 3;
       try {
-        assertThat(Pem.privateKey(damaged)).isNotNull();
+        assertThat(Pem.privateKey(corrupt)).isNotNull();
       } catch (GeneralSecurityException e) {
         assertThat(e).hasMessageContaining("private key");
       }
@@ -113,7 +113,7 @@ class PemTest {
   }
 
   @Test
-  void publicKey_inItsOwnFormOrACertificate_isTheSame() throws Exception {
+  void publicKey_standaloneOrInCertificate_isEqual() throws Exception {
     X509Bundle own = selfSigned(Algorithm.rsa2048);
     PublicKey key = own.getCertificate().getPublicKey();
     byte[] plain = key.getEncoded();
@@ -144,7 +144,7 @@ class PemTest {
   }
 
   @Test
-  void damagedCertificate_read_isRefused() {
+  void corruptCertificate_read_isRejected() {
     assertThatThrownBy(
             () ->
                 Pem.certificates(

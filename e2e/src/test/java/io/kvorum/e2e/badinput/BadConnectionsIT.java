@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Sends invalid gRPC to the client port: random data, malformed frames, other protocols. The
 /// connection or stream must be closed immediately, without affecting other clients.
 class BadConnectionsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final int WINDOW = 1 << 20;
 
   @TempDir private static Path directory;
@@ -52,106 +52,111 @@ class BadConnectionsIT {
     server.close();
   }
 
-  enum Greeting {
+  enum Preface {
     SILENT,
     GREETED
   }
 
   /// The bytes to send and the expected outcome for the connection or its stream 1.
-  record Broken(String name, Greeting greeting, String outcome, ByteString bytes) {
+  record BadInput(String name, Preface preface, String outcome, ByteString bytes) {
     @Override
     public String toString() {
       return name;
     }
   }
 
-  static Stream<Broken> broken() {
+  static Stream<BadInput> broken() {
     return Stream.of(firstBytes(), brokenFrames(), brokenCalls()).flatMap(rows -> rows);
   }
 
-  private static Stream<Broken> firstBytes() {
+  private static Stream<BadInput> firstBytes() {
     byte[] noise = new byte[4_096];
     new SplittableRandom(7).nextBytes(noise);
     noise[0] = (byte) 0xee;
     return Stream.of(
-        silent("noise", noise),
-        silent("zeros", new byte[10_000]),
-        silent("a TLS handshake", new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3}),
-        silent("a preface that goes wrong", "PRI * HTTP/2.1\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII)),
-        silent(
+        withoutPreface("noise", noise),
+        withoutPreface("zeros", new byte[10_000]),
+        withoutPreface(
+            "a TLS handshake", new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3}),
+        withoutPreface(
+            "a preface that goes wrong", "PRI * HTTP/2.1\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII)),
+        withoutPreface(
             "a preface without SETTINGS",
             join(RawHttp2.PREFACE, frame(FrameType.PING, 0, 0, new byte[8]))));
   }
 
-  private static Stream<Broken> brokenFrames() {
+  private static Stream<BadInput> brokenFrames() {
     byte[] call = RawHttp2.grpcHeaders("etcdserverpb.KV/Put");
     byte[] open = frame(FrameType.HEADERS, END_HEADERS, 1, call);
     return Stream.of(
-        greeted(
+        afterPreface(
             "a frame of 16 MiB", "closed", frame(FrameType.DATA, 0, 1, 0xffffff, new byte[100])),
-        greeted("SETTINGS of 5 bytes", "closed", frame(FrameType.SETTINGS, 0, 0, new byte[5])),
-        greeted("SETTINGS on a stream", "closed", frame(FrameType.SETTINGS, 0, 1, new byte[6])),
-        greeted("PING of 7 bytes", "closed", frame(FrameType.PING, 0, 0, new byte[7])),
-        greeted("HEADERS on stream 0", "closed", frame(FrameType.HEADERS, END_HEADERS, 0, call)),
-        greeted(
+        afterPreface("SETTINGS of 5 bytes", "closed", frame(FrameType.SETTINGS, 0, 0, new byte[5])),
+        afterPreface(
+            "SETTINGS on a stream", "closed", frame(FrameType.SETTINGS, 0, 1, new byte[6])),
+        afterPreface("PING of 7 bytes", "closed", frame(FrameType.PING, 0, 0, new byte[7])),
+        afterPreface(
+            "HEADERS on stream 0", "closed", frame(FrameType.HEADERS, END_HEADERS, 0, call)),
+        afterPreface(
             "HEADERS on an even stream", "closed", frame(FrameType.HEADERS, END_HEADERS, 2, call)),
-        greeted(
+        afterPreface(
             "HEADERS that are no HPACK",
             "closed",
             frame(FrameType.HEADERS, END_HEADERS, 1, new byte[] {(byte) 0xff, (byte) 0xff, 0x7f})),
-        greeted(
+        afterPreface(
             "DATA on a stream nobody opened", "closed", frame(FrameType.DATA, 0, 1, new byte[5])),
-        greeted(
+        afterPreface(
             "CONTINUATION of nothing",
             "closed",
             frame(FrameType.CONTINUATION, END_HEADERS, 1, call)),
-        greeted(
+        afterPreface(
             "HEADERS interrupted by PING",
             "closed",
             join(frame(FrameType.HEADERS, 0, 1, call), frame(FrameType.PING, 0, 0, new byte[8]))),
-        greeted(
+        afterPreface(
             "PUSH_PROMISE by a client", "closed", frame(FrameType.PUSH_PROMISE, 4, 1, new byte[4])),
-        greeted("WINDOW_UPDATE by 0", "closed", frame(FrameType.WINDOW_UPDATE, 0, 0, new byte[4])),
-        greeted(
+        afterPreface(
+            "WINDOW_UPDATE by 0", "closed", frame(FrameType.WINDOW_UPDATE, 0, 0, new byte[4])),
+        afterPreface(
             "a window beyond its largest",
             "closed",
             frame(FrameType.WINDOW_UPDATE, 0, 0, new byte[] {0x7f, -1, -1, -1})),
-        greeted(
+        afterPreface(
             "RST_STREAM of an idle stream",
             "closed",
             frame(FrameType.RST_STREAM, 0, 1, new byte[4])),
-        greeted(
+        afterPreface(
             "WINDOW_UPDATE by 0 on a stream",
             "reset",
             join(open, frame(FrameType.WINDOW_UPDATE, 0, 1, new byte[4]))),
-        greeted("CONTINUATION without end", "closed", endlessHeaders()));
+        afterPreface("CONTINUATION without end", "closed", endlessHeaders()));
   }
 
-  private static Stream<Broken> brokenCalls() {
+  private static Stream<BadInput> brokenCalls() {
     byte[] open =
         frame(FrameType.HEADERS, END_HEADERS, 1, RawHttp2.grpcHeaders("etcdserverpb.KV/Put"));
     return Stream.of(
-        greeted(
+        afterPreface(
             "a message compressed in no known way",
             "answered",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[] {1, 0, 0, 0, 2, 1, 2}))),
-        greeted(
+        afterPreface(
             "a message of 4 GiB",
             "answered",
             join(open, frame(FrameType.DATA, 0, 1, new byte[] {0, -1, -1, -1, -1, 1, 2}))),
-        greeted(
+        afterPreface(
             "a message with a reserved flag",
             "answered",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[] {8, 0, 0, 0, 1, 1}))),
-        greeted(
+        afterPreface(
             "a message that ends too early",
             "answered",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[] {0, 0, 0, 0, 9, 1, 2}))),
-        greeted(
+        afterPreface(
             "a call without any message",
             "answered",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[0]))),
-        greeted(
+        afterPreface(
             "a call without a method",
             "answered",
             frame(
@@ -181,12 +186,12 @@ class BadConnectionsIT {
     return all;
   }
 
-  private static Broken silent(String name, byte[] bytes) {
-    return new Broken(name, Greeting.SILENT, "closed", ByteString.copyFrom(bytes));
+  private static BadInput withoutPreface(String name, byte[] bytes) {
+    return new BadInput(name, Preface.SILENT, "closed", ByteString.copyFrom(bytes));
   }
 
-  private static Broken greeted(String name, String outcome, byte[] bytes) {
-    return new Broken(name, Greeting.GREETED, outcome, ByteString.copyFrom(bytes));
+  private static BadInput afterPreface(String name, String outcome, byte[] bytes) {
+    return new BadInput(name, Preface.GREETED, outcome, ByteString.copyFrom(bytes));
   }
 
   private static byte[] join(byte[] first, byte[] second) {
@@ -197,17 +202,17 @@ class BadConnectionsIT {
 
   @ParameterizedTest
   @MethodSource("broken")
-  void brokenBytes_sent_endTheirConnectionOrStreamAlone(Broken broken) throws IOException {
+  void malformedBytes_closeOnlyTheirConnectionOrStream(BadInput badInput) throws IOException {
     HashKVResponse before = client.hash();
 
     try (RawHttp2 connection =
-        switch (broken.greeting) {
-          case SILENT -> RawHttp2.silent(server.clientPort());
-          case GREETED -> RawHttp2.greeting(server.clientPort(), WINDOW);
+        switch (badInput.preface) {
+          case SILENT -> RawHttp2.connectWithoutPreface(server.clientPort());
+          case GREETED -> RawHttp2.connectWithPreface(server.clientPort(), WINDOW);
         }) {
-      String outcome = connection.send(broken.bytes.toByteArray(), 1, LIMIT);
+      String outcome = connection.send(badInput.bytes.toByteArray(), 1, TIMEOUT);
 
-      assertThat(outcome).isEqualTo(broken.outcome);
+      assertThat(outcome).isEqualTo(badInput.outcome);
     }
     assertThat(client.get("witness").getKvs(0).getValue().toStringUtf8()).isEqualTo("unharmed");
     assertThat(client.hash().getHash()).isEqualTo(before.getHash());
@@ -215,44 +220,44 @@ class BadConnectionsIT {
   }
 
   @Test
-  void http1_unknownPathsAndBadRequests_areAnswered() throws Exception {
+  void http1_unknownPathsAndBadRequests_getResponses() throws Exception {
     String root = "http://" + server.endpoint();
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       for (String path : List.of("/", "/nothing", "/v2/keys", "/health/more", "/%00", "/?a=b")) {
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
             http.send(
-                HttpRequest.newBuilder(URI.create(root + path)).timeout(LIMIT).build(),
+                HttpRequest.newBuilder(URI.create(root + path)).timeout(TIMEOUT).build(),
                 HttpResponse.BodyHandlers.ofString());
 
-        assertThat(answer.statusCode()).as(path).isEqualTo(404);
+        assertThat(response.statusCode()).as(path).isEqualTo(404);
       }
       HttpResponse<String> posted =
           http.send(
               HttpRequest.newBuilder(URI.create(root + "/etcdserverpb.KV/Put"))
                   .header("content-type", "application/grpc")
                   .POST(HttpRequest.BodyPublishers.ofByteArray(new byte[100_000]))
-                  .timeout(LIMIT)
+                  .timeout(TIMEOUT)
                   .build(),
               HttpResponse.BodyHandlers.ofString());
       assertThat(posted.statusCode()).isEqualTo(404);
     }
     for (String malformed : List.of("GET\r\n\r\n", "GET / FOO\r\n\r\n", "HELLO THERE\r\n\r\n")) {
-      try (RawHttp2 connection = RawHttp2.silent(server.clientPort())) {
+      try (RawHttp2 connection = RawHttp2.connectWithoutPreface(server.clientPort())) {
         connection.write(malformed.getBytes(US_ASCII));
 
-        assertThat(connection.text(LIMIT)).as(malformed).startsWith("HTTP/1.1 400 ");
+        assertThat(connection.readToString(TIMEOUT)).as(malformed).startsWith("HTTP/1.1 400 ");
       }
     }
-    try (RawHttp2 connection = RawHttp2.silent(server.clientPort())) {
+    try (RawHttp2 connection = RawHttp2.connectWithoutPreface(server.clientPort())) {
       connection.write(("GET /" + "a".repeat(200_000)).getBytes(US_ASCII));
 
-      assertThat(connection.text(LIMIT)).containsPattern("^HTTP/1.1 400 ");
+      assertThat(connection.readToString(TIMEOUT)).containsPattern("^HTTP/1.1 400 ");
     }
   }
 
   @Test
-  void http2WithoutGrpc_requested_isServedByPath() throws IOException {
-    try (RawHttp2 connection = RawHttp2.greeting(server.clientPort(), WINDOW)) {
+  void http2WithoutGrpc_isRoutedByPath() throws IOException {
+    try (RawHttp2 connection = RawHttp2.connectWithPreface(server.clientPort(), WINDOW)) {
       assertThat(get(connection, 1, "/health")).isEqualTo("200");
       assertThat(get(connection, 3, "/nothing")).isEqualTo("404");
       assertThat(get(connection, 5, "*")).isEqualTo("400");
@@ -272,6 +277,6 @@ class BadConnectionsIT {
                     new Header(":scheme", "http"),
                     new Header(":path", path),
                     new Header(":authority", "localhost")))));
-    return connection.status(stream, LIMIT);
+    return connection.status(stream, TIMEOUT);
   }
 }

@@ -34,12 +34,12 @@ class BadDataDirectoryIT {
   @TempDir private Path directory;
 
   @Test
-  void dataDirectory_usedByAnotherServer_isRefusedWithoutHarm() throws Exception {
+  void dataDirectory_inUse_isRejectedAndUnchanged() throws Exception {
     try (ServerProcess first = ServerProcess.kvorum(directory);
         TestClient client = TestClient.of(first)) {
       long _ = client.put("before", "1");
 
-      String log = refusedStart();
+      String log = startExpectingFailure();
 
       assertThat(log)
           .startsWith("server exited with status 1:")
@@ -57,39 +57,39 @@ class BadDataDirectoryIT {
   }
 
   @Test
-  void partsOfTheDirectory_ofAnotherKindOrNewer_areRefusedAndKept() throws Exception {
-    long revision = found();
+  void files_ofWrongTypeOrNewerFormat_areRejectedAndUnchanged() throws Exception {
+    long revision = bootstrap();
     Path data = directory.resolve("default.etcd");
     Path member = data.resolve("member");
     Path segment = firstSegment(member.resolve("wal"));
 
-    for (Bad bad :
+    for (Fault fault :
         List.of(
-            bad(data, Bad::file, "is not a directory"),
-            bad(member, Bad::file, "cannot use data directory"),
-            bad(member.resolve("identity"), Bad::file, "is damaged"),
-            bad(member.resolve("identity"), Bad::nothing, "no identity file"),
+            bad(data, Fault::file, "is not a directory"),
+            bad(member, Fault::file, "cannot use data directory"),
+            bad(member.resolve("identity"), Fault::file, "is damaged"),
+            bad(member.resolve("identity"), Fault::nothing, "no identity file"),
             bad(
                 member.resolve("identity"),
                 BadDataDirectoryIT::newerIdentity,
                 "data directory has format 2, this version reads format 1"),
-            bad(member.resolve("wal"), Bad::file, "member/wal is not a directory"),
-            bad(member.resolve("wal"), Bad::nothing, "data directory is incomplete"),
-            bad(segment, Bad::folder, "cannot use data directory"),
-            bad(segment, Bad::file, "log is damaged"),
+            bad(member.resolve("wal"), Fault::file, "member/wal is not a directory"),
+            bad(member.resolve("wal"), Fault::nothing, "data directory is incomplete"),
+            bad(segment, Fault::directoryInstead, "cannot use data directory"),
+            bad(segment, Fault::file, "log is damaged"),
             bad(
                 segment,
                 BadDataDirectoryIT::newerSegment,
                 "has format 2, this version reads formats up to 1"),
-            bad(member.resolve("db"), Bad::file, "member/db is not a directory"),
-            bad(member.resolve("db").resolve("CURRENT"), Bad::file, "CURRENT"))) {
-      bad.put();
-      assertThat(refusedStart())
-          .as(bad.toString())
+            bad(member.resolve("db"), Fault::file, "member/db is not a directory"),
+            bad(member.resolve("db").resolve("CURRENT"), Fault::file, "CURRENT"))) {
+      fault.inject();
+      assertThat(startExpectingFailure())
+          .as(fault.toString())
           .startsWith("server exited with status 1:")
-          .contains(bad.text())
+          .contains(fault.expectedError())
           .doesNotContain("Exception in thread");
-      bad.remove();
+      fault.revert();
       Files.delete(directory.resolve("server.log"));
     }
 
@@ -97,30 +97,30 @@ class BadDataDirectoryIT {
   }
 
   @Test
-  void databaseOfANewerFormat_opened_isRefusedAndKept() throws Exception {
-    long revision = found();
+  void database_ofNewerFormat_isRejectedAndUnchanged() throws Exception {
+    long revision = bootstrap();
     Path database = directory.resolve("default.etcd").resolve("member").resolve("db");
 
-    byte[] state = exchange(database, "state", record -> record.put(0, (byte) 2));
-    assertThat(refusedStart())
+    byte[] state = replaceMetaRecord(database, "state", record -> record.put(0, (byte) 2));
+    assertThat(startExpectingFailure())
         .startsWith("server exited with status 1:")
         .contains("has format 2, this version reads formats up to 1");
     Files.delete(directory.resolve("server.log"));
-    byte[] _ = exchange(database, "state", record -> record.put(0, state));
-    byte[] members = exchange(database, "membership", record -> record.put(1, (byte) 2));
-    assertThat(refusedStart())
+    byte[] _ = replaceMetaRecord(database, "state", record -> record.put(0, state));
+    byte[] members = replaceMetaRecord(database, "membership", record -> record.put(1, (byte) 2));
+    assertThat(startExpectingFailure())
         .startsWith("server exited with status 1:")
         .contains("stored membership has format 2, this program knows 1");
-    byte[] _ = exchange(database, "membership", record -> record.put(0, members));
+    byte[] _ = replaceMetaRecord(database, "membership", record -> record.put(0, members));
 
     verify(revision);
   }
 
   @Test
-  void logDirectory_thatIsAFile_isRefused() throws Exception {
+  void logDirectory_isRegularFile_isRejected() throws Exception {
     Path file = Files.writeString(directory.resolve("not-a-folder"), "text");
 
-    assertThat(refusedStart("--wal-dir=" + file))
+    assertThat(startExpectingFailure("--wal-dir=" + file))
         .startsWith("server exited with status 1:")
         .contains("not-a-folder is not a directory");
     assertThat(file).hasContent("text");
@@ -128,29 +128,29 @@ class BadDataDirectoryIT {
 
   /// Replaces a file or directory with something invalid.
   ///
-  /// @param aside where the original is moved in the meantime
-  /// @param text a substring of the expected error message
-  private record Bad(Path path, Path aside, Maker maker, String text) {
-    private interface Maker {
+  /// @param backup where the original is moved in the meantime
+  /// @param expectedError a substring of the expected error message
+  private record Fault(Path path, Path backup, Injector injector, String expectedError) {
+    private interface Injector {
       /// Creates `bad` in place of `good`, which has been moved away.
       void make(Path bad, Path good) throws IOException;
     }
 
-    void put() throws IOException {
-      Files.move(path, aside);
-      maker.make(path, aside);
+    void inject() throws IOException {
+      Files.move(path, backup);
+      injector.make(path, backup);
     }
 
-    void remove() throws IOException {
+    void revert() throws IOException {
       Files.deleteIfExists(path);
-      Files.move(aside, path);
+      Files.move(backup, path);
     }
 
     static void file(Path bad, Path good) throws IOException {
       Files.writeString(bad, "neither this nor that");
     }
 
-    static void folder(Path bad, Path good) throws IOException {
+    static void directoryInstead(Path bad, Path good) throws IOException {
       Files.createDirectory(bad);
     }
 
@@ -158,12 +158,12 @@ class BadDataDirectoryIT {
 
     @Override
     public String toString() {
-      return path.getFileName() + " that is refused with: " + text;
+      return path.getFileName() + " that is refused with: " + expectedError;
     }
   }
 
-  private Bad bad(Path path, Bad.Maker maker, String text) {
-    return new Bad(path, directory.resolve("aside"), maker, text);
+  private Fault bad(Path path, Fault.Injector injector, String text) {
+    return new Fault(path, directory.resolve("aside"), injector, text);
   }
 
   private static void newerIdentity(Path bad, Path good) throws IOException {
@@ -185,7 +185,7 @@ class BadDataDirectoryIT {
   }
 
   /// Overwrites one record in the `meta` column family and returns its previous value.
-  private static byte[] exchange(
+  private static byte[] replaceMetaRecord(
       Path database, String key, java.util.function.Consumer<ByteBuffer> change)
       throws RocksDBException {
     RocksDB.loadLibrary();
@@ -214,7 +214,7 @@ class BadDataDirectoryIT {
   }
 
   /// Creates a data directory with some keys and returns its current revision.
-  private long found() throws IOException {
+  private long bootstrap() throws IOException {
     try (ServerProcess server = ServerProcess.kvorum(directory);
         TestClient client = TestClient.of(server)) {
       long revision = 0;
@@ -239,8 +239,8 @@ class BadDataDirectoryIT {
   }
 
   /// Starts a server that is expected to fail, and returns its exit status and output.
-  private String refusedStart(String... flags) {
-    IOException refusal =
+  private String startExpectingFailure(String... flags) {
+    IOException rejection =
         catchThrowableOfType(
             IOException.class,
             () -> {
@@ -248,7 +248,7 @@ class BadDataDirectoryIT {
                 assertThat(server.isAlive()).as("server should have exited").isFalse();
               }
             });
-    assertThat(refusal).as("a refusal").isNotNull();
-    return String.valueOf(refusal.getMessage());
+    assertThat(rejection).as("a refusal").isNotNull();
+    return String.valueOf(rejection.getMessage());
   }
 }

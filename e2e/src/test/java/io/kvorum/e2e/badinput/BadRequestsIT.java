@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.ServerProcess;
-import io.kvorum.e2e.badinput.RefusedRequests.Refused;
+import io.kvorum.e2e.badinput.InvalidRequests.InvalidRequest;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -32,9 +32,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Sends requests that are invalid or not allowed in the current state. Each must fail with the
 /// documented code and message, change nothing, and leave the server working.
 ///
-/// All tests share one server, in the state that [RefusedRequests] expects.
+/// All tests share one server, in the state that [InvalidRequests] expects.
 class BadRequestsIT {
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
   @TempDir private static Path directory;
   private static ServerProcess server;
@@ -49,12 +49,12 @@ class BadRequestsIT {
     }
     client
         .kv()
-        .compact(CompactionRequest.newBuilder().setRevision(RefusedRequests.COMPACTED).build());
+        .compact(CompactionRequest.newBuilder().setRevision(InvalidRequests.COMPACTED).build());
     client
         .lease()
         .leaseGrant(
-            LeaseGrantRequest.newBuilder().setID(RefusedRequests.USED_LEASE).setTTL(600).build());
-    assertThat(client.hash().getHeader().getRevision()).isEqualTo(RefusedRequests.HEAD);
+            LeaseGrantRequest.newBuilder().setID(InvalidRequests.USED_LEASE).setTTL(600).build());
+    assertThat(client.hash().getHeader().getRevision()).isEqualTo(InvalidRequests.CURRENT_REVISION);
   }
 
   @AfterAll
@@ -64,20 +64,20 @@ class BadRequestsIT {
   }
 
   @ParameterizedTest
-  @MethodSource("io.kvorum.e2e.badinput.RefusedRequests#all")
-  void badRequest_sent_isRefusedInDocumentedWordsAndChangesNothing(Refused bad) {
+  @MethodSource("io.kvorum.e2e.badinput.InvalidRequests#all")
+  void badRequest_isRejectedWithDocumentedErrorAndChangesNothing(InvalidRequest bad) {
     HashKVResponse before = client.hash();
 
-    StatusRuntimeException refusal =
+    StatusRuntimeException rejection =
         catchThrowableOfType(StatusRuntimeException.class, () -> bad.request().accept(client));
 
-    assertThat(refusal).as("a refusal").isNotNull();
-    assertThat(refusal.getStatus().getCode()).isEqualTo(bad.code());
-    assertThat(refusal.getStatus().getDescription()).isEqualTo(bad.text());
+    assertThat(rejection).as("a refusal").isNotNull();
+    assertThat(rejection.getStatus().getCode()).isEqualTo(bad.code());
+    assertThat(rejection.getStatus().getDescription()).isEqualTo(bad.message());
     HashKVResponse after = client.hash();
     assertThat(after.getHash()).isEqualTo(before.getHash());
-    assertThat(after.getHeader().getRevision()).isEqualTo(RefusedRequests.HEAD);
-    assertThat(after.getCompactRevision()).isEqualTo(RefusedRequests.COMPACTED);
+    assertThat(after.getHeader().getRevision()).isEqualTo(InvalidRequests.CURRENT_REVISION);
+    assertThat(after.getCompactRevision()).isEqualTo(InvalidRequests.COMPACTED);
     assertThat(client.get("a").getKvs(0).getValue().toStringUtf8()).isEqualTo("value of a");
   }
 
@@ -93,17 +93,17 @@ class BadRequestsIT {
     assertThat(read.getCount()).isZero();
     assertThat(read.getKvsList()).isEmpty();
     assertThat(deleted.getDeleted()).isZero();
-    assertThat(deleted.getHeader().getRevision()).isEqualTo(RefusedRequests.HEAD);
+    assertThat(deleted.getHeader().getRevision()).isEqualTo(InvalidRequests.CURRENT_REVISION);
   }
 
   @Test
-  void negativeLimitAndRevision_read_meanNoneAndNewest() {
+  void negativeLimitAndRevision_read_meanUnlimitedAndLatest() {
     var read =
-        client.kv().range(range("a").setRangeEnd(EVERYTHING).setLimit(-3).setRevision(-9).build());
+        client.kv().range(range("a").setRangeEnd(ALL_KEYS).setLimit(-3).setRevision(-9).build());
 
     assertThat(read.getKvsCount()).isEqualTo(5);
     assertThat(read.getMore()).isFalse();
-    assertThat(read.getHeader().getRevision()).isEqualTo(RefusedRequests.HEAD);
+    assertThat(read.getHeader().getRevision()).isEqualTo(InvalidRequests.CURRENT_REVISION);
   }
 
   @Test
@@ -117,10 +117,10 @@ class BadRequestsIT {
   }
 
   @Test
-  void badWatchers_createdOnOneStream_areCanceledOneByOne() throws Exception {
+  void badWatchers_createdOnOneStream_areCanceledIndividually() throws Exception {
     BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     StreamObserver<WatchRequest> requests =
-        WatchGrpc.newStub(client.channel()).watch(Responses.into(responses));
+        WatchGrpc.newStub(client.channel()).watch(QueueingObserver.into(responses));
 
     requests.onNext(watch(WatchCreateRequest.newBuilder().setKey(key("d")).setRangeEnd(key("b"))));
     requests.onNext(watch(WatchCreateRequest.newBuilder().setKey(key("a")).setStartRevision(-1)));
@@ -131,28 +131,28 @@ class BadRequestsIT {
     requests.onNext(
         watch(
             WatchCreateRequest.newBuilder()
-                .setKey(EVERYTHING)
-                .setRangeEnd(EVERYTHING)
-                .setStartRevision(RefusedRequests.HEAD)));
+                .setKey(ALL_KEYS)
+                .setRangeEnd(ALL_KEYS)
+                .setStartRevision(InvalidRequests.CURRENT_REVISION)));
 
-    assertRefused(next(responses), "mvcc: watcher range is empty");
-    assertRefused(next(responses), RefusedRequests.IS_COMPACTED);
+    assertRejected(next(responses), "mvcc: watcher range is empty");
+    assertRejected(next(responses), InvalidRequests.IS_COMPACTED);
     assertThat(next(responses).getWatchId()).isEqualTo(5);
-    assertRefused(next(responses), "mvcc: duplicate watch ID provided on the WatchStream");
+    assertRejected(next(responses), "mvcc: duplicate watch ID provided on the WatchStream");
     WatchResponse late = next(responses);
     assertThat(late.getCreated()).isTrue();
     assertThat(late.getCanceled()).isFalse();
     WatchResponse canceled = next(responses);
     assertThat(canceled.getWatchId()).isEqualTo(late.getWatchId());
     assertThat(canceled.getCanceled()).isTrue();
-    assertThat(canceled.getCompactRevision()).isEqualTo(RefusedRequests.COMPACTED);
+    assertThat(canceled.getCompactRevision()).isEqualTo(InvalidRequests.COMPACTED);
     assertThat(next(responses).getCreated()).isTrue();
     assertThat(next(responses).getEvents(0).getKv().getModRevision())
-        .isEqualTo(RefusedRequests.HEAD);
+        .isEqualTo(InvalidRequests.CURRENT_REVISION);
     requests.onCompleted();
   }
 
-  private static void assertRefused(WatchResponse response, String reason) {
+  private static void assertRejected(WatchResponse response, String reason) {
     assertThat(response.getCreated()).isTrue();
     assertThat(response.getCanceled()).isTrue();
     assertThat(response.getWatchId()).isEqualTo(-1);

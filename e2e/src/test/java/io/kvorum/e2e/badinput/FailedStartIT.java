@@ -2,7 +2,7 @@ package io.kvorum.e2e.badinput;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.LogAssertions;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A member that fails to start must report what failed and why.
 class FailedStartIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @TempDir static Path running;
   @TempDir Path directory;
@@ -33,7 +33,7 @@ class FailedStartIT {
   @AfterAll
   static void stop() throws Exception {
     server.close();
-    OperatorWords.assertIn(server.logFile());
+    LogAssertions.assertNoJavaInternals(server.logFile());
   }
 
   /// Starts a server that must exit with status 1, and returns its last line of output.
@@ -49,8 +49,8 @@ class FailedStartIT {
     all.addAll(List.of(flags));
     try (ServerProcess failing =
         ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), 1, all)) {
-      assertThat(failing.awaitExit(PATIENCE)).isEqualTo(1);
-      OperatorWords.assertIn(failing.logFile());
+      assertThat(failing.awaitExit(TIMEOUT)).isEqualTo(1);
+      LogAssertions.assertNoJavaInternals(failing.logFile());
       return Files.readAllLines(failing.logFile()).stream()
           .filter(line -> line.contains("\"level\":\"error\""))
           .reduce("", (_, last) -> last);
@@ -77,13 +77,13 @@ class FailedStartIT {
   }
 
   @Test
-  void dataDirectoryInUse_started_saysSo() throws Exception {
+  void dataDirectoryInUse_started_reportsIt() throws Exception {
     assertThat(failureWith("--data-dir=" + running.resolve("default.etcd")))
         .contains("\"msg\":\"failed to start\"", "data directory is in use by another process");
   }
 
   @Test
-  void configurationFileMissing_started_saysSo() throws Exception {
+  void configFileMissing_started_reportsIt() throws Exception {
     assertThat(failureWith("--config-file=" + directory.resolve("none.yaml")))
         .contains("no such file: ");
   }

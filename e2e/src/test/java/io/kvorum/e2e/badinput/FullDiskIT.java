@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests a disk that is full at startup or fills up under writes. The member must report the error
 /// and exit. Once space is available, every acknowledged write must be present.
 class FullDiskIT {
-  private static final int STATUS_REFUSED = 1;
-  private static final int STATUS_BROKEN_STORAGE = 74;
+  private static final int EXIT_STARTUP_FAILURE = 1;
+  private static final int EXIT_STORAGE_FAILURE = 74;
   private static final int VALUE_BYTES = 100_000;
   private static final int AMPLE_MIB = 600;
 
@@ -36,17 +36,16 @@ class FullDiskIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 10})
-  void newDirectory_withoutRoom_endsTheServerAndIsUsedOnceThereIsSome(int mebibytes)
-      throws Exception {
+  void newDirectory_diskFull_exitsAndStartsOnceSpaceIsFreed(int mebibytes) throws Exception {
     try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), mebibytes)) {
-      int written = writeUntilItEnds(disk, 0);
+      int written = writeUntilExit(disk, 0);
       disk.resize(AMPLE_MIB);
       verify(disk, written);
     }
   }
 
   @Test
-  void knownDirectory_withoutRoom_endsTheServerAndKeepsAll() throws Exception {
+  void existingDirectory_diskFull_exitsAndKeepsData() throws Exception {
     try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
       int written;
       try (ServerProcess server = start(disk);
@@ -58,7 +57,7 @@ class FullDiskIT {
       }
       disk.fill();
 
-      written = writeUntilItEnds(disk, written);
+      written = writeUntilExit(disk, written);
 
       disk.freeSpace();
       verify(disk, written);
@@ -66,7 +65,7 @@ class FullDiskIT {
   }
 
   @Test
-  void runningServer_whoseDiskFillsUp_stopsAndLosesNothingAcknowledged() throws Exception {
+  void runningServer_diskFillsUp_stopsAndKeepsAcknowledgedWrites() throws Exception {
     try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
       int written = 0;
       try (ServerProcess server = start(disk);
@@ -75,7 +74,7 @@ class FullDiskIT {
           long _ = client.put("key/" + written, value(written));
         }
         disk.fill();
-        written = writeUntilBroken(server, client, written);
+        written = writeUntilStorageFails(server, client, written);
       }
       disk.freeSpace();
       verify(disk, written);
@@ -84,13 +83,13 @@ class FullDiskIT {
 
   /// Starts a server on a full disk. It must report the error and exit, either immediately or after
   /// a few writes, since it can reuse some free pages first.
-  private int writeUntilItEnds(Tmpfs disk, int from) throws Exception {
+  private int writeUntilExit(Tmpfs disk, int from) throws Exception {
     try (ServerProcess server = start(disk);
         TestClient client = TestClient.of(server)) {
-      return writeUntilBroken(server, client, from);
-    } catch (IOException refusal) {
-      assertThat(refusal)
-          .hasMessageStartingWith("server exited with status " + STATUS_REFUSED + ":")
+      return writeUntilStorageFails(server, client, from);
+    } catch (IOException rejection) {
+      assertThat(rejection)
+          .hasMessageStartingWith("server exited with status " + EXIT_STARTUP_FAILURE + ":")
           .hasMessageContaining("No space left on device")
           .hasMessageNotContaining("Exception in thread");
       return from;
@@ -99,17 +98,17 @@ class FullDiskIT {
     }
   }
 
-  private static int writeUntilBroken(ServerProcess server, TestClient client, int from)
+  private static int writeUntilStorageFails(ServerProcess server, TestClient client, int from)
       throws Exception {
-    int written = writeUntilRefused(client, from);
-    assertThat(server.awaitExit(Duration.ofMinutes(2))).isEqualTo(STATUS_BROKEN_STORAGE);
+    int written = writeUntilRejected(client, from);
+    assertThat(server.awaitExit(Duration.ofMinutes(2))).isEqualTo(EXIT_STORAGE_FAILURE);
     assertThat(Files.readString(server.logFile()))
         .contains("storage failure; stopping member")
         .contains("No space left on device");
     return written;
   }
 
-  private static int writeUntilRefused(TestClient client, int from) {
+  private static int writeUntilRejected(TestClient client, int from) {
     int written = from;
     try {
       for (; written < 10_000; written++) {

@@ -26,12 +26,12 @@ final class FuzzRun {
 
   /// Well above what a member with a small heap needs. The GC collects most of the heap only when
   /// it is full.
-  private static final long MOST_MIB = 400;
+  private static final long MAX_RSS_MIB = 400;
 
   private FuzzRun() {}
 
   /// A source of malformed input.
-  interface Attack {
+  interface Fuzzer {
     String name();
 
     /// Sends inputs until the deadline and returns the number sent.
@@ -40,22 +40,22 @@ final class FuzzRun {
 
   /// Returns the duration of a run.
   ///
-  /// @param usual the default, used in regular builds
-  static int seconds(int usual) {
-    return Integer.getInteger("kvorum.fuzz.seconds", usual);
+  /// @param defaultSeconds the default, used in regular builds
+  static int seconds(int defaultSeconds) {
+    return Integer.getInteger("kvorum.fuzz.seconds", defaultSeconds);
   }
 
   /// Runs the fuzzers, then checks that all members are healthy and never exceeded the memory
   /// limit.
-  static void run(int seconds, List<FuzzedMember> members, List<? extends Attack> attacks)
+  static void run(int seconds, List<FuzzedMember> members, List<? extends Fuzzer> fuzzers)
       throws Exception {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     List<Future<Long>> inputs = new ArrayList<>();
     long peakMib = 0;
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
-      for (Attack attack : attacks) {
+      for (Fuzzer fuzzer : fuzzers) {
         long seed = SEED + inputs.size();
-        inputs.add(threads.submit(() -> attack.run(seed, deadlineNanos)));
+        inputs.add(threads.submit(() -> fuzzer.run(seed, deadlineNanos)));
       }
       while (System.nanoTime() < deadlineNanos) {
         for (FuzzedMember member : members) {
@@ -71,9 +71,9 @@ final class FuzzRun {
     }
     record(
         seconds,
-        "MiB, " + attacks.stream().map(Attack::name).collect(Collectors.joining(", ")),
+        "MiB, " + fuzzers.stream().map(Fuzzer::name).collect(Collectors.joining(", ")),
         numbers);
-    assertThat(peakMib).as("peak member RSS in MiB").isLessThan(MOST_MIB);
+    assertThat(peakMib).as("peak member RSS in MiB").isLessThan(MAX_RSS_MIB);
     for (FuzzedMember member : members) {
       member.check();
     }

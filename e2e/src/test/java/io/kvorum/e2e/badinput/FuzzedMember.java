@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 ///
 /// @param self holds the member and cluster IDs
 /// @param files the number of files and sockets open before the run
-record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient client, long files)
+record FuzzedMember(ServerProcess server, ResponseHeader self, CanaryClient client, long files)
     implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int POLL_MILLIS = 100;
 
@@ -28,7 +28,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
 
   /// The allowed growth in open files: enough for some database files, but not one per malformed
   /// input.
-  private static final long MORE_FILES = 100;
+  private static final long MAX_EXTRA_FILES = 100;
 
   /// Log fragments that indicate an unexpected error: an internal failure, a library warning, or an
   /// exception in an HTTP handler. All other warnings explain why a connection was rejected.
@@ -40,7 +40,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
     long _ = client.put("first", "call");
     ResponseHeader self = client.get("first").getHeader();
     long files = server.openFiles();
-    OrdinaryClient ordinary = OrdinaryClient.start(client, "ordinary/", 20, PAUSE);
+    CanaryClient ordinary = CanaryClient.start(client, "ordinary/", 20, PAUSE);
     return new FuzzedMember(server, self, ordinary, files);
   }
 
@@ -53,8 +53,8 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, OrdinaryClient cl
   /// unexpected errors.
   void check() throws Exception {
     client.finish();
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (server.openFiles() > files + MORE_FILES) {
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    while (server.openFiles() > files + MAX_EXTRA_FILES) {
       assertThat(System.nanoTime()).as("connections are closed").isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

@@ -30,16 +30,17 @@ class HalfOpenConnectionsIT {
 
   /// The number of sockets this process keeps open at a time. The server allows far fewer, so the
   /// test also works with a low open-file limit.
-  private static final int HELD = Math.toIntExact(Math.min(CONNECTIONS, fileLimit() - 1_000));
+  private static final int MAX_OPEN_SOCKETS =
+      Math.toIntExact(Math.min(CONNECTIONS, fileLimit() - 1_000));
 
   /// The server's limit on connections that have sent nothing. Beyond it, the oldest is closed.
-  private static final long MAX_SILENT = 1_024;
+  private static final long MAX_PENDING = 1_024;
 
-  private static final long OWN_FILES = 200;
-  private static final int GREETING_MILLIS = 15_000;
+  private static final long BASELINE_FILES = 200;
+  private static final int PREFACE_TIMEOUT_MILLIS = 15_000;
   private static final long ALLOWED_GROWTH_MIB = 120;
 
-  private static final List<byte[]> BEGINNINGS =
+  private static final List<byte[]> PARTIAL_PREFACES =
       List.of(
           new byte[0],
           "PRI * HT".getBytes(US_ASCII),
@@ -49,19 +50,19 @@ class HalfOpenConnectionsIT {
   @TempDir private Path directory;
 
   @Test
-  void tenThousandHalfOpenConnections_heldByTheirClient_hurtNobodyAndAreClosed() throws Exception {
+  void tenThousandHalfOpenConnections_areClosedWithoutAffectingOtherClients() throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory);
-        OrdinaryClient ordinary = OrdinaryClient.start(server, "ordinary/", 200)) {
+        CanaryClient ordinary = CanaryClient.start(server, "ordinary/", 200)) {
       long before = server.residentBytes() >> 20;
       Deque<SocketChannel> held = new ArrayDeque<>();
-      long mostFiles = 0;
+      long peakFiles = 0;
       for (int i = 0; i < CONNECTIONS; i++) {
-        if (held.size() == HELD) {
+        if (held.size() == MAX_OPEN_SOCKETS) {
           held.removeFirst().close();
         }
         held.addLast(connect(server, i));
         if (i % 500 == 0) {
-          mostFiles = Math.max(mostFiles, server.openFiles());
+          peakFiles = Math.max(peakFiles, server.openFiles());
         }
       }
       long after = server.residentBytes() >> 20;
@@ -72,25 +73,26 @@ class HalfOpenConnectionsIT {
       ordinary.finish();
       System.out.printf(
           "half-open connections: %d files at most, %d MiB before, %d MiB after%n",
-          mostFiles, before, after);
-      assertThat(mostFiles).isLessThan(MAX_SILENT + OWN_FILES);
+          peakFiles, before, after);
+      assertThat(peakFiles).isLessThan(MAX_PENDING + BASELINE_FILES);
       assertThat(after - before).as("growth in MiB").isLessThan(ALLOWED_GROWTH_MIB);
-      awaitEndOfGreeting(List.copyOf(held).subList(held.size() - BEGINNINGS.size(), held.size()));
+      awaitPrefaceTimeout(
+          List.copyOf(held).subList(held.size() - PARTIAL_PREFACES.size(), held.size()));
       for (SocketChannel channel : held) {
         channel.close();
       }
-      assertThat(server.openFiles()).isLessThan(OWN_FILES);
+      assertThat(server.openFiles()).isLessThan(BASELINE_FILES);
     }
   }
 
   /// The most recent connections are within the server's limit and are closed by the preface
   /// timeout.
-  private static void awaitEndOfGreeting(Iterable<SocketChannel> newest) throws IOException {
-    for (SocketChannel channel : newest) {
-      channel.socket().setSoTimeout(GREETING_MILLIS);
+  private static void awaitPrefaceTimeout(Iterable<SocketChannel> recent) throws IOException {
+    for (SocketChannel channel : recent) {
+      channel.socket().setSoTimeout(PREFACE_TIMEOUT_MILLIS);
       // The server may send SETTINGS and GOAWAY before closing.
-      byte[] said = channel.socket().getInputStream().readAllBytes();
-      assertThat(said.length).isLessThan(200);
+      byte[] received = channel.socket().getInputStream().readAllBytes();
+      assertThat(received.length).isLessThan(200);
     }
   }
 
@@ -98,8 +100,8 @@ class HalfOpenConnectionsIT {
     SocketChannel channel = SocketChannel.open();
     channel.bind(new InetSocketAddress(source(number), 0));
     channel.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.clientPort()));
-    byte[] beginning = BEGINNINGS.get(number % BEGINNINGS.size());
-    int _ = channel.write(ByteBuffer.wrap(Arrays.copyOf(beginning, beginning.length)));
+    byte[] partialPreface = PARTIAL_PREFACES.get(number % PARTIAL_PREFACES.size());
+    int _ = channel.write(ByteBuffer.wrap(Arrays.copyOf(partialPreface, partialPreface.length)));
     return channel;
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ManyWatchersIT {
   private static final int WATCHERS = 5_000;
   private static final int STREAMS = 200;
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
   @TempDir private Path directory;
   private ServerProcess server;
@@ -49,7 +49,7 @@ class ManyWatchersIT {
     for (int i = 0; i < WATCHERS; i++) {
       stream.watch(key(i), ByteString.EMPTY);
     }
-    stream.watch(EVERYTHING, EVERYTHING);
+    stream.watch(ALL_KEYS, ALL_KEYS);
     for (int i = 0; i <= WATCHERS; i++) {
       WatchResponse created = stream.next();
       assertThat(created.getCreated()).isTrue();
@@ -76,12 +76,12 @@ class ManyWatchersIT {
     }
     assertThat(alone).isEqualTo(revisions);
     assertThat(together).isEqualTo(revisions);
-    stream.end();
+    stream.cancel();
   }
 
   @Test
   void twoHundredStreams_onOneConnection_eachGetsAllEvents() throws Exception {
-    List<PausableWatch> streams = watchesOfEverything();
+    List<PausableWatch> streams = watchAllKeys();
 
     long last = 0;
     for (int i = 0; i < 50; i++) {
@@ -90,32 +90,32 @@ class ManyWatchersIT {
 
     for (PausableWatch stream : streams) {
       assertThat(stream.revisionsUpTo(last)).isEqualTo(last - 1);
-      stream.end();
+      stream.cancel();
     }
   }
 
   @Test
   void eventForManyStreams_largerThanNetworkMemory_reachesAll() throws Exception {
-    List<PausableWatch> streams = watchesOfEverything();
+    List<PausableWatch> streams = watchAllKeys();
 
     long revision = client.put("large", ByteString.copyFrom(new byte[700_000]));
 
     for (PausableWatch stream : streams) {
       assertThat(stream.revisionsUpTo(revision)).isEqualTo(1);
-      stream.end();
+      stream.cancel();
     }
   }
 
   @Test
-  void slowReaders_amongFastOnes_delayNobodyAndLoseNothing() throws Exception {
+  void slowConsumers_amongFastOnes_delayNoOthersAndLoseNoEvents() throws Exception {
     List<PausableWatch> slow = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       PausableWatch stream = PausableWatch.paused(client);
-      stream.watch(EVERYTHING, EVERYTHING);
+      stream.watch(ALL_KEYS, ALL_KEYS);
       slow.add(stream);
     }
     PausableWatch fast = PausableWatch.open(client);
-    fast.watch(EVERYTHING, EVERYTHING);
+    fast.watch(ALL_KEYS, ALL_KEYS);
     assertThat(fast.next().getCreated()).isTrue();
 
     ByteString value = ByteString.copyFrom(new byte[100_000]);
@@ -132,16 +132,16 @@ class ManyWatchersIT {
     for (PausableWatch stream : slow) {
       assertThat(stream.next().getCreated()).isTrue();
       assertThat(stream.revisionsUpTo(last)).isEqualTo(last - 1);
-      stream.end();
+      stream.cancel();
     }
-    fast.end();
+    fast.cancel();
   }
 
-  private List<PausableWatch> watchesOfEverything() throws InterruptedException {
+  private List<PausableWatch> watchAllKeys() throws InterruptedException {
     List<PausableWatch> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
       PausableWatch stream = PausableWatch.open(client);
-      stream.watch(EVERYTHING, EVERYTHING);
+      stream.watch(ALL_KEYS, ALL_KEYS);
       streams.add(stream);
     }
     for (PausableWatch stream : streams) {

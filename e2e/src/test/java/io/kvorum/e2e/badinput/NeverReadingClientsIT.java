@@ -25,7 +25,7 @@ class NeverReadingClientsIT {
   private static final int VALUES = 40;
   private static final int READERS_OF_EACH_KIND = 40;
   private static final int ORDINARY_ROUNDS = 50;
-  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
   /// The server's total memory allowance: the heap, the budgets for storage, large responses and
   /// the network, and JVM overhead (code, threads, class data). The clients request three times as
@@ -34,16 +34,16 @@ class NeverReadingClientsIT {
 
   private static final long READ_BUDGET_MIB = 128;
   private static final long BUDGETS_MIB = 256 + READ_BUDGET_MIB + 128;
-  private static final long ITSELF_MIB = 150;
+  private static final long JVM_OVERHEAD_MIB = 150;
 
-  private static final String[] LITTLE_MEMORY = {
+  private static final String[] LOW_MEMORY_FLAGS = {
     "--kvorum-read-memory-bytes=" + 16 * MIB, "--kvorum-network-memory-bytes=" + 64 * MIB
   };
 
   @TempDir private Path directory;
 
   @Test
-  void watchesAndLargeReads_neverRead_cannotHurtOthers() throws Exception {
+  void watchesAndLargeReads_neverRead_doNotAffectOtherClients() throws Exception {
     try (ServerProcess server =
             ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + READ_BUDGET_MIB * MIB);
         TestClient client = TestClient.of(server)) {
@@ -57,12 +57,12 @@ class NeverReadingClientsIT {
       List<RawHttp2> readers = new ArrayList<>();
       ByteString last;
       long peak;
-      try (OrdinaryClient ordinary = OrdinaryClient.start(server, "ordinary/", ORDINARY_ROUNDS)) {
+      try (CanaryClient ordinary = CanaryClient.start(server, "ordinary/", ORDINARY_ROUNDS)) {
         for (int i = 0; i < READERS_OF_EACH_KIND; i++) {
-          readers.add(call(server, "etcdserverpb.Watch/Watch", watchEverything(), false));
-          readers.add(call(server, "etcdserverpb.KV/Range", everything().toByteArray(), true));
+          readers.add(call(server, "etcdserverpb.Watch/Watch", watchAllKeys(), false));
+          readers.add(call(server, "etcdserverpb.KV/Range", rangeAllKeys().toByteArray(), true));
           readers.add(
-              call(server, "etcdserverpb.KV/RangeStream", everything().toByteArray(), true));
+              call(server, "etcdserverpb.KV/RangeStream", rangeAllKeys().toByteArray(), true));
         }
 
         last = value(random);
@@ -79,7 +79,7 @@ class NeverReadingClientsIT {
         reader.close();
       }
       System.out.printf("never-reading clients: %d MiB before, %d MiB at most%n", before, peak);
-      assertThat(peak).as("MiB").isLessThan(HEAP_MIB + BUDGETS_MIB + ITSELF_MIB);
+      assertThat(peak).as("MiB").isLessThan(HEAP_MIB + BUDGETS_MIB + JVM_OVERHEAD_MIB);
       assertThat(client.get("large/19").getKvs(0).getValue()).isEqualTo(last);
       assertThat(largeRange(client).getCount()).as("the memory is free again").isEqualTo(VALUES);
       assertThat(server.openFiles()).isLessThan(filesBefore + 20);
@@ -89,15 +89,15 @@ class NeverReadingClientsIT {
   /// The unread responses add up to more than the network memory budget.
   @Test
   void watchesOfLargeValues_neverRead_makeRoomForOthers() throws Exception {
-    try (ServerProcess server = ServerProcess.kvorum(directory, LITTLE_MEMORY);
+    try (ServerProcess server = ServerProcess.kvorum(directory, LOW_MEMORY_FLAGS);
         TestClient client = TestClient.of(server)) {
       SplittableRandom random = new SplittableRandom(13);
       List<RawHttp2> readers = new ArrayList<>();
       for (int i = 0; i < READERS_OF_EACH_KIND; i++) {
-        readers.add(call(server, "etcdserverpb.Watch/Watch", watchEverything(), false));
+        readers.add(call(server, "etcdserverpb.Watch/Watch", watchAllKeys(), false));
       }
       PausableWatch reading = PausableWatch.open(client);
-      reading.watch(EVERYTHING, EVERYTHING);
+      reading.watch(ALL_KEYS, ALL_KEYS);
       assertThat(reading.next().getCreated()).isTrue();
 
       long last = 0;
@@ -128,25 +128,22 @@ class NeverReadingClientsIT {
                 .build());
   }
 
-  private static RangeRequest everything() {
-    return RangeRequest.newBuilder().setKey(EVERYTHING).setRangeEnd(EVERYTHING).build();
+  private static RangeRequest rangeAllKeys() {
+    return RangeRequest.newBuilder().setKey(ALL_KEYS).setRangeEnd(ALL_KEYS).build();
   }
 
-  private static byte[] watchEverything() {
+  private static byte[] watchAllKeys() {
     return WatchRequest.newBuilder()
         .setCreateRequest(
-            WatchCreateRequest.newBuilder()
-                .setKey(EVERYTHING)
-                .setRangeEnd(EVERYTHING)
-                .setPrevKv(true))
+            WatchCreateRequest.newBuilder().setKey(ALL_KEYS).setRangeEnd(ALL_KEYS).setPrevKv(true))
         .build()
         .toByteArray();
   }
 
-  private static RawHttp2 call(ServerProcess server, String method, byte[] request, boolean ends)
-      throws Exception {
-    RawHttp2 connection = RawHttp2.greeting(server.clientPort(), RawHttp2.HUGE_WINDOW);
-    connection.call(1, method, request, ends);
+  private static RawHttp2 call(
+      ServerProcess server, String method, byte[] request, boolean endStream) throws Exception {
+    RawHttp2 connection = RawHttp2.connectWithPreface(server.clientPort(), RawHttp2.HUGE_WINDOW);
+    connection.call(1, method, request, endStream);
     return connection;
   }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// A watch stream that can be paused. While paused it reads nothing, so HTTP/2 flow control blocks
 /// the server.
 final class PausableWatch extends ClientCall.Listener<WatchResponse> {
-  private static final long LIMIT_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   private final ClientCall<WatchRequest, WatchResponse> call;
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
@@ -60,7 +60,7 @@ final class PausableWatch extends ClientCall.Listener<WatchResponse> {
   }
 
   WatchResponse next() throws InterruptedException {
-    WatchResponse response = responses.poll(LIMIT_SECONDS, TimeUnit.SECONDS);
+    WatchResponse response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     assertThat(response).as("the next response").isNotNull();
     return response;
   }
@@ -80,7 +80,7 @@ final class PausableWatch extends ClientCall.Listener<WatchResponse> {
     return count;
   }
 
-  void end() {
+  void cancel() {
     call.cancel("enough", null);
   }
 }

@@ -29,7 +29,7 @@ public final class RawHttp2 implements AutoCloseable {
   private static final int HEADER_BYTES = 9;
   private static final int INITIAL_WINDOW_SIZE = 4;
   private static final int MAX_FRAME_BYTES = 16_384;
-  private static final int SMALLEST_LONG_LENGTH = 127;
+  private static final int MIN_MULTIBYTE_LENGTH = 127;
   private static final int FIRST_STATIC_STATUS = 8;
   private static final List<String> STATIC_STATUSES =
       List.of("200", "204", "206", "304", "400", "404", "500");
@@ -88,7 +88,7 @@ public final class RawHttp2 implements AutoCloseable {
   }
 
   /// Connects without sending anything.
-  static RawHttp2 silent(int port) throws IOException {
+  static RawHttp2 connectWithoutPreface(int port) throws IOException {
     Socket socket = new Socket();
     socket.setTcpNoDelay(true);
     socket.setSoLinger(true, 0);
@@ -98,8 +98,8 @@ public final class RawHttp2 implements AutoCloseable {
 
   /// Connects and sends the connection preface, advertising a window of `window` bytes for the
   /// connection and each stream.
-  static RawHttp2 greeting(int port, int window) throws IOException {
-    RawHttp2 connection = silent(port);
+  static RawHttp2 connectWithPreface(int port, int window) throws IOException {
+    RawHttp2 connection = connectWithoutPreface(port);
     connection.write(PREFACE);
     connection.write(
         frame(
@@ -121,12 +121,12 @@ public final class RawHttp2 implements AutoCloseable {
     out.flush();
   }
 
-  /// Starts a gRPC call and sends one message. If `ends` is true, half-closes the stream.
-  void call(int stream, String method, byte[] message, boolean ends) throws IOException {
+  /// Starts a gRPC call and sends one message. If `endStream` is true, half-closes the stream.
+  void call(int stream, String method, byte[] message, boolean endStream) throws IOException {
     write(frame(FrameType.HEADERS, END_HEADERS, stream, grpcHeaders(method)));
     ByteBuffer body =
         ByteBuffer.allocate(5 + message.length).put((byte) 0).putInt(message.length).put(message);
-    write(frame(FrameType.DATA, ends ? END_STREAM : 0, stream, body.array()));
+    write(frame(FrameType.DATA, endStream ? END_STREAM : 0, stream, body.array()));
   }
 
   public static byte[] grpcHeaders(String method) {
@@ -146,7 +146,7 @@ public final class RawHttp2 implements AutoCloseable {
     for (Header field : fields) {
       block.write(0);
       for (String text : List.of(field.name(), field.value())) {
-        if (text.length() >= SMALLEST_LONG_LENGTH) {
+        if (text.length() >= MIN_MULTIBYTE_LENGTH) {
           throw new IllegalArgumentException("too long for this encoder: " + text);
         }
         block.write(text.length());
@@ -173,8 +173,8 @@ public final class RawHttp2 implements AutoCloseable {
   }
 
   /// Returns the next frame on `stream`.
-  Frame next(int stream, Duration limit) throws IOException {
-    socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
+  Frame next(int stream, Duration timeout) throws IOException {
+    socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
     while (true) {
       int lengthAndType = in.readInt();
       int flags = in.readUnsignedByte();
@@ -194,16 +194,16 @@ public final class RawHttp2 implements AutoCloseable {
   /// Reads until the server closes the connection or resets `stream`.
   ///
   /// @return `closed`, `reset`, `answered` if the stream completed normally, or `open` if none of
-  ///   these happened within `limit`
-  String outcome(int stream, Duration limit) throws IOException {
+  ///   these happened within `timeout`
+  String outcome(int stream, Duration timeout) throws IOException {
     try {
       while (true) {
-        Frame frame = next(stream, limit);
+        Frame frame = next(stream, timeout);
         if (frame.type() == FrameType.RST_STREAM) {
           return "reset";
         }
-        boolean ends = (frame.flags() & END_STREAM) != 0;
-        if (ends && (frame.type() == FrameType.DATA || frame.type() == FrameType.HEADERS)) {
+        boolean endStream = (frame.flags() & END_STREAM) != 0;
+        if (endStream && (frame.type() == FrameType.DATA || frame.type() == FrameType.HEADERS)) {
           return "answered";
         }
       }
@@ -216,29 +216,29 @@ public final class RawHttp2 implements AutoCloseable {
 
   /// Writes `bytes` and returns [#outcome]. The server may close the connection before it has read
   /// all of them.
-  String send(byte[] bytes, int stream, Duration limit) throws IOException {
+  String send(byte[] bytes, int stream, Duration timeout) throws IOException {
     try {
       write(bytes);
     } catch (SocketException e) {
       return "closed";
     }
-    return outcome(stream, limit);
+    return outcome(stream, timeout);
   }
 
   /// Returns the HTTP status of the response on `stream`, which must be in the HPACK static table
   /// (RFC 7541, appendix A).
-  String status(int stream, Duration limit) throws IOException {
-    Frame head = next(stream, limit);
+  String status(int stream, Duration timeout) throws IOException {
+    Frame head = next(stream, timeout);
     while (head.type() != FrameType.HEADERS) {
-      head = next(stream, limit);
+      head = next(stream, timeout);
     }
     int index = head.payload().byteAt(0) & 0x7f;
     return STATIC_STATUSES.get(index - FIRST_STATIC_STATUS);
   }
 
   /// Reads until the server closes the connection, and returns the data as a string.
-  String text(Duration limit) throws IOException {
-    socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
+  String readToString(Duration timeout) throws IOException {
+    socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     for (int next = in.read(); next >= 0; next = in.read()) {
       text.write(next);

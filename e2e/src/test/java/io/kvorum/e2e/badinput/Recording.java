@@ -45,7 +45,7 @@ record Recording(ByteString opening, ByteString rest) {
   private static final String WEB_SOCKET =
       "connection: Upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13"
           + "\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
-  private static final long STRANGER = 0xbad;
+  private static final long UNKNOWN_MEMBER_ID = 0xbad;
   private static final ByteString KEY = ByteString.copyFromUtf8("fuzzed");
 
   /// The HTTP/2 client connection preface.
@@ -172,17 +172,17 @@ record Recording(ByteString opening, ByteString rest) {
   /// Peer protocol messages and requests to the peer HTTP endpoints.
   ///
   /// @param receiver the ID of the receiving member
-  static List<Recording> ofMembers(long cluster, long receiver) {
+  static List<Recording> ofPeers(long cluster, long receiver) {
     Handshake.Builder handshake =
         Handshake.newBuilder()
             .setProtocolVersion(2)
             .setClusterId(cluster)
-            .setMemberId(STRANGER)
+            .setMemberId(UNKNOWN_MEMBER_ID)
             .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))
             .setBootEpoch(1);
     ByteString greeting = frames(handshake.build());
     // The receiver remembers each peer's handshake and rejects a peer whose identity changes.
-    ByteString toBeChanged = frames(handshake.clone().setMemberId(STRANGER + 1).build());
+    ByteString toBeChanged = frames(handshake.clone().setMemberId(UNKNOWN_MEMBER_ID + 1).build());
     ByteString ofSnapshot = frames(handshake.setPurpose(Handshake.Purpose.SNAPSHOT).build());
     return List.of(
         http1("GET /members" + HOST + "\r\n"),
@@ -204,13 +204,13 @@ record Recording(ByteString opening, ByteString rest) {
                     .setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(7)))
             .build()
             .toByteString();
-    Envelope.Builder envelope = Envelope.newBuilder().setFrom(STRANGER).setTo(receiver);
+    Envelope.Builder envelope = Envelope.newBuilder().setFrom(UNKNOWN_MEMBER_ID).setTo(receiver);
     return frames(
         envelope.setPing(Ping.newBuilder().setNumber(1)).build(),
         envelope.setNote(note).build(),
         envelope.setPart(Part.newBuilder().setTotalBytes(1 << 20).setContent(note)).build(),
         envelope
-            .setTo(STRANGER)
+            .setTo(UNKNOWN_MEMBER_ID)
             .setTerm(3)
             .setAppendRequest(
                 AppendRequest.newBuilder()
@@ -223,7 +223,7 @@ record Recording(ByteString opening, ByteString rest) {
     SnapshotOffer offer =
         SnapshotOffer.newBuilder()
             .setLastIncluded(EntryId.newBuilder().setTerm(3).setIndex(17))
-            .setConfiguration(Configuration.newBuilder().addVoters(STRANGER))
+            .setConfiguration(Configuration.newBuilder().addVoters(UNKNOWN_MEMBER_ID))
             .build();
     return SnapshotFrame.newBuilder()
         .setBegin(
@@ -231,8 +231,8 @@ record Recording(ByteString opening, ByteString rest) {
                 .setFormatVersion(1)
                 .setOffer(
                     Envelope.newBuilder()
-                        .setFrom(STRANGER)
-                        .setTo(STRANGER)
+                        .setFrom(UNKNOWN_MEMBER_ID)
+                        .setTo(UNKNOWN_MEMBER_ID)
                         .setTerm(3)
                         .setSnapshotOffer(offer))
                 .setBootEpoch(1)
@@ -260,7 +260,7 @@ record Recording(ByteString opening, ByteString rest) {
             new Socket(InetAddress.getLoopbackAddress(), port) {
               @Override
               public OutputStream getOutputStream() throws IOException {
-                return copying(super.getOutputStream(), sent);
+                return tee(super.getOutputStream(), sent);
               }
             };
         SSLSocket socket =
@@ -275,7 +275,7 @@ record Recording(ByteString opening, ByteString rest) {
     return of(ByteString.copyFrom(sent.toByteArray()));
   }
 
-  private static OutputStream copying(OutputStream out, OutputStream copy) {
+  private static OutputStream tee(OutputStream out, OutputStream copy) {
     return new OutputStream() {
       @Override
       public void write(int next) throws IOException {

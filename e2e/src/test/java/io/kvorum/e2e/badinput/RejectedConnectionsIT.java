@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.LogAssertions;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
@@ -38,17 +38,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// learn the reason: the client from the response, and the operator from a single log line.
 class RejectedConnectionsIT {
   private static final String NAME = "user.example";
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final byte[] REQUEST =
       "GET /version HTTP/1.1\r\nhost: 127.0.0.1\r\nconnection: close\r\n\r\n".getBytes(US_ASCII);
   private static final Pattern REJECTED =
       Pattern.compile(
           "rejected connection on (client|peer) endpoint.*\"remote-addr\":\"([^\"]+)\"");
 
-  private static final TestCertificateAuthority AUTHORITY =
-      new TestCertificateAuthority("authority");
-  private static final X509Bundle ACCEPTED = AUTHORITY.issue("user", NAME, "127.0.0.1");
-  private static final X509Bundle REVOKED = AUTHORITY.issue("revoked", NAME, "127.0.0.1");
+  private static final TestCertificateAuthority CA = new TestCertificateAuthority("authority");
+  private static final X509Bundle ACCEPTED = CA.issue("user", NAME, "127.0.0.1");
+  private static final X509Bundle REVOKED = CA.issue("revoked", NAME, "127.0.0.1");
 
   @TempDir private static Path directory;
   private static ServerProcess server;
@@ -80,8 +79,8 @@ class RejectedConnectionsIT {
 
   @BeforeAll
   static void start() throws IOException {
-    CertificateFiles own = AUTHORITY.issueTo(directory.resolve("own"), "server", "127.0.0.1");
-    own.setCrl(AUTHORITY.revoke(REVOKED));
+    CertificateFiles own = CA.issueTo(directory.resolve("own"), "server", "127.0.0.1");
+    own.setCrl(CA.revoke(REVOKED));
     server =
         ServerProcess.withTls(
             directory,
@@ -103,7 +102,7 @@ class RejectedConnectionsIT {
     if (server != null) {
       server.close();
       assertThat(rejections().map(found -> found.group(2))).doesNotHaveDuplicates();
-      OperatorWords.assertIn(server.logFile());
+      LogAssertions.assertNoJavaInternals(server.logFile());
     }
   }
 
@@ -118,14 +117,14 @@ class RejectedConnectionsIT {
   /// @param host the host name the client expects in the server certificate
   /// @param seen a pattern for what the client reads
   /// @param reason a substring of the log line
-  record Mistake(
+  record BadHandshake(
       String name,
       Listener listener,
       Optional<SSLContext> client,
       String host,
       String seen,
       String reason) {
-    Mistake(String name, Listener listener, SSLContext client, String seen, String reason) {
+    BadHandshake(String name, Listener listener, SSLContext client, String seen, String reason) {
       this(name, listener, Optional.of(client), "127.0.0.1", seen, reason);
     }
 
@@ -135,59 +134,59 @@ class RejectedConnectionsIT {
     }
   }
 
-  static Stream<Mistake> mistakes() throws GeneralSecurityException {
+  static Stream<BadHandshake> mistakes() throws GeneralSecurityException {
     SSLContext accepted = presenting(ACCEPTED);
     return Stream.concat(
         Stream.of(
-            new Mistake(
+            new BadHandshake(
                 "TLS",
                 Listener.WITHOUT_TLS,
                 accepted,
                 "Unsupported or unrecognized SSL message",
                 "the client speaks TLS, but this port does not"),
-            new Mistake(
+            new BadHandshake(
                 "the name of another server",
                 Listener.GRPC,
                 Optional.of(accepted),
                 "other.example",
                 "other.example",
                 "certificate"),
-            new Mistake(
+            new BadHandshake(
                 "a certificate without the allowed name",
                 Listener.GRPC,
-                presenting(AUTHORITY.issue("user", "other.example")),
+                presenting(CA.issue("user", "other.example")),
                 "bad_certificate",
                 "client certificate authentication failed")),
-        Stream.of(Listener.GRPC, Listener.PEERS).flatMap(RejectedConnectionsIT::onBothSides));
+        Stream.of(Listener.GRPC, Listener.PEERS).flatMap(RejectedConnectionsIT::casesFor));
   }
 
-  private static Stream<Mistake> onBothSides(Listener listener) {
+  private static Stream<BadHandshake> casesFor(Listener listener) {
     // A member closes a peer connection without waiting for the peer to read the reason.
     String orLost = listener == Listener.PEERS ? "|Connection reset" : "";
     try {
       return Stream.of(
-          new Mistake(
+          new BadHandshake(
               "plain HTTP",
               listener,
               Optional.empty(),
               "127.0.0.1",
               "Client sent an HTTP request to an HTTPS server.",
               "the client speaks plain text, but this port requires TLS"),
-          new Mistake(
+          new BadHandshake(
               "an expired certificate",
               listener,
-              presenting(AUTHORITY.issueExpired("user", NAME)),
+              presenting(CA.issueExpired("user", NAME)),
               "certificate_expired" + orLost,
               "the certificate of CN=user has expired"),
           // With a different CA name, clients would not present the certificate at all.
-          new Mistake(
+          new BadHandshake(
               "an authority that only has the same name",
               listener,
               presenting(new TestCertificateAuthority("authority").issue("user", NAME)),
               "unknown_ca" + orLost,
               "the certificate of CN=user is not accepted"),
           // Must be last: the next handshake uses the JDK engine, whose alerts are less specific.
-          new Mistake(
+          new BadHandshake(
               "no certificate",
               listener,
               presenting(),
@@ -212,20 +211,21 @@ class RejectedConnectionsIT {
 
   @ParameterizedTest
   @MethodSource("mistakes")
-  void mistake_isExplainedToTheClientAndInTheLog(Mistake mistake) throws Exception {
-    Answer answer = ask(mistake.listener(), mistake.client(), mistake.host());
+  void badHandshake_isReportedToClientAndLogged(BadHandshake badHandshake) throws Exception {
+    Response response =
+        sendRequest(badHandshake.listener(), badHandshake.client(), badHandshake.host());
 
-    assertThat(answer.seen()).containsPattern(mistake.seen());
-    assertThat(awaitRejection(answer))
-        .contains("on " + mistake.listener().endpoint + " endpoint", mistake.reason());
+    assertThat(response.seen()).containsPattern(badHandshake.seen());
+    assertThat(awaitRejection(response))
+        .contains("on " + badHandshake.listener().endpoint + " endpoint", badHandshake.reason());
   }
 
   @Test
-  void http2WithoutTls_isToldThatThePortNeedsIt() throws IOException {
-    try (RawHttp2 client = RawHttp2.silent(Listener.GRPC.port)) {
+  void http2WithoutTls_getsTlsRequiredError() throws IOException {
+    try (RawHttp2 client = RawHttp2.connectWithoutPreface(Listener.GRPC.port)) {
       client.write(RawHttp2.PREFACE);
 
-      assertThat(client.text(PATIENCE))
+      assertThat(client.readToString(TIMEOUT))
           .startsWith("HTTP/1.1 400 ")
           .contains("Client sent an HTTP request to an HTTPS server.");
     }
@@ -233,34 +233,35 @@ class RejectedConnectionsIT {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WITHOUT_TLS")
-  void revokedCertificate_isRefusedByEveryListener(Listener listener) throws Exception {
-    Answer accepted = ask(listener, Optional.of(presenting(ACCEPTED)), "127.0.0.1");
-    Answer refused = ask(listener, Optional.of(presenting(REVOKED)), "127.0.0.1");
+  void revokedCertificate_isRejectedByEveryListener(Listener listener) throws Exception {
+    Response accepted = sendRequest(listener, Optional.of(presenting(ACCEPTED)), "127.0.0.1");
+    Response rejected = sendRequest(listener, Optional.of(presenting(REVOKED)), "127.0.0.1");
 
     assertThat(accepted.seen()).startsWith("HTTP/1.1 ");
-    assertThat(refused.seen()).containsPattern("Received fatal alert|Connection reset");
-    assertThat(awaitRejection(refused)).contains("revoked");
+    assertThat(rejected.seen()).containsPattern("Received fatal alert|Connection reset");
+    assertThat(awaitRejection(rejected)).contains("revoked");
   }
 
   /// The data or error that a client received.
-  private record Answer(int clientPort, String seen) {}
+  private record Response(int clientPort, String seen) {}
 
-  private static Answer ask(Listener listener, Optional<SSLContext> client, String host)
+  private static Response sendRequest(Listener listener, Optional<SSLContext> client, String host)
       throws IOException {
     try (Socket connection = new Socket(InetAddress.getLoopbackAddress(), listener.port)) {
-      connection.setSoTimeout((int) PATIENCE.toMillis());
+      connection.setSoTimeout((int) TIMEOUT.toMillis());
       int clientPort = connection.getLocalPort();
       try (Socket socket =
-          client.isPresent() ? encrypted(connection, client.get(), host) : connection) {
+          client.isPresent() ? wrapInTls(connection, client.get(), host) : connection) {
         socket.getOutputStream().write(REQUEST);
-        return new Answer(clientPort, new String(socket.getInputStream().readAllBytes(), US_ASCII));
+        return new Response(
+            clientPort, new String(socket.getInputStream().readAllBytes(), US_ASCII));
       } catch (IOException e) {
-        return new Answer(clientPort, e.toString());
+        return new Response(clientPort, e.toString());
       }
     }
   }
 
-  private static Socket encrypted(Socket connection, SSLContext client, String host)
+  private static Socket wrapInTls(Socket connection, SSLContext client, String host)
       throws IOException {
     SSLSocket socket =
         (SSLSocket)
@@ -272,9 +273,9 @@ class RejectedConnectionsIT {
   }
 
   /// Waits for the log line for this connection and returns it.
-  private static String awaitRejection(Answer answer) throws Exception {
-    String address = "127.0.0.1:" + answer.clientPort();
-    await("a log line about " + answer)
+  private static String awaitRejection(Response response) throws Exception {
+    String address = "127.0.0.1:" + response.clientPort();
+    await("a log line about " + response)
         .until(() -> rejections().anyMatch(found -> found.group(2).equals(address)));
     return Files.readAllLines(server.logFile()).stream()
         .filter(line -> line.contains('"' + address + '"'))

@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 
 /// A minimal client for these tests.
 record TestClient(ManagedChannel channel) implements AutoCloseable {
-  private static final int MAX_ANSWER_BYTES = 256 << 20;
-  private static final long CALL_SECONDS = 20;
+  private static final int MAX_RESPONSE_BYTES = 256 << 20;
+  private static final long DEADLINE_SECONDS = 20;
 
   static TestClient of(ServerProcess server) {
     return of(server, InsecureChannelCredentials.create());
@@ -28,16 +28,16 @@ record TestClient(ManagedChannel channel) implements AutoCloseable {
   static TestClient of(ServerProcess server, ChannelCredentials credentials) {
     return new TestClient(
         Grpc.newChannelBuilder(server.endpoint(), credentials)
-            .maxInboundMessageSize(MAX_ANSWER_BYTES)
+            .maxInboundMessageSize(MAX_RESPONSE_BYTES)
             .build());
   }
 
   KVGrpc.KVBlockingStub kv() {
-    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
   }
 
   LeaseGrpc.LeaseBlockingStub lease() {
-    return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+    return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
   }
 
   /// Writes a key and returns the revision of the write.
@@ -58,7 +58,7 @@ record TestClient(ManagedChannel channel) implements AutoCloseable {
   /// Returns the hash of all keys and values, with the revisions it covers.
   HashKVResponse hash() {
     return MaintenanceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
         .hashKV(HashKVRequest.getDefaultInstance());
   }
 

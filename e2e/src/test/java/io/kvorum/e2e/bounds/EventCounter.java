@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 /// Watches many keys with `prev_kv` on a dedicated connection. Counts the delete events and checks
 /// their order.
 final class EventCounter implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   private final SmallKeys keys;
   private final ManagedChannel channel;
@@ -29,7 +29,8 @@ final class EventCounter implements AutoCloseable {
   private final CountDownLatch created = new CountDownLatch(1);
   private final CompletableFuture<Long> allDeletedAt = new CompletableFuture<>();
 
-  private EventCounter(ServerProcess server, SmallKeys keys, long startRevision, int willRead)
+  private EventCounter(
+      ServerProcess server, SmallKeys keys, long startRevision, int responsesToRead)
       throws InterruptedException {
     this.keys = keys;
     this.channel =
@@ -39,7 +40,7 @@ final class EventCounter implements AutoCloseable {
             .build();
     this.call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
     call.start(new Listener(), new Metadata());
-    call.request(willRead);
+    call.request(responsesToRead);
     call.sendMessage(
         WatchRequest.newBuilder()
             .setCreateRequest(
@@ -49,7 +50,7 @@ final class EventCounter implements AutoCloseable {
                     .setStartRevision(startRevision)
                     .setPrevKv(true))
             .build());
-    assertThat(created.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(created.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   /// Watches from `startRevision`; 0 means the next revision.
@@ -59,18 +60,17 @@ final class EventCounter implements AutoCloseable {
   }
 
   /// Creates a watch and stops reading after the created response.
-  static EventCounter thatReadsNothing(ServerProcess server, SmallKeys keys)
-      throws InterruptedException {
+  static EventCounter stalled(ServerProcess server, SmallKeys keys) throws InterruptedException {
     return new EventCounter(server, keys, 0, 1);
   }
 
   /// Waits for a single response that deletes all keys, and returns its revision.
   long allDeletedAt() throws Exception {
-    return allDeletedAt.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return allDeletedAt.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /// Returns whether any events have arrived.
-  boolean isTold() {
+  boolean hasEvents() {
     return allDeletedAt.isDone();
   }
 

@@ -47,7 +47,7 @@ class LargeCommandsIT {
       Map.of("_JAVA_OPTIONS", "-Xmx80m -XX:NewSize=16m -XX:MaxNewSize=24m");
 
   private static final long LARGE_LEASE = 7;
-  private static final long KEPT_LEASE = 8;
+  private static final long LIVE_LEASE = 8;
   private static final int VALUE_BYTES = 100;
   private static final int PUTS_PER_TXN = Integer.getInteger("kvorum.large.puts", 125);
   private static final int IN_FLIGHT = 16;
@@ -58,7 +58,7 @@ class LargeCommandsIT {
   @TempDir Path directory;
 
   @Test
-  void prefixOfManyKeys_deletedWithASmallHeap_pastAndLeasesStayAvailable() throws Exception {
+  void largePrefix_deletedWithSmallHeap_historicalReadsAndLeasesStayAvailable() throws Exception {
     DeleteRangeRequest delete =
         DeleteRangeRequest.newBuilder().setKey(PREFIX).setRangeEnd(PREFIX_END).build();
 
@@ -66,7 +66,8 @@ class LargeCommandsIT {
   }
 
   @Test
-  void leaseOfManyKeys_revokedWithASmallHeap_pastAndLeasesStayAvailable() throws Exception {
+  void leaseWithManyKeys_revokedWithSmallHeap_historicalReadsAndLeasesStayAvailable()
+      throws Exception {
     LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(LARGE_LEASE).build();
 
     compare(
@@ -90,21 +91,21 @@ class LargeCommandsIT {
     try (ServerProcess server = start(kind)) {
       ManagedChannel channel = server.newChannel();
       grant(channel, LARGE_LEASE);
-      grant(channel, KEPT_LEASE);
+      grant(channel, LIVE_LEASE);
       load(channel, lease);
       RangeResponse full = count(channel, 0);
       assertThat(full.getCount()).isEqualTo(KEYS);
 
-      Bystander puts = Bystander.start("put", () -> put(channel));
-      Bystander past = Bystander.start("past", () -> readPast(channel, full));
-      Bystander leases = Bystander.start("keep-alive", () -> keepAlive(channel));
+      BackgroundClient puts = BackgroundClient.start("put", () -> put(channel));
+      BackgroundClient past = BackgroundClient.start("past", () -> readHistorical(channel, full));
+      BackgroundClient leases = BackgroundClient.start("keep-alive", () -> keepAlive(channel));
       ResidentMemory memory = ResidentMemory.watch(server);
       long tookMillis;
       try (puts;
           past;
           leases;
           memory) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
           command.accept(channel);
         } catch (StatusRuntimeException timedOut) {
@@ -114,7 +115,7 @@ class LargeCommandsIT {
           assertThat(server.isAlive()).isTrue();
           TimeUnit.MILLISECONDS.sleep(20);
         }
-        tookMillis = (System.nanoTime() - begunNanos) / 1_000_000;
+        tookMillis = (System.nanoTime() - startNanos) / 1_000_000;
       }
 
       System.out.printf(
@@ -127,7 +128,7 @@ class LargeCommandsIT {
           past,
           leases,
           memory.startBytes() >> 20,
-          memory.riseBytes() >> 20);
+          memory.growthBytes() >> 20);
       if (kind == ServerKind.KVORUM) {
         assertThat(past.failures() + leases.failures()).isZero();
       }
@@ -148,7 +149,7 @@ class LargeCommandsIT {
   private static void load(ManagedChannel channel, long lease) throws InterruptedException {
     SplittableRandom random = new SplittableRandom(KEYS);
     byte[] value = new byte[VALUE_BYTES];
-    InFlight transactions = new InFlight(IN_FLIGHT);
+    InFlightLimiter transactions = new InFlightLimiter(IN_FLIGHT);
     for (int first = 0; first < KEYS; first += PUTS_PER_TXN) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (int key = first; key < Math.min(KEYS, first + PUTS_PER_TXN); key++) {
@@ -197,7 +198,7 @@ class LargeCommandsIT {
 
   /// Reads one of the keys at a revision before the delete. The read is serializable, so it runs
   /// while the command is being applied instead of waiting for it.
-  private static void readPast(ManagedChannel channel, RangeResponse full) {
+  private static void readHistorical(ManagedChannel channel, RangeResponse full) {
     RangeResponse found =
         KVGrpc.newBlockingStub(channel)
             .range(
@@ -216,10 +217,10 @@ class LargeCommandsIT {
   }
 
   private static void keepAlive(ManagedChannel channel) {
-    CompletableFuture<LeaseKeepAliveResponse> answer = new CompletableFuture<>();
-    var requests = LeaseGrpc.newStub(channel).leaseKeepAlive(new FirstAnswer<>(answer));
-    requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(KEPT_LEASE).build());
-    assertThat(answer.join().getTTL()).isEqualTo(600);
+    CompletableFuture<LeaseKeepAliveResponse> response = new CompletableFuture<>();
+    var requests = LeaseGrpc.newStub(channel).leaseKeepAlive(new FirstResponseObserver<>(response));
+    requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(LIVE_LEASE).build());
+    assertThat(response.join().getTTL()).isEqualTo(600);
     requests.onCompleted();
   }
 }

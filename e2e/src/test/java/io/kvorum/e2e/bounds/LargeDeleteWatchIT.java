@@ -28,7 +28,7 @@ class LargeDeleteWatchIT {
   @TempDir private Path directory;
 
   @Test
-  void everythingDeleted_watchersReadOrDoNot_eachReaderGetsAllEventsAndAgainAfterARestart()
+  void largeDelete_withStalledWatchers_activeWatchersGetAllEventsBeforeAndAfterRestart()
       throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory, SMALL_HEAP)) {
       long revision = deleteWhileWatched(server);
@@ -48,7 +48,7 @@ class LargeDeleteWatchIT {
     ManagedChannel channel = server.newChannel();
     KEYS.load(channel);
     List<EventCounter> readers = new ArrayList<>();
-    try (EventCounter stuck = EventCounter.thatReadsNothing(server, KEYS)) {
+    try (EventCounter stuck = EventCounter.stalled(server, KEYS)) {
       for (int i = 0; i < READERS; i++) {
         readers.add(EventCounter.since(server, KEYS, 0));
       }
@@ -59,13 +59,13 @@ class LargeDeleteWatchIT {
                   .setKey(KEYS.from(0, 0).getKey())
                   .setRangeEnd(KEYS.from(0, 0).getRangeEnd())
                   .build(),
-              new InFlight(1).next());
+              new InFlightLimiter(1).next());
       long revision = readers.getFirst().allDeletedAt();
 
       for (EventCounter reader : readers) {
         assertThat(reader.allDeletedAt()).isEqualTo(revision);
       }
-      assertThat(stuck.isTold()).isFalse();
+      assertThat(stuck.hasEvents()).isFalse();
       assertThat(server.isAlive()).isTrue();
       return revision;
     } finally {

@@ -25,7 +25,7 @@ final class LargeValues {
 
   static void load(Channel channel) throws InterruptedException {
     KVGrpc.KVStub kv = KVGrpc.newStub(channel);
-    InFlight puts = new InFlight(IN_FLIGHT);
+    InFlightLimiter puts = new InFlightLimiter(IN_FLIGHT);
     for (int number = 0; number < COUNT; number++) {
       kv.put(
           PutRequest.newBuilder().setKey(key(number)).setValue(value(number)).build(), puts.next());
@@ -38,9 +38,9 @@ final class LargeValues {
     return RangeRequest.newBuilder().setKey(key(first)).setRangeEnd(key(first + count)).build();
   }
 
-  static boolean isPair(KeyValue pair, int number) {
-    return pair.getKey().equals(key(number))
-        && pair.getValue().asReadOnlyByteBuffer().equals(value(number).asReadOnlyByteBuffer());
+  static boolean matches(KeyValue kv, int number) {
+    return kv.getKey().equals(key(number))
+        && kv.getValue().asReadOnlyByteBuffer().equals(value(number).asReadOnlyByteBuffer());
   }
 
   private static ByteString key(int number) {

@@ -33,11 +33,11 @@ class MemoryBoundsIT {
   private static final long STREAM_BOUND_BYTES = 256 * MIB;
   private static final long READ_BUDGET_BYTES = 512 * MIB;
   private static final long SMALL_BUDGET_BYTES = 64 * MIB;
-  private static final int LARGE_ANSWER_VALUES = 500;
+  private static final int LARGE_RESPONSE_VALUES = 500;
   private static final int CLIENTS = 10;
   private static final int VALUES_PER_CLIENT = 200;
-  private static final Duration AT_ONCE = Duration.ZERO;
-  private static final Duration SLOWLY = Duration.ofMillis(5);
+  private static final Duration NO_PAUSE = Duration.ZERO;
+  private static final Duration SLOW_READER_PAUSE = Duration.ofMillis(5);
 
   @TempDir static Path directory;
 
@@ -53,14 +53,14 @@ class MemoryBoundsIT {
 
   @Test
   @Tag("soak")
-  void oneGibStreamed_clientReadsAtOnce_memoryRisesByAtMost256Mib() throws Exception {
-    assertStreamIsBounded("normal", AT_ONCE);
+  void oneGibStreamed_fastClient_memoryGrowsByAtMost256Mib() throws Exception {
+    assertStreamIsBounded("normal", NO_PAUSE);
   }
 
   @Test
   @Tag("soak")
-  void oneGibStreamed_clientReadsSlowly_memoryRisesByAtMost256Mib() throws Exception {
-    assertStreamIsBounded("slow", SLOWLY);
+  void oneGibStreamed_slowClient_memoryGrowsByAtMost256Mib() throws Exception {
+    assertStreamIsBounded("slow", SLOW_READER_PAUSE);
   }
 
   private static void assertStreamIsBounded(String client, Duration pause) throws Exception {
@@ -71,7 +71,7 @@ class MemoryBoundsIT {
 
         report("stream, %s client".formatted(client), memory);
         assertThat(right).isEqualTo(LargeValues.COUNT);
-        assertThat(memory.riseBytes()).isLessThanOrEqualTo(STREAM_BOUND_BYTES);
+        assertThat(memory.growthBytes()).isLessThanOrEqualTo(STREAM_BOUND_BYTES);
       }
       channel.shutdownNow();
     }
@@ -83,8 +83,8 @@ class MemoryBoundsIT {
         KVGrpc.newBlockingStub(channel).rangeStream(LargeValues.range(0, LargeValues.COUNT));
     int right = 0;
     while (chunks.hasNext()) {
-      for (KeyValue pair : chunks.next().getRangeResponse().getKvsList()) {
-        if (LargeValues.isPair(pair, right)) {
+      for (KeyValue kv : chunks.next().getRangeResponse().getKvsList()) {
+        if (LargeValues.matches(kv, right)) {
           right++;
         }
       }
@@ -95,7 +95,7 @@ class MemoryBoundsIT {
 
   @Test
   @Tag("soak")
-  void tenRangesOf200Mib_askedAtOnce_queueWithinTheReadBudget() throws Exception {
+  void tenConcurrentRangesOf200Mib_queueWithinReadBudget() throws Exception {
     try (ServerProcess server =
         ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + READ_BUDGET_BYTES)) {
       List<ManagedChannel> channels = new ArrayList<>();
@@ -103,37 +103,37 @@ class MemoryBoundsIT {
         channels.add(channel(server));
       }
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
-        List<Integer> right = readAtOnce(channels);
+        List<Integer> right = readConcurrently(channels);
 
         report("ten ranges of 200 MiB", memory);
         assertThat(right).hasSize(CLIENTS).containsOnly(VALUES_PER_CLIENT);
-        assertThat(memory.riseBytes()).isLessThanOrEqualTo(READ_BUDGET_BYTES * 11 / 10);
+        assertThat(memory.growthBytes()).isLessThanOrEqualTo(READ_BUDGET_BYTES * 11 / 10);
       }
       channels.forEach(ManagedChannel::shutdownNow);
     }
   }
 
   @Test
-  void oneRangeLargerThanTheReadBudget_asked_comesInSlices() throws Exception {
+  void rangeLargerThanReadBudget_isSentInChunks() throws Exception {
     try (ServerProcess server =
         ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + SMALL_BUDGET_BYTES)) {
       ManagedChannel channel = channel(server);
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
-        int right = LargeRange.read(channel, 0, LARGE_ANSWER_VALUES);
+        int right = LargeRangeReader.read(channel, 0, LARGE_RESPONSE_VALUES);
 
-        report("a range of %d MiB".formatted(LARGE_ANSWER_VALUES), memory);
-        assertThat(right).isEqualTo(LARGE_ANSWER_VALUES);
-        assertThat(memory.riseBytes()).isLessThanOrEqualTo(STREAM_BOUND_BYTES);
+        report("a range of %d MiB".formatted(LARGE_RESPONSE_VALUES), memory);
+        assertThat(right).isEqualTo(LARGE_RESPONSE_VALUES);
+        assertThat(memory.growthBytes()).isLessThanOrEqualTo(STREAM_BOUND_BYTES);
       }
       channel.shutdownNow();
     }
   }
 
-  private static List<Integer> readAtOnce(List<ManagedChannel> channels) throws Exception {
+  private static List<Integer> readConcurrently(List<ManagedChannel> channels) throws Exception {
     List<Callable<Integer>> reads = new ArrayList<>();
     for (ManagedChannel channel : channels) {
       int first = reads.size() * (LargeValues.COUNT - VALUES_PER_CLIENT) / CLIENTS;
-      reads.add(() -> LargeRange.read(channel, first, VALUES_PER_CLIENT));
+      reads.add(() -> LargeRangeReader.read(channel, first, VALUES_PER_CLIENT));
     }
     List<Integer> right = new ArrayList<>();
     try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {
@@ -151,9 +151,9 @@ class MemoryBoundsIT {
         .build();
   }
 
-  private static void report(String what, ResidentMemory memory) {
+  private static void report(String label, ResidentMemory memory) {
     System.out.printf(
         "memory, %s: %d MiB before, at most %d MiB more%n",
-        what, memory.startBytes() / MIB, memory.riseBytes() / MIB);
+        label, memory.startBytes() / MIB, memory.growthBytes() / MIB);
   }
 }

@@ -52,12 +52,12 @@ class PageCostIT {
   }
 
   private static void assertPage(int first) {
-    RangeResponse answer = KVGrpc.newBlockingStub(channel).range(MANY.from(first, PAGE));
+    RangeResponse response = KVGrpc.newBlockingStub(channel).range(MANY.from(first, PAGE));
 
-    assertThat(answer.getKvsCount()).isEqualTo(PAGE);
-    assertThat(answer.getKvs(0).getKey()).isEqualTo(MANY.key(first));
-    assertThat(answer.getKvs(PAGE - 1).getKey()).isEqualTo(MANY.key(first + PAGE - 1));
-    assertThat(answer.getCount()).isEqualTo(MANY.count() - first);
-    assertThat(answer.getMore()).isEqualTo(first + PAGE < MANY.count());
+    assertThat(response.getKvsCount()).isEqualTo(PAGE);
+    assertThat(response.getKvs(0).getKey()).isEqualTo(MANY.key(first));
+    assertThat(response.getKvs(PAGE - 1).getKey()).isEqualTo(MANY.key(first + PAGE - 1));
+    assertThat(response.getCount()).isEqualTo(MANY.count() - first);
+    assertThat(response.getMore()).isEqualTo(first + PAGE < MANY.count());
   }
 }

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 /// Samples a server's resident memory (`VmRSS`) every few milliseconds and tracks the peak.
 final class ResidentMemory implements AutoCloseable {
   private static final long SAMPLE_MILLIS = 2;
-  private static final long STILL_BYTES = 1 << 20;
-  private static final int STILL_SAMPLES = 10;
+  private static final long STABLE_TOLERANCE_BYTES = 1 << 20;
+  private static final int STABLE_SAMPLES = 10;
   private static final int MAX_SAMPLES = 150;
 
   private final ServerProcess server;
@@ -34,15 +34,15 @@ final class ResidentMemory implements AutoCloseable {
 
   private static long settledBytes(ServerProcess server) throws IOException, InterruptedException {
     long settled = server.residentBytes();
-    int still = 0;
-    for (int i = 0; i < MAX_SAMPLES && still < STILL_SAMPLES; i++) {
+    int stableSamples = 0;
+    for (int i = 0; i < MAX_SAMPLES && stableSamples < STABLE_SAMPLES; i++) {
       TimeUnit.MILLISECONDS.sleep(100);
       long now = server.residentBytes();
-      if (Math.abs(now - settled) < STILL_BYTES) {
-        still++;
+      if (Math.abs(now - settled) < STABLE_TOLERANCE_BYTES) {
+        stableSamples++;
       } else {
         settled = now;
-        still = 0;
+        stableSamples = 0;
       }
     }
     return settled;
@@ -64,7 +64,7 @@ final class ResidentMemory implements AutoCloseable {
   }
 
   /// Returns the peak growth since the start.
-  long riseBytes() {
+  long growthBytes() {
     return peakBytes - startBytes;
   }
 

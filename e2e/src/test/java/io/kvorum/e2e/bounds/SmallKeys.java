@@ -17,7 +17,7 @@ record SmallKeys(String prefix, int count) {
 
   void load(Channel channel) throws InterruptedException {
     KVGrpc.KVStub kv = KVGrpc.newStub(channel);
-    InFlight transactions = new InFlight(IN_FLIGHT);
+    InFlightLimiter transactions = new InFlightLimiter(IN_FLIGHT);
     for (int first = 0; first < count; first += PUTS_PER_TXN) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (int number = first; number < Math.min(count, first + PUTS_PER_TXN); number++) {

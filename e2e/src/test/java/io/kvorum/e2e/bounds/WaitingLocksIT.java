@@ -34,7 +34,7 @@ class WaitingLocksIT {
   private static final int CALLS = 6_000;
   private static final long BYTES_PER_CALL = 16 << 10;
   private static final int OPERATIONS = 100;
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /// Threads that start regardless of client activity.
   private static final int OTHER_THREADS = 8;
@@ -42,7 +42,7 @@ class WaitingLocksIT {
   @TempDir private Path directory;
 
   @Test
-  void thousandsOfCalls_waiting_takeSomeKilobytesEachAndNoThread() throws Exception {
+  void thousandsOfBlockedCalls_useFewKilobytesEachAndNoThreads() throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory)) {
       ManagedChannel channel = server.newChannel();
       KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
@@ -50,30 +50,30 @@ class WaitingLocksIT {
           LeaseGrpc.newBlockingStub(channel)
               .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3_600).build())
               .getID();
-      takeAllLocks(kv);
+      acquireAllLocks(kv);
       int threadsBefore = threads(server);
-      BlockingQueue<Object> answers = new LinkedBlockingQueue<>();
+      BlockingQueue<Object> responses = new LinkedBlockingQueue<>();
 
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
         for (int i = 0; i < CALLS; i++) {
           LockGrpc.newStub(channel)
               .lock(
                   LockRequest.newBuilder().setName(name(i)).setLease(lease).build(),
-                  new Collector(answers));
+                  new Collector(responses));
         }
         awaitKeys(kv, 2 * CALLS);
 
         System.out.printf(
-            "%d waiting calls: %d KiB each%n", CALLS, memory.riseBytes() / CALLS / 1024);
-        assertThat(memory.riseBytes()).isLessThan(CALLS * BYTES_PER_CALL);
+            "%d waiting calls: %d KiB each%n", CALLS, memory.growthBytes() / CALLS / 1024);
+        assertThat(memory.growthBytes()).isLessThan(CALLS * BYTES_PER_CALL);
         assertThat(threads(server)).isLessThanOrEqualTo(threadsBefore + OTHER_THREADS);
       }
-      assertThat(answers).isEmpty();
+      assertThat(responses).isEmpty();
       var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(holder(77)).build());
-      assertThat(answers.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+      assertThat(responses.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .isInstanceOfSatisfying(
               LockResponse.class,
-              answer -> assertThat(answer.getKey().startsWith(name(77))).isTrue());
+              response -> assertThat(response.getKey().startsWith(name(77))).isTrue());
       channel.shutdownNow();
       ManagedChannel later = server.newChannel();
       // All holders except number 77, plus the lock its successor acquired.
@@ -90,7 +90,7 @@ class WaitingLocksIT {
     return name(lock).concat(ByteString.copyFromUtf8("/holder"));
   }
 
-  private static void takeAllLocks(KVBlockingStub kv) {
+  private static void acquireAllLocks(KVBlockingStub kv) {
     for (int i = 0; i < CALLS; i += OPERATIONS) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (int lock = i; lock < i + OPERATIONS; lock++) {
@@ -121,15 +121,16 @@ class WaitingLocksIT {
     throw new IOException("no number of threads");
   }
 
-  private record Collector(BlockingQueue<Object> answers) implements StreamObserver<LockResponse> {
+  private record Collector(BlockingQueue<Object> responses)
+      implements StreamObserver<LockResponse> {
     @Override
-    public void onNext(LockResponse answer) {
-      answers.add(answer);
+    public void onNext(LockResponse response) {
+      responses.add(response);
     }
 
     @Override
     public void onError(Throwable failure) {
-      answers.add(failure);
+      responses.add(failure);
     }
 
     @Override

@@ -31,14 +31,14 @@ import org.testcontainers.lifecycle.Startables;
 /// Runs the image in a container engine, as users do.
 @Tag("slow")
 class ContainersIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final long SMALL_MEMORY_BYTES = 256L << 20;
   private static final int PUTS_IN_FLIGHT = 64;
 
   @TempDir Path directory;
 
   @BeforeAll
-  static void needEngineAndImage() {
+  static void requireEngineAndImage() {
     assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "needs a container engine");
     assumeTrue(hasImage(), "needs the image: deploy/image/build");
   }
@@ -54,7 +54,7 @@ class ContainersIT {
   }
 
   @Test
-  void threeMembers_troubledOneAfterTheOther_serveAllTheTimeAndHeal() throws Exception {
+  void threeMembers_failingOneAtATime_stayAvailableAndRecover() throws Exception {
     try (Network network = Network.newNetwork()) {
       List<KvorumContainer> members = KvorumContainer.cluster(network, List.of("n1", "n2", "n3"));
       try {
@@ -74,14 +74,14 @@ class ContainersIT {
         engine.unpauseContainerCmd(second.getContainerId()).exec();
         awaitKey("paused", second);
 
-        cutOff(engine, network, third);
+        disconnect(engine, network, third);
         put("cut off", first, second);
         connect(engine, network, third, "n3");
         awaitKey("cut off", third);
 
         third.stop(); // this also deletes its data
         removeMember("n3", first);
-        try (KvorumContainer anew =
+        try (KvorumContainer replacement =
             new KvorumContainer()
                 .asMember(
                     network,
@@ -91,10 +91,10 @@ class ContainersIT {
                         + ","
                         + KvorumContainer.clientUrl("n2"))) {
           put("wiped", first, second);
-          anew.start();
-          awaitKey("wiped", anew);
+          replacement.start();
+          awaitKey("wiped", replacement);
           awaitVoters(3, first);
-          tryFromThreeLanguages(anew);
+          runClientsInThreeLanguages(replacement);
         }
       } finally {
         members.forEach(KvorumContainer::stop);
@@ -102,7 +102,7 @@ class ContainersIT {
     }
   }
 
-  private static void cutOff(DockerClient engine, Network network, KvorumContainer member) {
+  private static void disconnect(DockerClient engine, Network network, KvorumContainer member) {
     engine
         .disconnectFromNetworkCmd()
         .withNetworkId(network.getId())
@@ -125,20 +125,20 @@ class ContainersIT {
     for (int i = 0; i < members.length; i++) {
       endpoints[i] = members[i].endpoint();
     }
-    return Client.builder(endpoints).callTimeout(PATIENCE).build();
+    return Client.builder(endpoints).callTimeout(TIMEOUT).build();
   }
 
   /// Writes through each member. A write lost to a leader failure is retried.
   private static void put(String key, KvorumContainer... members) {
     for (KvorumContainer member : members) {
       try (Client client = client(member)) {
-        putUntilDone(client, key);
+        putWithRetry(client, key);
       }
     }
   }
 
-  private static void putUntilDone(Client client, String key) {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+  private static void putWithRetry(Client client, String key) {
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       try {
         var _ = client.kv().put(key, "value").join();
@@ -170,7 +170,7 @@ class ContainersIT {
   }
 
   private static void awaitVoters(int count, KvorumContainer member) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     try (Client client = client(member)) {
       while (voters(client) < count) {
         assertThat(System.nanoTime()).isLessThan(deadlineNanos);
@@ -185,17 +185,17 @@ class ContainersIT {
         .count();
   }
 
-  private void tryFromThreeLanguages(KvorumContainer member) throws Exception {
+  private void runClientsInThreeLanguages(KvorumContainer member) throws Exception {
     GeneratedStubs stubs = new GeneratedStubs(Files.createDirectory(directory.resolve("stubs")));
-    stubs.tryFromPython(member.endpoint());
-    stubs.tryFromGo(member.endpoint());
+    stubs.runPythonClient(member.endpoint());
+    stubs.runGoClient(member.endpoint());
     put("from Java", member);
   }
 
   /// The kernel kills a process that exceeds its container's memory limit.
   @Test
   @Tag("soak")
-  void manyKeys_writtenWithLittleMemory_areAllThere() throws Exception {
+  void manyKeys_writtenWithLowMemoryLimit_areAllPresent() throws Exception {
     int keys = 200_000;
     byte[] value = new byte[1024];
     try (KvorumContainer member =
@@ -204,17 +204,17 @@ class ContainersIT {
                 create -> requireNonNull(create.getHostConfig()).withMemory(SMALL_MEMORY_BYTES))) {
       member.start();
       try (Client client = client(member)) {
-        Semaphore free = new Semaphore(PUTS_IN_FLIGHT);
+        Semaphore permits = new Semaphore(PUTS_IN_FLIGHT);
         for (int key = 0; key < keys; key++) {
-          free.acquire();
+          permits.acquire();
           ByteString name = ByteString.copyFromUtf8("key/" + key);
           var _ =
               client
                   .kv()
                   .put(Put.of(name, ByteString.copyFrom(value)))
-                  .whenComplete((_, _) -> free.release());
+                  .whenComplete((_, _) -> permits.release());
         }
-        free.acquire(PUTS_IN_FLIGHT);
+        permits.acquire(PUTS_IN_FLIGHT);
 
         assertThat(client.kv().get(Get.prefix("key/").countOnly()).join().getCount())
             .isEqualTo(keys);

@@ -33,30 +33,28 @@ class EtcdctlIT {
   private static ExternalProgram etcdctl;
   private static ServerProcess server;
 
-  private final ControlProgram control;
+  private final CliClient control;
 
   /// Creates the test for one combination.
   ///
   /// @param kind the server that runs as `server`
   /// @param control the client that runs as `etcdctl`
-  EtcdctlIT(ServerKind kind, ControlProgram control) {
+  EtcdctlIT(ServerKind kind, CliClient control) {
     this.control = control;
   }
 
   static Stream<Arguments> pairs() {
     return Stream.of(ServerKind.values())
         .flatMap(
-            server ->
-                Stream.of(ControlProgram.values()).map(control -> Arguments.of(server, control)));
+            server -> Stream.of(CliClient.values()).map(control -> Arguments.of(server, control)));
   }
 
   @BeforeParameterizedClassInvocation
-  static void start(ServerKind kind, ControlProgram control, @TempDir Path directory)
-      throws Exception {
+  static void start(ServerKind kind, CliClient control, @TempDir Path directory) throws Exception {
     assumeTrue(
         kind == ServerKind.KVORUM || EtcdBinaries.find("etcd").isPresent(),
         EtcdBinaries.SKIP_REASON);
-    ExternalProgram program = control.in(directory);
+    ExternalProgram program = control.locate(directory);
     server = ServerProcess.start(kind.command(), directory);
     etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());
   }
@@ -69,25 +67,25 @@ class EtcdctlIT {
   }
 
   @Test
-  void keysWritten_readInManyWays_areThere() throws Exception {
-    assertThat(etcdctl.succeed("put", "fruit/apple", "red")).isEqualTo("OK\n");
+  void writtenKeys_readWithVariousOptions_areFound() throws Exception {
+    assertThat(etcdctl.runChecked("put", "fruit/apple", "red")).isEqualTo("OK\n");
     String first = revision();
-    etcdctl.succeed("put", "fruit/pear", "green");
-    etcdctl.succeed("put", "fruit/apple", "yellow");
+    etcdctl.runChecked("put", "fruit/pear", "green");
+    etcdctl.runChecked("put", "fruit/apple", "yellow");
 
-    assertThat(etcdctl.succeed("get", "--prefix", "fruit/"))
+    assertThat(etcdctl.runChecked("get", "--prefix", "fruit/"))
         .isEqualTo("fruit/apple\nyellow\nfruit/pear\ngreen\n");
-    assertThat(etcdctl.succeed("get", "--rev=" + first, "fruit/apple"))
+    assertThat(etcdctl.runChecked("get", "--rev=" + first, "fruit/apple"))
         .isEqualTo("fruit/apple\nred\n");
-    assertThat(etcdctl.succeed("get", "--prefix", "fruit/", "--keys-only", "--limit=1"))
+    assertThat(etcdctl.runChecked("get", "--prefix", "fruit/", "--keys-only", "--limit=1"))
         .isEqualTo("fruit/apple\n\n");
-    assertThat(etcdctl.succeed("del", "fruit/apple", "--prev-kv"))
+    assertThat(etcdctl.runChecked("del", "fruit/apple", "--prev-kv"))
         .isEqualTo("1\nfruit/apple\nyellow\n");
   }
 
   @Test
-  void transaction_fromStandardInput_takesItsBranch() throws Exception {
-    etcdctl.succeed("put", "stock", "3");
+  void transaction_fromStdin_runsCorrectBranch() throws Exception {
+    etcdctl.runChecked("put", "stock", "3");
 
     ExternalProgram.Outcome outcome =
         etcdctl.run(
@@ -99,14 +97,14 @@ class EtcdctlIT {
 
   @Test
   void watch_fromAPastRevision_showsHistoryThenLiveEvents() throws Exception {
-    etcdctl.succeed("put", "w/a", "1");
+    etcdctl.runChecked("put", "w/a", "1");
     Process watch =
         etcdctl.startReadable(
             List.of("watch", "--prefix", "w/", "--rev=" + revision(), "--prev-kv"));
     try (BufferedReader lines = watch.inputReader(StandardCharsets.UTF_8)) {
       assertThat(read(lines, 3)).containsExactly("PUT", "w/a", "1");
-      etcdctl.succeed("put", "w/a", "2");
-      etcdctl.succeed("del", "w/a");
+      etcdctl.runChecked("put", "w/a", "2");
+      etcdctl.runChecked("del", "w/a");
 
       assertThat(read(lines, 5)).containsExactly("PUT", "w/a", "1", "w/a", "2");
       assertThat(read(lines, 5)).containsExactly("DELETE", "w/a", "2", "w/a", "");
@@ -124,57 +122,58 @@ class EtcdctlIT {
   }
 
   @Test
-  void lease_grantedKeptAliveAndRevoked_takesItsKeysAlong() throws Exception {
-    String granted = etcdctl.succeed("lease", "grant", "300");
+  void lease_grantedKeptAliveAndRevoked_deletesItsKeys() throws Exception {
+    String granted = etcdctl.runChecked("lease", "grant", "300");
     String id = first("lease ([0-9a-f]{16}) granted with TTL\\(300s\\)", granted);
-    etcdctl.succeed("put", "--lease=" + id, "session", "x");
+    etcdctl.runChecked("put", "--lease=" + id, "session", "x");
 
-    assertThat(etcdctl.succeed("lease", "keep-alive", "--once", id))
+    assertThat(etcdctl.runChecked("lease", "keep-alive", "--once", id))
         .contains("keepalived with TTL(300)");
-    assertThat(etcdctl.succeed("lease", "timetolive", id, "--keys"))
+    assertThat(etcdctl.runChecked("lease", "timetolive", id, "--keys"))
         .contains("attached keys([session])");
-    assertThat(etcdctl.succeed("lease", "list")).contains("found 1 leases").contains(id);
-    assertThat(etcdctl.succeed("lease", "revoke", id)).contains("revoked");
-    assertThat(etcdctl.succeed("get", "session")).isEmpty();
+    assertThat(etcdctl.runChecked("lease", "list")).contains("found 1 leases").contains(id);
+    assertThat(etcdctl.runChecked("lease", "revoke", id)).contains("revoked");
+    assertThat(etcdctl.runChecked("get", "session")).isEmpty();
   }
 
   @Test
   void compaction_ofOldRevisions_makesThemUnreadable() throws Exception {
-    etcdctl.succeed("put", "k", "1");
+    etcdctl.runChecked("put", "k", "1");
     String first = revision();
-    etcdctl.succeed("put", "k", "2");
+    etcdctl.runChecked("put", "k", "2");
     String second = revision();
-    etcdctl.succeed("put", "k", "3");
+    etcdctl.runChecked("put", "k", "3");
 
-    assertThat(etcdctl.succeed("compaction", "--physical", second))
+    assertThat(etcdctl.runChecked("compaction", "--physical", second))
         .isEqualTo("compacted revision " + second + "\n");
     assertThat(etcdctl.run("get", "--rev=" + first, "k").output())
         .contains("etcdserver: mvcc: required revision has been compacted");
-    assertThat(etcdctl.succeed("get", "--rev=" + second, "k")).isEqualTo("k\n2\n");
+    assertThat(etcdctl.runChecked("get", "--rev=" + second, "k")).isEqualTo("k\n2\n");
   }
 
   @Test
   void memberAndEndpointCommands_oneMember_describeIt() throws Exception {
-    assertThat(etcdctl.succeed("member", "list")).contains("started, default, http://127.0.0.1:");
-    assertThat(etcdctl.succeed("endpoint", "status", "-w", "json")).contains("\"leader\"");
-    assertThat(etcdctl.succeed("endpoint", "status")).contains("3.7.").contains("true");
-    assertThat(etcdctl.succeed("endpoint", "health")).contains("is healthy");
-    assertThat(etcdctl.succeed("endpoint", "hashkv")).contains(server.endpoint());
-    assertThat(etcdctl.succeed("alarm", "list")).isEmpty();
-    assertThat(etcdctl.succeed("defrag")).contains("Finished defragmenting");
+    assertThat(etcdctl.runChecked("member", "list"))
+        .contains("started, default, http://127.0.0.1:");
+    assertThat(etcdctl.runChecked("endpoint", "status", "-w", "json")).contains("\"leader\"");
+    assertThat(etcdctl.runChecked("endpoint", "status")).contains("3.7.").contains("true");
+    assertThat(etcdctl.runChecked("endpoint", "health")).contains("is healthy");
+    assertThat(etcdctl.runChecked("endpoint", "hashkv")).contains(server.endpoint());
+    assertThat(etcdctl.runChecked("alarm", "list")).isEmpty();
+    assertThat(etcdctl.runChecked("defrag")).contains("Finished defragmenting");
   }
 
   @Test
-  void mirror_ofAPrefix_hasWhatWasThereAndWhatChanges() throws Exception {
-    assumeTrue(control == ControlProgram.ETCDCTL, "kvorum ctl has no make-mirror command");
-    etcdctl.succeed("put", "original/a", "1");
+  void mirror_ofPrefix_copiesExistingKeysAndUpdates() throws Exception {
+    assumeTrue(control == CliClient.ETCDCTL, "kvorum ctl has no make-mirror command");
+    etcdctl.runChecked("put", "original/a", "1");
     Process mirror =
         etcdctl.startReadable(
             List.of("make-mirror", "--prefix=original/", "--dest-prefix=copy/", server.endpoint()));
     try {
       awaitCopies("copy/a\n1\n");
-      etcdctl.succeed("put", "original/b", "2");
-      etcdctl.succeed("del", "original/a");
+      etcdctl.runChecked("put", "original/b", "2");
+      etcdctl.runChecked("del", "original/a");
 
       awaitCopies("copy/b\n2\n");
     } finally {
@@ -182,17 +181,17 @@ class EtcdctlIT {
     }
   }
 
-  private static void awaitCopies(String wanted) throws Exception {
+  private static void awaitCopies(String expected) throws Exception {
     long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
     String copies = "";
-    while (!copies.equals(wanted)) {
+    while (!copies.equals(expected)) {
       assertThat(System.nanoTime()).as(copies).isLessThan(deadlineNanos);
-      copies = etcdctl.succeed("get", "--prefix", "copy/");
+      copies = etcdctl.runChecked("get", "--prefix", "copy/");
     }
   }
 
   @Test
-  void endpoint_thatHasNoAddress_isAnErrorInWords() throws Exception {
+  void unresolvableEndpoint_givesReadableError() throws Exception {
     ExternalProgram.Outcome outcome =
         etcdctl
             .with("ETCDCTL_ENDPOINTS", "nowhere.invalid:2379")
@@ -204,7 +203,7 @@ class EtcdctlIT {
 
   /// Returns the server's current revision.
   private static String revision() throws Exception {
-    return first("\"revision\":([0-9]+)", etcdctl.succeed("get", "none", "-w", "json"));
+    return first("\"revision\":([0-9]+)", etcdctl.runChecked("get", "none", "-w", "json"));
   }
 
   private static String first(String pattern, String text) {

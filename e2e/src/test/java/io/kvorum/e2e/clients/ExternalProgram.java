@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// @param command the command line, without arguments
 record ExternalProgram(List<String> command, Path directory, Map<String, String> environment) {
-  private static final Duration LIMIT = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
   ExternalProgram {
     command = List.copyOf(command);
@@ -32,9 +32,9 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
   }
 
   /// Finds the program `name`, or skips the test with installation instructions.
-  static ExternalProgram required(String name, String remedy, Path directory) {
+  static ExternalProgram required(String name, String installHint, Path directory) {
     var found = Processes.find(name);
-    assumeTrue(found.isPresent(), "needs " + name + ": " + remedy);
+    assumeTrue(found.isPresent(), "needs " + name + ": " + installHint);
     return of(found.orElseThrow(), directory);
   }
 
@@ -85,12 +85,12 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
   Outcome run(String input, List<String> arguments) throws IOException, InterruptedException {
     Path output = Files.createTempFile(directory, "output", ".txt");
     Process process = start(output, arguments);
-    feed(input, process);
-    awaitEnd(process);
+    writeStdin(input, process);
+    awaitExit(process);
     return new Outcome(process.exitValue(), Files.readString(output));
   }
 
-  private static void feed(String input, Process process) {
+  private static void writeStdin(String input, Process process) {
     try (var standardInput = process.getOutputStream()) {
       standardInput.write(input.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
@@ -98,25 +98,26 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
     }
   }
 
-  private void awaitEnd(Process process) throws IOException, InterruptedException {
-    if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+  private void awaitExit(Process process) throws IOException, InterruptedException {
+    if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
       process.destroyForcibly();
-      throw new IOException(command + " did not end in " + LIMIT);
+      throw new IOException(command + " did not end in " + TIMEOUT);
     }
   }
 
   /// The exit status, stdout and stderr of a run, one `char` per byte.
-  record Printed(int status, String output, String errors) {}
+  record CapturedOutput(int status, String output, String errors) {}
 
   /// Like [#run(String, List)], but captures stdout and stderr separately.
-  Printed runApart(String input, List<String> arguments) throws IOException, InterruptedException {
-    return runApart(arguments, (process, output) -> feed(input, process));
+  CapturedOutput runCapturing(String input, List<String> arguments)
+      throws IOException, InterruptedException {
+    return runCapturing(arguments, (process, output) -> writeStdin(input, process));
   }
 
-  /// Like [#runApart(String, List)], but keeps stdin open until the program exits.
-  Printed runWithOpenInput(String input, List<String> arguments)
+  /// Like [#runCapturing(String, List)], but keeps stdin open until the program exits.
+  CapturedOutput runWithOpenInput(String input, List<String> arguments)
       throws IOException, InterruptedException {
-    return runApart(
+    return runCapturing(
         arguments,
         (process, output) -> {
           process.getOutputStream().write(input.getBytes(StandardCharsets.UTF_8));
@@ -126,8 +127,8 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
   }
 
   /// Interrupts the program, like Ctrl-C, after its first output.
-  Printed runUntilItPrints(List<String> arguments) throws IOException, InterruptedException {
-    return runApart(
+  CapturedOutput runUntilOutput(List<String> arguments) throws IOException, InterruptedException {
+    return runCapturing(
         arguments,
         (process, output) -> {
           while (Files.size(output) == 0 && process.isAlive()) {
@@ -138,11 +139,11 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
         });
   }
 
-  private interface Companion {
-    void accompany(Process process, Path output) throws IOException, InterruptedException;
+  private interface Interaction {
+    void interact(Process process, Path output) throws IOException, InterruptedException;
   }
 
-  private Printed runApart(List<String> arguments, Companion companion)
+  private CapturedOutput runCapturing(List<String> arguments, Interaction interaction)
       throws IOException, InterruptedException {
     Path output = Files.createTempFile(directory, "output", ".txt");
     Path errors = Files.createTempFile(directory, "errors", ".txt");
@@ -152,9 +153,9 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
             .redirectOutput(output.toFile())
             .redirectError(errors.toFile())
             .start();
-    companion.accompany(process, output);
-    awaitEnd(process);
-    return new Printed(
+    interaction.interact(process, output);
+    awaitExit(process);
+    return new CapturedOutput(
         process.exitValue(),
         Files.readString(output, StandardCharsets.ISO_8859_1),
         Files.readString(errors, StandardCharsets.ISO_8859_1));
@@ -179,7 +180,7 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
   }
 
   /// Runs the program and fails on a nonzero exit status.
-  String succeed(String... arguments) throws IOException, InterruptedException {
+  String runChecked(String... arguments) throws IOException, InterruptedException {
     Outcome outcome = run(arguments);
     assertThat(outcome.status())
         .as("%s %s:%n%s", command, List.of(arguments), outcome.output())

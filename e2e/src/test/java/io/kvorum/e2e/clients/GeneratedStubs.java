@@ -20,13 +20,13 @@ record GeneratedStubs(Path directory) {
   private static final List<String> FILES =
       List.of("etcdserverpb/rpc.proto", "mvccpb/kv.proto", "authpb/auth.proto");
 
-  void tryFromPython(String... endpoints) throws IOException, InterruptedException {
+  void runPythonClient(String... endpoints) throws IOException, InterruptedException {
     ExternalProgram python = python();
     protoc(python, "--python_out=.", "--grpc_python_out=.");
 
     for (String endpoint : endpoints) {
       String output =
-          python.succeed(
+          python.runChecked(
               TESTS.resolve("python/client.py").toString(),
               directory.toString(),
               endpoint,
@@ -40,7 +40,7 @@ record GeneratedStubs(Path directory) {
     return directory.resolve("user").toString();
   }
 
-  void tryFromGo(String... endpoints) throws IOException, InterruptedException {
+  void runGoClient(String... endpoints) throws IOException, InterruptedException {
     ExternalProgram go = ExternalProgram.required("go", "install golang", directory);
     ExternalProgram.required(
         "protoc-gen-go", "go install google.golang.org/protobuf/cmd/protoc-gen-go", directory);
@@ -63,7 +63,7 @@ record GeneratedStubs(Path directory) {
           go.with("KVORUM_ENDPOINT", endpoint)
               .with("KVORUM_CERTIFICATES", certificates())
               .with("GOFLAGS", "-mod=mod")
-              .succeed("test", "-count=1", "-v", ".");
+              .runChecked("test", "-count=1", "-v", ".");
 
       assertThat(output)
           .as(endpoint)
@@ -84,6 +84,6 @@ record GeneratedStubs(Path directory) {
         new ArrayList<>(List.of("-m", "grpc_tools.protoc", "-I", PROTO.toString()));
     arguments.addAll(List.of(options));
     arguments.addAll(FILES);
-    python.succeed(arguments.toArray(String[]::new));
+    python.runChecked(arguments.toArray(String[]::new));
   }
 }

@@ -17,8 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// a mutual TLS server.
 @Tag("slow")
 class GeneratedStubsIT {
-  private static final TestCertificateAuthority AUTHORITY =
-      new TestCertificateAuthority("authority");
+  private static final TestCertificateAuthority CA = new TestCertificateAuthority("authority");
 
   @TempDir private static Path servers;
   private static ServerProcess plain;
@@ -32,7 +31,7 @@ class GeneratedStubsIT {
     encrypted =
         ServerProcess.withTls(
             Files.createDirectory(servers.resolve("encrypted")),
-            AUTHORITY.issueTo(servers.resolve("certificates"), "server", "127.0.0.1"),
+            CA.issueTo(servers.resolve("certificates"), "server", "127.0.0.1"),
             List.of());
   }
 
@@ -48,17 +47,17 @@ class GeneratedStubsIT {
 
   @BeforeEach
   void issueCertificate() throws IOException {
-    var _ = AUTHORITY.issueTo(directory.resolve("user"), "user");
+    var _ = CA.issueTo(directory.resolve("user"), "user");
   }
 
   @Test
-  void pythonStubs_generatedFromOurFiles_driveTheServers() throws Exception {
+  void pythonStubs_generatedFromProtos_workAgainstBothServers() throws Exception {
     new GeneratedStubs(directory)
-        .tryFromPython(plain.endpoint(), "https://" + encrypted.endpoint());
+        .runPythonClient(plain.endpoint(), "https://" + encrypted.endpoint());
   }
 
   @Test
-  void goStubs_generatedFromOurFiles_driveTheServers() throws Exception {
-    new GeneratedStubs(directory).tryFromGo(plain.endpoint(), "https://" + encrypted.endpoint());
+  void goStubs_generatedFromProtos_workAgainstBothServers() throws Exception {
+    new GeneratedStubs(directory).runGoClient(plain.endpoint(), "https://" + encrypted.endpoint());
   }
 }

@@ -33,12 +33,12 @@ class GrpcurlIT {
   }
 
   private static String call(String method, String message) throws Exception {
-    return grpcurl.succeed("-plaintext", "-d", message, server.endpoint(), method);
+    return grpcurl.runChecked("-plaintext", "-d", message, server.endpoint(), method);
   }
 
   @Test
-  void services_listedByReflection_areThoseThatAreServed() throws Exception {
-    assertThat(grpcurl.succeed("-plaintext", server.endpoint(), "list").lines())
+  void services_listedByReflection_matchServedServices() throws Exception {
+    assertThat(grpcurl.runChecked("-plaintext", server.endpoint(), "list").lines())
         .containsExactlyInAnyOrder(
             "etcdserverpb.Auth",
             "etcdserverpb.Cluster",
@@ -56,13 +56,13 @@ class GrpcurlIT {
   @Test
   void message_describedByReflection_showsItsFields() throws Exception {
     assertThat(
-            grpcurl.succeed(
+            grpcurl.runChecked(
                 "-plaintext", server.endpoint(), "describe", "etcdserverpb.RangeRequest"))
         .contains("bytes range_end = 2", "int64 max_create_revision = 13");
   }
 
   @Test
-  void putThenRange_asJson_findThePair() throws Exception {
+  void putThenRange_asJson_returnsKeyValue() throws Exception {
     call("etcdserverpb.KV/Put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}");
 
     assertThat(call("etcdserverpb.KV/Range", "{\"key\":\"Zm9v\"}"))
@@ -71,7 +71,7 @@ class GrpcurlIT {
   }
 
   @Test
-  void watch_fromThePast_streamsTheEvent() throws Exception {
+  void watch_fromPastRevision_streamsEvent() throws Exception {
     call("etcdserverpb.KV/Put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}");
     Process watch =
         grpcurl.startReadable(

@@ -84,7 +84,7 @@ class JetcdIT {
   }
 
   @Test
-  void revisionOfTheFuture_read_failsWithTheDocumentedText() {
+  void futureRevision_read_failsWithDocumentedMessage() {
     var ahead = GetOption.builder().withRevision(1_000_000).build();
 
     assertThatThrownBy(() -> client.getKVClient().get(KEY, ahead).get())
@@ -114,7 +114,7 @@ class JetcdIT {
   }
 
   @Test
-  void watch_fromThePastAndOn_seesEveryEventOnce() throws Exception {
+  void watch_fromPastRevision_seesEveryEventOnce() throws Exception {
     KV kv = client.getKVClient();
     long first = kv.put(KEY, bytes("1")).get().getHeader().getRevision();
     BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
@@ -142,7 +142,7 @@ class JetcdIT {
   }
 
   @Test
-  void lease_keptAliveThenRevoked_takesItsKeyAlong() throws Exception {
+  void lease_keptAliveThenRevoked_deletesItsKey() throws Exception {
     Lease leases = client.getLeaseClient();
     long id = leases.grant(120).get().getID();
     client.getKVClient().put(KEY, bytes("x"), PutOption.builder().withLeaseId(id).build()).get();
@@ -156,7 +156,7 @@ class JetcdIT {
   }
 
   @Test
-  void lockAndElection_takenAndLeft_behaveAsOnEtcd() throws Exception {
+  void lockAndElection_acquiredAndReleased_behaveAsOnEtcd() throws Exception {
     long lease = client.getLeaseClient().grant(120).get().getID();
 
     ByteSequence held = client.getLockClient().lock(bytes("jetcd/lock"), lease).get().getKey();
@@ -164,12 +164,12 @@ class JetcdIT {
     client.getLockClient().unlock(held).get();
     assertThat(client.getKVClient().get(held).get().getCount()).isZero();
 
-    var office = bytes("jetcd/office");
-    var won = client.getElectionClient().campaign(office, lease, bytes("me")).get();
-    assertThat(client.getElectionClient().leader(office).get().getKv().getValue())
+    var electionName = bytes("jetcd/office");
+    var won = client.getElectionClient().campaign(electionName, lease, bytes("me")).get();
+    assertThat(client.getElectionClient().leader(electionName).get().getKv().getValue())
         .isEqualTo(bytes("me"));
     client.getElectionClient().resign(won.getLeader()).get();
-    assertThatThrownBy(() -> client.getElectionClient().leader(office).get())
+    assertThatThrownBy(() -> client.getElectionClient().leader(electionName).get())
         .hasCauseInstanceOf(NoLeaderException.class);
   }
 }

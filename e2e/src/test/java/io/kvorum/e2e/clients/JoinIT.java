@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Adds members with `--join` and removes them with `kvorum leave`.
 class JoinIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir Path directory;
   private final List<ServerProcess> servers = new ArrayList<>();
@@ -60,15 +60,15 @@ class JoinIT {
     return server;
   }
 
-  private static void awaitMembers(ServerProcess server, Predicate<List<Member>> wanted)
+  private static void awaitMembers(ServerProcess server, Predicate<List<Member>> condition)
       throws InterruptedException {
     try (Client client = Client.of(server.endpoint())) {
-      awaitMembers(client, wanted);
+      awaitMembers(client, condition);
     }
   }
 
-  private static void awaitMembers(Client client, Predicate<List<Member>> wanted) {
-    await("the membership").until(() -> client.members().list().join().getMembersList(), wanted);
+  private static void awaitMembers(Client client, Predicate<List<Member>> condition) {
+    await("the membership").until(() -> client.members().list().join().getMembersList(), condition);
   }
 
   private static Predicate<List<Member>> voters(int count) {
@@ -80,7 +80,7 @@ class JoinIT {
 
   @Test
   @Tag("slow")
-  void twoJoinAtOnce_oneIsKilledOnItsWay_bothVote_andLeaveInOrder() throws Exception {
+  void twoConcurrentJoins_oneKilledMidway_bothBecomeVotersAndLeaveCleanly() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();
     ServerProcess second = start("n1", "--join=" + first.endpoint());
@@ -99,9 +99,9 @@ class JoinIT {
     }
 
     ExternalProgram control = ExternalProgram.kvorumCtl(directory);
-    assertThat(control.succeed("leave", "--endpoints=" + first.endpoint()))
+    assertThat(control.runChecked("leave", "--endpoints=" + first.endpoint()))
         .matches("Member [0-9a-f]+ has left cluster [0-9a-f]+\n");
-    assertThat(first.awaitExit(PATIENCE)).isZero();
+    assertThat(first.awaitExit(TIMEOUT)).isZero();
     awaitMembers(restarted, voters(2));
     try (Client client = Client.of(restarted.endpoint())) {
       assertThat(client.kv().get("key").join().getCount()).isOne();
@@ -109,13 +109,13 @@ class JoinIT {
   }
 
   @Test
-  void clusterWithUsers_joinedAndLeftByRoot_hasAnotherVoterMeanwhile() throws Exception {
+  void authEnabled_rootJoinsAndLeaves_addsAndRemovesVoter() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();
     try (Client root =
         Client.builder(first.endpoint())
             .credentials("root", "secret")
-            .sendSecretsUnencrypted()
+            .allowPlaintextCredentials()
             .build()) {
       var _ = root.auth().addUser("root", "secret").join();
       var _ = root.auth().grantRole("root", "root").join();
@@ -130,22 +130,22 @@ class JoinIT {
 
       var _ =
           ExternalProgram.kvorumCtl(directory)
-              .succeed("leave", "--endpoints=" + second.endpoint(), "--user=root:secret");
-      assertThat(second.awaitExit(PATIENCE)).isZero();
+              .runChecked("leave", "--endpoints=" + second.endpoint(), "--user=root:secret");
+      assertThat(second.awaitExit(TIMEOUT)).isZero();
       awaitMembers(root, voters(1));
     }
   }
 
   @Test
-  void learnerThatLostItsData_startedAgain_comesInAnew() throws Exception {
+  void learnerWithLostData_restarted_rejoinsAsNewMember() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();
     String peerUrl = "http://127.0.0.1:" + Ports.free();
     String[] place = {"--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl};
     try (Client client = Client.of(first.endpoint())) {
-      String founderUrl = client.members().list().join().getMembers(0).getPeerURLs(0);
+      String seedUrl = client.members().list().join().getMembers(0).getPeerURLs(0);
       var _ = client.members().addLearner(List.of(peerUrl)).join();
-      String cluster = "n0=" + founderUrl + ",n1=" + peerUrl;
+      String cluster = "n0=" + seedUrl + ",n1=" + peerUrl;
       ServerProcess learner =
           start(
               "n1",

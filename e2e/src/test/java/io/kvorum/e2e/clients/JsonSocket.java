@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Collects the messages received on a WebSocket.
 final class JsonSocket implements WebSocket.Listener {
-  private static final int PATIENCE_SECONDS = 60;
+  private static final int TIMEOUT_SECONDS = 60;
 
-  private final BlockingQueue<String> arrived = new LinkedBlockingQueue<>();
+  private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
   private final StringBuilder text = new StringBuilder();
 
   private JsonSocket() {}
@@ -24,20 +24,20 @@ final class JsonSocket implements WebSocket.Listener {
   ///
   /// @param token sent as a subprotocol, as browsers must do; omitted if empty
   static String exchange(URI uri, String token, String... messages) throws InterruptedException {
-    JsonSocket answers = new JsonSocket();
+    JsonSocket responses = new JsonSocket();
     StringBuilder lines = new StringBuilder();
     try (HttpClient client = HttpClient.newHttpClient()) {
       WebSocket.Builder builder = client.newWebSocketBuilder();
       if (!token.isEmpty()) {
         var _ = builder.subprotocols("Bearer", token);
       }
-      WebSocket socket = builder.buildAsync(uri, answers).join();
+      WebSocket socket = builder.buildAsync(uri, responses).join();
       lines.append(socket.getSubprotocol()).append('\n');
       for (String message : messages) {
         var _ = socket.sendText(message, true).join();
         lines.append(
             Objects.requireNonNull(
-                answers.arrived.poll(PATIENCE_SECONDS, TimeUnit.SECONDS), "no answer"));
+                responses.received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no answer"));
         lines.append('\n');
       }
       socket.abort();
@@ -49,7 +49,7 @@ final class JsonSocket implements WebSocket.Listener {
   public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
     text.append(part);
     if (last) {
-      arrived.add(text.toString());
+      received.add(text.toString());
       text.setLength(0);
     }
     socket.request(1);

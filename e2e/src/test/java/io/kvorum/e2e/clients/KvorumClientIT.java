@@ -68,7 +68,7 @@ class KvorumClientIT {
   }
 
   /// Records watch callbacks.
-  private static final class Seen implements WatchListener {
+  private static final class RecordingListener implements WatchListener {
     final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> progress = new LinkedBlockingQueue<>();
     final BlockingQueue<ClientException> errors = new LinkedBlockingQueue<>();
@@ -105,10 +105,10 @@ class KvorumClientIT {
   }
 
   @Test
-  void keysWritten_readInEveryWay_andDeleted() {
+  void writtenKeys_readWithAllOptions_andDeleted() {
     client.kv().put("a/1", "one").join();
     long revision = client.kv().put("a/2", "two").join().getHeader().getRevision();
-    KeyValue before = client.kv().put(Put.of("a/2", "again").withPrevious()).join().getPrevKv();
+    KeyValue before = client.kv().put(Put.of("a/2", "again").withPrevKv()).join().getPrevKv();
     client.kv().put("b", "other").join();
 
     RangeResponse page =
@@ -122,14 +122,14 @@ class KvorumClientIT {
     assertThat(client.kv().get(Get.of("b").serializable().keysOnly()).join().getKvs(0).getValue())
         .isEqualTo(ByteString.EMPTY);
     assertThat(client.kv().get(Get.of(KeyRange.all()).countOnly()).join().getCount()).isEqualTo(3);
-    assertThat(client.kv().delete(Delete.prefix("a/").withPrevious()).join().getPrevKvsCount())
+    assertThat(client.kv().delete(Delete.prefix("a/").withPrevKv()).join().getPrevKvsCount())
         .isEqualTo(2);
     assertThat(client.kv().delete("b").join().getDeleted()).isEqualTo(1);
     assertThat(client.kv().get(Get.of(KeyRange.all())).join().getKvsList()).isEmpty();
   }
 
   @Test
-  void transaction_guardedInEveryWay_runsOneBranchWithWhatIsNestedInIt() {
+  void transaction_withAllCompares_runsOneBranchIncludingNestedTxn() {
     KeyRange key = KeyRange.key("k");
     long revision = client.kv().put("k", "old").join().getHeader().getRevision();
 
@@ -168,7 +168,7 @@ class KvorumClientIT {
   }
 
   @Test
-  void refusedWrite_isNotDone() {
+  void rejectedWrite_isNotApplied() {
     CompletionException failed =
         catchThrowableOfType(
             CompletionException.class, () -> client.kv().put(Put.of("k", "v").lease(5)).join());
@@ -184,22 +184,23 @@ class KvorumClientIT {
   }
 
   @Test
-  void watch_serverKilledAndStartedAgain_seesEveryRevisionOnce() throws Exception {
-    Seen seen = new Seen();
-    long start = client.watch().watch(WatchSpec.prefix("w/"), seen).created().get();
+  void watch_serverKilledAndRestarted_seesEveryRevisionOnce() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    long start = client.watch().watch(WatchSpec.prefix("w/"), recordingListener).created().get();
     for (int i = 0; i < 20; i++) {
       client.kv().put("w/" + i, "before").get();
     }
-    List<CompletableFuture<?>> underWay = new ArrayList<>();
+    List<CompletableFuture<?>> inFlight = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      underWay.add(client.kv().put("w/" + i, "when it is killed"));
+      inFlight.add(client.kv().put("w/" + i, "when it is killed"));
     }
 
     server.kill();
     server = server.restart();
 
-    for (CompletableFuture<?> put : underWay) {
-      Throwable failure = put.handle((answer, error) -> error).get(WAIT_SECONDS, TimeUnit.SECONDS);
+    for (CompletableFuture<?> put : inFlight) {
+      Throwable failure =
+          put.handle((response, error) -> error).get(WAIT_SECONDS, TimeUnit.SECONDS);
       if (failure instanceof ClientException e) {
         assertThat(e.outcome()).as("%s", e).isEqualTo(Outcome.UNKNOWN);
       }
@@ -209,31 +210,31 @@ class KvorumClientIT {
       last = client.kv().put("w/" + i, "after").get().getHeader().getRevision();
     }
 
-    assertThat(seen.revisionsUpTo(last))
+    assertThat(recordingListener.revisionsUpTo(last))
         .containsExactlyElementsOf(LongStream.rangeClosed(start + 1, last).boxed().toList());
-    assertThat(seen.events).isEmpty();
-    assertThat(seen.errors).isEmpty();
+    assertThat(recordingListener.events).isEmpty();
+    assertThat(recordingListener.errors).isEmpty();
   }
 
   @Test
-  void watch_ofCompactedHistory_saysWhatIsLeft() throws Exception {
+  void watch_ofCompactedHistory_reportsCompactRevision() throws Exception {
     client.kv().put("k", "1").get();
     long revision = client.kv().put("k", "2").get().getHeader().getRevision();
     client.kv().compact(revision).get();
-    Seen seen = new Seen();
+    RecordingListener recordingListener = new RecordingListener();
 
-    client.watch().watch(WatchSpec.of("k").from(1), seen);
+    client.watch().watch(WatchSpec.of("k").from(1), recordingListener);
 
-    assertThat(take(seen.errors))
+    assertThat(take(recordingListener.errors))
         .isInstanceOfSatisfying(
             CompactedException.class,
             compacted -> assertThat(compacted.compactedRevision()).isEqualTo(revision));
-    client.watch().watch(WatchSpec.of("k").from(revision), seen);
-    assertThat(take(seen.events).getKv().getValue()).isEqualTo(bytes("2"));
+    client.watch().watch(WatchSpec.of("k").from(revision), recordingListener);
+    assertThat(take(recordingListener.events).getKv().getValue()).isEqualTo(bytes("2"));
   }
 
   @Test
-  void watch_ofOneLargeRevision_getsItWhole() throws Exception {
+  void watch_ofLargeRevision_deliversItInOneCallback() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[1 << 20]);
     client.kv().put("l/0", "first").get();
     for (int i = 0; i < 6; i++) {
@@ -260,24 +261,24 @@ class KvorumClientIT {
           }
         };
 
-    client.watch().watch(WatchSpec.prefix("l/").from(2).withPrevious(), listener);
+    client.watch().watch(WatchSpec.prefix("l/").from(2).withPrevKv(), listener);
 
     assertThat(take(sizes)).as("MiB of previous values in one call").isEqualTo(6);
   }
 
   @Test
-  void progress_askedFor_isReported() throws Exception {
-    Seen seen = new Seen();
-    client.watch().watch(WatchSpec.of("k"), seen).created().get();
+  void progress_requested_isReported() throws Exception {
+    RecordingListener recordingListener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("k"), recordingListener).created().get();
     long revision = client.kv().put("other", "1").get().getHeader().getRevision();
 
     client.watch().requestProgress();
 
-    assertThat(take(seen.progress)).isGreaterThanOrEqualTo(revision);
+    assertThat(take(recordingListener.progress)).isGreaterThanOrEqualTo(revision);
   }
 
   @Test
-  void lease_keptAliveOverARestart_thenRevoked_takesItsKeyAlong() throws Exception {
+  void lease_keptAliveAcrossRestart_thenRevoked_deletesItsKey() throws Exception {
     long id = client.lease().grant(Duration.ofSeconds(60)).get().getID();
     client.kv().put(Put.of("k", "v").lease(id)).get();
     KeepAlive keepAlive = client.lease().keepAlive(id, Duration.ofSeconds(60));

@@ -42,13 +42,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// Mirrors a running etcd to Kvorum with `kvorum mirror`. If no current etcd is installed, the
 /// source is another Kvorum.
 class MirrorIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
   @TempDir private Path directory;
   private ServerProcess source;
   private ServerProcess copy;
-  private Client atSource;
-  private Client atCopy;
+  private Client sourceClient;
+  private Client copyClient;
 
   @BeforeEach
   void start() throws IOException {
@@ -56,30 +56,30 @@ class MirrorIT {
     source =
         ServerProcess.start(kind.command(), Files.createDirectory(directory.resolve("source")));
     copy = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));
-    atSource = Client.of(source.endpoint());
-    atCopy = Client.of(copy.endpoint());
+    sourceClient = Client.of(source.endpoint());
+    copyClient = Client.of(copy.endpoint());
   }
 
   @AfterEach
   void stop() {
-    atSource.close();
-    atCopy.close();
+    sourceClient.close();
+    copyClient.close();
     source.close();
     copy.close();
   }
 
-  private static TcpProxy before(ServerProcess server) throws IOException {
+  private static TcpProxy proxyFor(ServerProcess server) throws IOException {
     return TcpProxy.to(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.clientPort()));
   }
 
   @Test
   @Tag("slow")
-  void sourceUnderLoad_withBreaksAndRestartsOfEverything_isCopiedWithoutLossOrRepetition()
+  void sourceUnderLoad_withDisconnectsAndRestarts_isMirroredWithoutLossOrDuplicates()
       throws Exception {
-    try (TcpProxy toSource = before(source);
-        TcpProxy toCopy = before(copy);
-        MirroredLoad load = MirroredLoad.start(source.endpoint())) {
+    try (TcpProxy toSource = proxyFor(source);
+        TcpProxy toCopy = proxyFor(copy);
+        MirrorWorkload load = MirrorWorkload.start(source.endpoint())) {
       String[] flags = {
         "--from=127.0.0.1:" + toSource.port(), "--endpoints=127.0.0.1:" + toCopy.port()
       };
@@ -104,27 +104,27 @@ class MirrorIT {
       load.awaitMore(2000);
       toSource.heal();
       load.awaitMore(3000);
-      load.end();
-      MirrorProcess.Equality equality = second.stop();
+      load.stop();
+      MirrorProcess.SyncPoint syncPoint = second.stop();
 
-      assertThat(pairs(atCopy, equality.revision()))
-          .isEqualTo(pairs(atSource, equality.sourceRevision()))
+      assertThat(keyValues(copyClient, syncPoint.revision()))
+          .isEqualTo(keyValues(sourceClient, syncPoint.sourceRevision()))
           .hasSizeGreaterThan(1000);
-      assertThat(history(atCopy)).isEqualTo(history(atSource)).hasSizeGreaterThan(100);
-      for (long lease : load.keptLeases()) {
-        assertThat(atCopy.lease().timeToLive(lease).join().getTTL()).isPositive();
+      assertThat(history(copyClient)).isEqualTo(history(sourceClient)).hasSizeGreaterThan(100);
+      for (long lease : load.liveLeases()) {
+        assertThat(copyClient.lease().timeToLive(lease).join().getTTL()).isPositive();
       }
     }
   }
 
   /// Returns the values and leases of all keys except the mirror's own.
-  private static Map<String, String> pairs(Client client, long revision) {
+  private static Map<String, String> keyValues(Client client, long revision) {
     Map<String, String> pairs = new TreeMap<>();
     Get all = Get.prefix("").revision(revision);
-    for (KeyValue pair : client.kv().get(all).join().getKvsList()) {
-      String key = pair.getKey().toStringUtf8();
+    for (KeyValue kv : client.kv().get(all).join().getKvsList()) {
+      String key = kv.getKey().toStringUtf8();
       if (!key.startsWith("kvorum/mirror/")) {
-        pairs.put(key, pair.getValue().toStringUtf8() + " " + Long.toHexString(pair.getLease()));
+        pairs.put(key, kv.getValue().toStringUtf8() + " " + Long.toHexString(kv.getLease()));
       }
     }
     return pairs;
@@ -139,11 +139,11 @@ class MirrorIT {
           @Override
           public void onEvents(List<Event> events) {
             for (Event event : events) {
-              KeyValue pair = event.getKv();
+              KeyValue kv = event.getKv();
               changes
-                  .computeIfAbsent(pair.getKey().toStringUtf8(), _ -> new ArrayList<>())
-                  .add(event.getType() + " " + pair.getValue().toStringUtf8());
-              if (pair.getKey().toStringUtf8().equals(MirroredLoad.LAST_KEY)) {
+                  .computeIfAbsent(kv.getKey().toStringUtf8(), _ -> new ArrayList<>())
+                  .add(event.getType() + " " + kv.getValue().toStringUtf8());
+              if (kv.getKey().toStringUtf8().equals(MirrorWorkload.LAST_KEY)) {
                 complete.complete(null);
               }
             }
@@ -154,49 +154,50 @@ class MirrorIT {
             complete.completeExceptionally(reason);
           }
         };
-    try (var _ = client.watch().watch(WatchSpec.prefix(MirroredLoad.NEW_KEYS).from(1), listener)) {
-      complete.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    try (var _ =
+        client.watch().watch(WatchSpec.prefix(MirrorWorkload.NEW_KEYS).from(1), listener)) {
+      complete.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
     return changes;
   }
 
   @Test
-  void keysOfOthers_atTheDestination_areOnlyReplacedIfTheUserSaysSo() throws Exception {
-    var _ = atSource.kv().put("a", "1").join();
-    var _ = atCopy.kv().put("b", "2").join();
+  void existingKeysAtDestination_areReplacedOnlyOnRequest() throws Exception {
+    var _ = sourceClient.kv().put("a", "1").join();
+    var _ = copyClient.kv().put("b", "2").join();
     String[] flags = {"--from=" + source.endpoint(), "--endpoints=" + copy.endpoint()};
 
-    assertThat(MirrorProcess.start(directory, flags).refusal())
+    assertThat(MirrorProcess.start(directory, flags).awaitFailure())
         .contains("key \"b\" already exists on the destination");
-    assertThat(keys(atCopy)).containsExactly("b");
+    assertThat(keys(copyClient)).containsExactly("b");
 
     MirrorProcess replacing = MirrorProcess.start(directory, flags[0], flags[1], "--overwrite");
-    MirrorProcess.Equality replaced = replacing.awaitFollowing().stop();
-    assertThat(keys(atCopy)).containsExactly("a");
+    MirrorProcess.SyncPoint replaced = replacing.awaitFollowing().stop();
+    assertThat(keys(copyClient)).containsExactly("a");
 
-    var _ = atCopy.kv().put("c", "3").join();
-    assertThat(MirrorProcess.start(directory, flags).refusal())
+    var _ = copyClient.kv().put("c", "3").join();
+    assertThat(MirrorProcess.start(directory, flags).awaitFailure())
         .contains("key \"c\" was modified on the destination after the mirror stopped");
 
     // Without the progress key, this looks like a cluster restored from a snapshot of the source.
-    var _ = atCopy.kv().delete("kvorum/mirror/").join();
-    var _ = atSource.kv().put("d", "4").join();
+    var _ = copyClient.kv().delete("kvorum/mirror/").join();
+    var _ = sourceClient.kv().put("d", "4").join();
     String restored = "--from-revision=" + replaced.sourceRevision();
-    assertThat(MirrorProcess.start(directory, flags[0], flags[1], restored).refusal())
+    assertThat(MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFailure())
         .contains("key \"c\" differs from the source at revision");
-    var _ = atCopy.kv().delete("c").join();
+    var _ = copyClient.kv().delete("c").join();
     var _ = MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFollowing().stop();
-    assertThat(keys(atCopy)).containsExactly("a", "d");
+    assertThat(keys(copyClient)).containsExactly("a", "d");
   }
 
   @Test
-  void backupOfTheSource_restoredAndThenFollowed_keepsTheWholeHistory() throws Exception {
-    var _ = atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "1").join();
+  void sourceBackup_restoredThenMirrored_keepsFullHistory() throws Exception {
+    var _ = sourceClient.kv().put(MirrorWorkload.NEW_KEYS + "a", "1").join();
     long saved =
-        atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "2").join().getHeader().getRevision();
+        sourceClient.kv().put(MirrorWorkload.NEW_KEYS + "a", "2").join().getHeader().getRevision();
     restoreCopyFromSource();
-    var _ = atSource.kv().delete(MirroredLoad.NEW_KEYS + "a").join();
-    var _ = atSource.kv().put(MirroredLoad.NEW_KEYS + "a", "3").join();
+    var _ = sourceClient.kv().delete(MirrorWorkload.NEW_KEYS + "a").join();
+    var _ = sourceClient.kv().put(MirrorWorkload.NEW_KEYS + "a", "3").join();
 
     MirrorProcess mirror =
         MirrorProcess.start(
@@ -205,31 +206,31 @@ class MirrorIT {
                 "--endpoints=" + copy.endpoint(),
                 "--from-revision=" + saved)
             .awaitFollowing();
-    var _ = atSource.kv().put(MirroredLoad.LAST_KEY, "").join();
+    var _ = sourceClient.kv().put(MirrorWorkload.LAST_KEY, "").join();
     var _ = mirror.stop();
 
-    assertThat(history(atCopy).get(MirroredLoad.NEW_KEYS + "a"))
+    assertThat(history(copyClient).get(MirrorWorkload.NEW_KEYS + "a"))
         .containsExactly("PUT 1", "PUT 2", "DELETE ", "PUT 3");
-    assertThat(pairs(atCopy, saved - 1)).isEqualTo(pairs(atSource, saved - 1));
+    assertThat(keyValues(copyClient, saved - 1)).isEqualTo(keyValues(sourceClient, saved - 1));
   }
 
   private void restoreCopyFromSource() throws Exception {
     Path file = directory.resolve("backup.db");
     var _ =
         ExternalProgram.kvorumCtl(directory)
-            .succeed("--endpoints=" + source.endpoint(), "snapshot", "save", file.toString());
+            .runChecked("--endpoints=" + source.endpoint(), "snapshot", "save", file.toString());
     Path restored = Files.createDirectory(directory.resolve("restored"));
     List<String> restore = ServerKind.restore();
     restore.addAll(List.of(file.toString(), "--data-dir=" + restored.resolve("default.etcd")));
     assertThat(new ProcessBuilder(restore).inheritIO().start().waitFor()).isZero();
-    atCopy.close();
+    copyClient.close();
     copy.close();
     copy = ServerProcess.kvorum(restored);
-    atCopy = Client.of(copy.endpoint());
+    copyClient = Client.of(copy.endpoint());
   }
 
   @Test
-  void sourceWithTlsAndUsers_mirroredByAUserWhoOnlyReadsThePrefix_isCopied() throws Exception {
+  void sourceWithTlsAndAuth_readOnlyUser_isMirrored() throws Exception {
     CertificateFiles files =
         new TestCertificateAuthority("source")
             .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
@@ -238,7 +239,10 @@ class MirrorIT {
     try (ServerProcess secured =
             ServerProcess.withTls(own, files, List.of(plain), "--bcrypt-cost=4");
         Client writer =
-            Client.builder(plain).credentials("root", "secret").sendSecretsUnencrypted().build()) {
+            Client.builder(plain)
+                .credentials("root", "secret")
+                .allowPlaintextCredentials()
+                .build()) {
       ExternalProgram ctl = ExternalProgram.kvorumCtl(directory).with("ETCDCTL_ENDPOINTS", plain);
       for (String command :
           List.of(
@@ -248,7 +252,7 @@ class MirrorIT {
               "role grant-permission reader read team/ --prefix",
               "user grant-role bob reader",
               "auth enable")) {
-        var _ = ctl.succeed(command.split(" "));
+        var _ = ctl.runChecked(command.split(" "));
       }
       var _ = writer.kv().put("team/before", "1").join();
 
@@ -268,14 +272,14 @@ class MirrorIT {
       var _ = writer.kv().put("secret", "3").join();
       var _ = mirror.stop();
 
-      assertThat(pairs(atCopy, 0))
+      assertThat(keyValues(copyClient, 0))
           .isEqualTo(Map.of("team/before", "1 0", "team/after", "2 " + Long.toHexString(lease)));
     }
   }
 
   @Test
-  void sourceRestoredFromAnOlderBackup_whileMirrored_isComparedAgain() throws Exception {
-    var _ = atSource.kv().put("saved", "1").join();
+  void sourceRestoredFromOlderBackup_whileMirrored_isResynced() throws Exception {
+    var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
     try (Client client = Client.of(source.endpoint())) {
       for (int i = 0; i < 3; i++) {
@@ -294,18 +298,18 @@ class MirrorIT {
       }
 
       assertThat(mirror.stop().sourceRevision()).isEqualTo(3);
-      assertThat(keys(atCopy)).containsExactly("new", "saved");
+      assertThat(keys(copyClient)).containsExactly("new", "saved");
     }
   }
 
   @Test
-  void restoredSource_pastItsOldRevisionWhenTheMirrorReconnects_isComparedAgain() throws Exception {
-    var _ = atSource.kv().put("saved", "1").join();
+  void restoredSource_pastOldRevisionOnReconnect_isResynced() throws Exception {
+    var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
     try (Client client = Client.of(source.endpoint())) {
       var _ = client.kv().put("lost", "1").join();
     }
-    try (TcpProxy toSource = before(source);
+    try (TcpProxy toSource = proxyFor(source);
         MirrorProcess mirror =
             MirrorProcess.start(
                 directory,
@@ -321,13 +325,13 @@ class MirrorIT {
       }
       toSource.heal();
 
-      long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+      long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
       while (mirror.lines().stream().filter(line -> line.startsWith("in sync at ")).count() < 2) {
         assertThat(System.nanoTime()).as("%s", mirror.lines()).isLessThan(deadlineNanos);
         TimeUnit.MILLISECONDS.sleep(20);
       }
       assertThat(mirror.stop().sourceRevision()).isEqualTo(4);
-      assertThat(keys(atCopy)).containsExactly("missed", "new", "saved");
+      assertThat(keys(copyClient)).containsExactly("missed", "new", "saved");
     }
   }
 
@@ -352,30 +356,31 @@ class MirrorIT {
   }
 
   @Test
-  void copyThatDiffers_mirrorStopped_claimsNoEquality() throws Exception {
-    var _ = atSource.kv().put("a", "1").join();
+  void divergedCopy_mirrorStopped_reportsNoSyncPoint() throws Exception {
+    var _ = sourceClient.kv().put("a", "1").join();
     try (MirrorProcess mirror =
         MirrorProcess.start(
             directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
       var _ = mirror.awaitFollowing();
-      var _ = atCopy.kv().put("a", "2").join();
+      var _ = copyClient.kv().put("a", "2").join();
 
       mirror.terminate();
 
-      assertThat(mirror.refusal()).contains("key \"a\" differs");
-      assertThat(pairs(atCopy, 0)).isEqualTo(Map.of("a", "2 0"));
+      assertThat(mirror.awaitFailure()).contains("key \"a\" differs");
+      assertThat(keyValues(copyClient, 0)).isEqualTo(Map.of("a", "2 0"));
     }
   }
 
   @Test
-  void mirrorOfItself_isRefused() throws Exception {
+  void mirrorToSameCluster_isRejected() throws Exception {
     String[] flags = {"--from=" + copy.endpoint(), "--endpoints=" + copy.endpoint()};
 
-    assertThat(MirrorProcess.start(directory, flags).refusal()).contains("are the same cluster");
+    assertThat(MirrorProcess.start(directory, flags).awaitFailure())
+        .contains("are the same cluster");
   }
 
   private static Set<String> keys(Client client) {
-    return pairs(client, 0).keySet();
+    return keyValues(client, 0).keySet();
   }
 
   static Set<Long> leases(Client client) {

@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 
 /// A running `kvorum mirror` process and its output.
 final class MirrorProcess implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofMinutes(4);
-  private static final Pattern EQUALITY =
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
+  private static final Pattern SYNC_POINT =
       Pattern.compile("source_revision=([0-9]+) revision=([0-9]+)");
 
   private final Process process;
@@ -52,7 +52,7 @@ final class MirrorProcess implements AutoCloseable {
   }
 
   MirrorProcess awaitLine(String prefix) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     while (lines.stream().noneMatch(line -> line.startsWith(prefix))) {
       assertThat(process.isAlive()).as("%s", lines).isTrue();
       assertThat(System.nanoTime()).as("%s", lines).isLessThan(deadlineNanos);
@@ -62,15 +62,15 @@ final class MirrorProcess implements AutoCloseable {
   }
 
   /// A source revision and a destination revision at which the mirrored keys are identical.
-  record Equality(long sourceRevision, long revision) {}
+  record SyncPoint(long sourceRevision, long revision) {}
 
   /// Stops the mirror gracefully and returns the revisions it prints.
-  Equality stop() throws InterruptedException {
+  SyncPoint stop() throws InterruptedException {
     terminate();
-    assertThat(end()).as("%s", lines).isZero();
-    Matcher last = EQUALITY.matcher(lines.getLast());
+    assertThat(awaitExit()).as("%s", lines).isZero();
+    Matcher last = SYNC_POINT.matcher(lines.getLast());
     assertThat(last.matches()).as("%s", lines).isTrue();
-    return new Equality(Long.parseLong(last.group(1)), Long.parseLong(last.group(2)));
+    return new SyncPoint(Long.parseLong(last.group(1)), Long.parseLong(last.group(2)));
   }
 
   /// Sends SIGTERM.
@@ -79,13 +79,13 @@ final class MirrorProcess implements AutoCloseable {
   }
 
   /// Waits for the mirror to exit with an error and returns its last line.
-  String refusal() throws InterruptedException {
-    assertThat(end()).as("%s", lines).isOne();
+  String awaitFailure() throws InterruptedException {
+    assertThat(awaitExit()).as("%s", lines).isOne();
     return lines.getLast();
   }
 
-  private int end() throws InterruptedException {
-    assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).as("%s", lines).isTrue();
+  private int awaitExit() throws InterruptedException {
+    assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).as("%s", lines).isTrue();
     reader.join();
     return process.exitValue();
   }

@@ -23,9 +23,9 @@ class PrometheusIT {
   @TempDir private Path directory;
 
   @Test
-  void usedMember_scraped_showsWhatWasDoneUnderTheNamesOfEtcd() throws Exception {
+  void scrape_afterRequests_reportsThemUnderEtcdMetricNames() throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory, "--metrics=extensive")) {
-      use(server);
+      sendRequests(server);
 
       String text = server.get("/metrics");
       String second = server.get("/metrics");
@@ -46,7 +46,7 @@ class PrometheusIT {
     }
   }
 
-  private static void use(ServerProcess server) {
+  private static void sendRequests(ServerProcess server) {
     ManagedChannel channel = server.newChannel();
     var kv = KVGrpc.newBlockingStub(channel);
     var maintenance = MaintenanceGrpc.newBlockingStub(channel);

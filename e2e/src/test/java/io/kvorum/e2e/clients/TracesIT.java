@@ -15,7 +15,7 @@ class TracesIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void member_started_loadsTheLibraryOnlyIfItTracesCalls(boolean traces) throws Exception {
+  void member_started_loadsTracingLibraryOnlyIfEnabled(boolean traces) throws Exception {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
     ExternalProgram inspector = ExternalProgram.of(jcmd, directory);
 

@@ -23,7 +23,7 @@ class AutoTlsIT {
       for (ClusterMember member : cluster.members()) {
         try (Client client =
             Client.builder(member.clientUrl())
-                .trustedAuthorities(
+                .trustedCertificates(
                     member
                         .dataDirectory()
                         .resolve("fixtures")

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.Client;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.LogAssertions;
 import io.kvorum.e2e.Polling;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.raft.proto.Handshake;
@@ -37,9 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// logged, and the leader and term must not change.
 @Tag("slow")
 class BadPeersIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int HUGE_BYTES = 100 << 20;
-  private static final String NEITHER = "neither a handshake nor an HTTP request";
+  private static final String UNKNOWN_PROTOCOL = "neither a handshake nor an HTTP request";
 
   @TempDir private static Path directory;
   private static Cluster cluster;
@@ -55,17 +55,17 @@ class BadPeersIT {
   static void stop() throws IOException {
     cluster.close();
     for (ClusterMember member : cluster.members()) {
-      OperatorWords.assertIn(member.logFile());
+      LogAssertions.assertNoJavaInternals(member.logFile());
     }
   }
 
   @BeforeEach
-  void noteLeaders() {
+  void recordLeaders() {
     before = cluster.members().stream().map(ClusterMember::status).toList();
   }
 
   @AfterEach
-  void nothingHasChanged() {
+  void assertLeadersUnchanged() {
     for (int i = 0; i < before.size(); i++) {
       ClusterMember member = cluster.member(i);
       try (Client client = Client.of(member.endpoint())) {
@@ -80,35 +80,39 @@ class BadPeersIT {
   }
 
   @Test
-  void memberOfAnotherCluster_isToldSo_andNeverReady() throws Exception {
-    Log ours = Log.of(cluster.member(0));
+  void memberOfAnotherCluster_isRejectedAndNeverReady() throws Exception {
+    LogTail ours = LogTail.of(cluster.member(0));
 
-    try (ClusterMember stranger = cluster.newMember("stranger")) {
-      stranger.start(
-          initialClusterFlag(List.of(stranger, cluster.member(0))),
+    try (ClusterMember foreignMember = cluster.newMember("stranger")) {
+      foreignMember.start(
+          initialClusterFlag(List.of(foreignMember, cluster.member(0))),
           "--initial-cluster-token=another");
       ours.await("refused peer connection", "wrong cluster");
-      Log.of(stranger).fromStart().await("cannot connect to peer", "it belongs to the cluster");
-      assertThat(stranger.isRunning()).isTrue();
-      assertThat(stranger.logFile()).content().doesNotContain("ready to serve client requests");
+      LogTail.of(foreignMember)
+          .fromStart()
+          .await("cannot connect to peer", "it belongs to the cluster");
+      assertThat(foreignMember.isRunning()).isTrue();
+      assertThat(foreignMember.logFile())
+          .content()
+          .doesNotContain("ready to serve client requests");
     }
   }
 
   @Test
-  void unknownProtocolVersion_isRefusedWithAVerdict() throws Exception {
-    Log log = Log.of(cluster.member(0));
+  void unknownProtocolVersion_isRejectedWithReason() throws Exception {
+    LogTail logTail = LogTail.of(cluster.member(0));
     try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
       HandshakeReply reply = peer.greet(handshake().setProtocolVersion(0).build());
 
       assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.UNSUPPORTED_VERSION);
       peer.awaitClosed();
     }
-    log.await("refused peer connection", "unsupported version");
+    logTail.await("refused peer connection", "unsupported version");
   }
 
   @Test
-  void knownMemberWithAnotherStore_isRefusedWithAVerdict() throws Exception {
-    Log log = Log.of(cluster.member(0));
+  void knownMemberWithDifferentStore_isRejectedWithReason() throws Exception {
+    LogTail logTail = LogTail.of(cluster.member(0));
     long known = cluster.member(1).id();
     try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
       HandshakeReply reply = peer.greet(handshake().setMemberId(known).build());
@@ -116,27 +120,28 @@ class BadPeersIT {
       assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.STORE_REPLACED);
       peer.awaitClosed();
     }
-    log.await("refused peer connection", "store replaced");
+    logTail.await("refused peer connection", "store replaced");
   }
 
   @Test
-  void garbage_isRefused() throws Exception {
+  void garbage_isRejected() throws Exception {
     byte[] noise = new byte[4096];
     new SplittableRandom(17).nextBytes(noise);
     noise[0] = 'X';
 
-    assertRefused(NEITHER, peer -> peer.write(noise));
-    assertRefused(NEITHER, peer -> peer.write("SSH-2.0-x\r\n".getBytes(StandardCharsets.UTF_8)));
-    assertRefused("no handshake", peer -> peer.frame(noise, 512));
-    assertRefused("no handshake", peer -> peer.frame(new byte[1], 1));
+    assertRejected(UNKNOWN_PROTOCOL, peer -> peer.write(noise));
+    assertRejected(
+        UNKNOWN_PROTOCOL, peer -> peer.write("SSH-2.0-x\r\n".getBytes(StandardCharsets.UTF_8)));
+    assertRejected("no handshake", peer -> peer.frame(noise, 512));
+    assertRejected("no handshake", peer -> peer.frame(new byte[1], 1));
   }
 
   @Test
-  void frameOfHundredMegabytes_isRefusedBeforeItIsRead() throws Exception {
+  void hundredMegabyteFrame_isRejectedBeforeItIsRead() throws Exception {
     String tooLong = "a frame of " + HUGE_BYTES + " bytes";
 
-    assertRefused(NEITHER, peer -> peer.length(HUGE_BYTES));
-    assertRefused(
+    assertRejected(UNKNOWN_PROTOCOL, peer -> peer.length(HUGE_BYTES));
+    assertRejected(
         tooLong,
         peer -> {
           assertThat(peer.greet(handshake().build()).getVerdict())
@@ -153,12 +158,12 @@ class BadPeersIT {
 
       copy.start(initialClusterFlag(cluster.members()));
 
-      assertRefusedStart(copy, "is already running at " + original.peerUrl());
+      assertStartFails(copy, "is already running at " + original.peerUrl());
     }
   }
 
   @Test
-  void wipedMember_isNotTakenForItself() throws Exception {
+  void wipedMember_cannotReuseItsIdentity() throws Exception {
     ClusterMember member = cluster.followers().getFirst();
     member.kill();
     try {
@@ -170,7 +175,7 @@ class BadPeersIT {
             "--initial-advertise-peer-urls=" + member.peerUrl(),
             initialClusterFlag(cluster.members()),
             "--initial-cluster-state=" + state);
-        assertRefusedStart(wiped, "has already been bootstrapped");
+        assertStartFails(wiped, "has already been bootstrapped");
       }
     } finally {
       member.restart();
@@ -178,19 +183,21 @@ class BadPeersIT {
   }
 
   @Test
-  void removedMember_comingBack_isToldSo_andEnds() throws Exception {
+  void removedMember_restarted_isNotifiedAndExits() throws Exception {
     ClusterMember leader = cluster.leader();
     try (ClusterMember learner = cluster.addLearner("n9")) {
       learner.start();
       learner.awaitHealthy();
       learner.kill();
       cluster.removeMember(learner);
-      Log ours = Log.of(leader);
+      LogTail ours = LogTail.of(leader);
 
       learner.start();
 
-      assertThat(learner.process().awaitExit(PATIENCE)).isZero();
-      Log.of(learner).fromStart().await("the member has been permanently removed from the cluster");
+      assertThat(learner.process().awaitExit(TIMEOUT)).isZero();
+      LogTail.of(learner)
+          .fromStart()
+          .await("the member has been permanently removed from the cluster");
       ours.await("refused peer connection", "removed");
     }
   }
@@ -200,14 +207,14 @@ class BadPeersIT {
     ClusterMember older = cluster.addLearner("older");
     try {
       older.start("--kvorum-etcd-version=3.6.9");
-      assertRefusedStart(older, "incompatible with current running cluster");
+      assertStartFails(older, "incompatible with current running cluster");
     } finally {
       cluster.removeMember(older);
     }
   }
 
   @Test
-  void initialClusterThatDoesNotFit_isRefusedAtStart() throws Exception {
+  void mismatchedInitialCluster_failsAtStartup() throws Exception {
     ClusterMember unnamed = cluster.newMember("x");
     ClusterMember mismatched = cluster.newMember("y");
     ClusterMember notAdded = cluster.newMember("z");
@@ -223,41 +230,41 @@ class BadPeersIT {
     isolated.start(
         initialClusterFlag(List.of(isolated, mismatched)), "--initial-cluster-state=existing");
 
-    assertRefusedStart(
+    assertStartFails(
         unnamed, "couldn't find local name \\\"x\\\" in the initial cluster configuration");
-    assertRefusedStart(
+    assertStartFails(
         mismatched,
         "--initial-cluster has y=%s but missing from --initial-advertise-peer-urls=%s"
             .formatted(mismatched.peerUrl(), unnamed.peerUrl()));
-    assertRefusedStart(notAdded, "error validating peerURLs", "member count is unequal");
-    assertRefusedStart(
+    assertStartFails(notAdded, "error validating peerURLs", "member count is unequal");
+    assertStartFails(
         isolated,
         "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
             + " the given URLs");
   }
 
-  private static void assertRefusedStart(ClusterMember member, String... texts) throws Exception {
+  private static void assertStartFails(ClusterMember member, String... fragments) throws Exception {
     try (member) {
-      assertThat(member.process().awaitExit(PATIENCE)).isEqualTo(1);
+      assertThat(member.process().awaitExit(TIMEOUT)).isEqualTo(1);
       List<String> all = new ArrayList<>(List.of("failed to start"));
-      all.addAll(List.of(texts));
-      Log.of(member).fromStart().await(all.toArray(String[]::new));
+      all.addAll(List.of(fragments));
+      LogTail.of(member).fromStart().await(all.toArray(String[]::new));
     }
   }
 
-  private interface Speech {
-    void speak(RawPeer peer) throws IOException;
+  private interface PeerScript {
+    void run(RawPeer peer) throws IOException;
   }
 
   /// Runs the script against every member. Each must close the connection and log the reason.
-  private static void assertRefused(String reason, Speech speech) throws Exception {
+  private static void assertRejected(String reason, PeerScript peerScript) throws Exception {
     for (ClusterMember member : cluster.members()) {
-      Log log = Log.of(member);
+      LogTail logTail = LogTail.of(member);
       try (RawPeer peer = RawPeer.dial(member)) {
-        speech.speak(peer);
+        peerScript.run(peer);
         peer.awaitClosed();
       }
-      log.await("refused peer connection", reason);
+      logTail.await("refused peer connection", reason);
     }
   }
 
@@ -277,7 +284,7 @@ class BadPeersIT {
     static RawPeer dial(ClusterMember member) throws IOException {
       int port = URI.create(member.peerUrl()).getPort();
       Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-      socket.setSoTimeout((int) PATIENCE.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       return new RawPeer(
           socket,
           new DataOutputStream(socket.getOutputStream()),
@@ -319,25 +326,25 @@ class BadPeersIT {
   }
 
   /// A server's log from a given offset.
-  private record Log(Path file, long offset) {
-    static Log of(ClusterMember member) throws IOException {
+  private record LogTail(Path file, long offset) {
+    static LogTail of(ClusterMember member) throws IOException {
       Path file = member.logFile();
-      return new Log(file, Files.exists(file) ? Files.size(file) : 0);
+      return new LogTail(file, Files.exists(file) ? Files.size(file) : 0);
     }
 
-    Log fromStart() {
-      return new Log(file, 0);
+    LogTail fromStart() {
+      return new LogTail(file, 0);
     }
 
     /// Waits for a line that contains all the given strings.
-    void await(String... texts) {
-      Polling.await("a log line with " + List.of(texts))
+    void await(String... fragments) {
+      Polling.await("a log line with " + List.of(fragments))
           .until(
-              this::said,
-              log -> log.lines().anyMatch(line -> Stream.of(texts).allMatch(line::contains)));
+              this::read,
+              log -> log.lines().anyMatch(line -> Stream.of(fragments).allMatch(line::contains)));
     }
 
-    private String said() throws IOException {
+    private String read() throws IOException {
       byte[] all = Files.readAllBytes(file);
       return new String(all, (int) offset, all.length - (int) offset, StandardCharsets.UTF_8);
     }

@@ -9,7 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.CertificateFiles.Replacement;
-import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.LogAssertions;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
@@ -34,18 +34,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class CertificateRenewalIT {
   private static final int ROUNDS = Integer.getInteger("kvorum.renewal.rounds", 2);
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String RENEWED = "\"msg\":\"reloaded certificates\",\"endpoint\":\"";
   private static final String UNUSABLE =
       "\"msg\":\"cannot use the new certificates; keeping the previous ones\"";
 
   @TempDir private Path directory;
 
-  private final List<CertificateFiles> ofMembers = new ArrayList<>();
-  private CertificateFiles ofClients;
+  private final List<CertificateFiles> memberFiles = new ArrayList<>();
+  private CertificateFiles clientFiles;
   private Cluster cluster;
-  private PassingClients clients;
-  private TestCertificateAuthority authority = new TestCertificateAuthority("authority 0");
+  private ShortLivedClients clients;
+  private TestCertificateAuthority ca = new TestCertificateAuthority("authority 0");
 
   @BeforeEach
   void start() throws IOException {
@@ -54,16 +54,16 @@ class CertificateRenewalIT {
       CertificateFiles files =
           new CertificateFiles(
               member.directory().resolve("certificates"),
-              ofMembers.isEmpty() ? Replacement.PER_FILE : Replacement.ATOMIC,
-              authority.issue("member", "127.0.0.1"),
-              authority);
-      ofMembers.add(files);
+              memberFiles.isEmpty() ? Replacement.PER_FILE : Replacement.ATOMIC,
+              ca.issue("member", "127.0.0.1"),
+              ca);
+      memberFiles.add(files);
       member.addFlags(files.flags());
       member.addFlags(files.revocationFlags());
     }
     cluster.start();
-    ofClients = authority.issueTo(directory.resolve("clients"), "client");
-    clients = new PassingClients(cluster.endpoints(), ofClients.credentials());
+    clientFiles = ca.issueTo(directory.resolve("clients"), "client");
+    clients = new ShortLivedClients(cluster.endpoints(), clientFiles.credentials());
   }
 
   @AfterEach
@@ -83,12 +83,12 @@ class CertificateRenewalIT {
   void clusterUnderLoad_caRotated_disconnectsOnlyRevokedClients() throws Exception {
     Duration slowest = Duration.ZERO;
     for (int round = 1; round <= ROUNDS; round++) {
-      TestCertificateAuthority old = authority;
+      TestCertificateAuthority old = ca;
       TestCertificateAuthority next = new TestCertificateAuthority("authority " + round);
       change(own -> own.trust(old, next));
       change(own -> own.setCertificate(next.issue("new", "127.0.0.1")));
       change(own -> own.trust(next));
-      authority = next;
+      ca = next;
       if (round == 1) {
         breakOneFile();
       }
@@ -100,20 +100,20 @@ class CertificateRenewalIT {
         "%s in %d rounds; revoked ones were closed after %d ms at most%n",
         clients.finish(), ROUNDS, slowest.toMillis());
     for (ClusterMember member : cluster.members()) {
-      OperatorWords.assertIn(member.logFile());
+      LogAssertions.assertNoJavaInternals(member.logFile());
       assertThat(member.countLogLines("connection to peer ended")).isPositive();
     }
   }
 
   private interface Change {
-    void to(CertificateFiles own) throws IOException;
+    void applyTo(CertificateFiles own) throws IOException;
   }
 
   /// Updates the members' files, then the clients'.
   private void change(Change change) throws Exception {
     changeMembers(change);
-    change.to(ofClients);
-    clients.present(ofClients.credentials());
+    change.applyTo(clientFiles);
+    clients.switchCredentials(clientFiles.credentials());
   }
 
   /// Updates the members' files and waits until all members have reloaded them.
@@ -122,8 +122,8 @@ class CertificateRenewalIT {
     for (ClusterMember member : cluster.members()) {
       before.add(renewals(member));
     }
-    for (CertificateFiles own : ofMembers) {
-      change.to(own);
+    for (CertificateFiles own : memberFiles) {
+      change.applyTo(own);
     }
     for (int i = 0; i < before.size(); i++) {
       ClusterMember member = cluster.member(i);
@@ -141,21 +141,21 @@ class CertificateRenewalIT {
   private void breakOneFile() throws Exception {
     ClusterMember member = cluster.member(0);
 
-    ofMembers.getFirst().setCrl("no list".getBytes(US_ASCII));
+    memberFiles.getFirst().setCrl("no list".getBytes(US_ASCII));
 
     await("both sides report the broken file").until(() -> member.countLogLines(UNUSABLE) == 2);
     assertThat(member.process().get("/metrics"))
         .contains(
             "kvorum_certificate_files_unusable{endpoint=\"client\"} 1",
             "kvorum_certificate_files_unusable{endpoint=\"peer\"} 1");
-    clients.present(ofClients.credentials());
+    clients.switchCredentials(clientFiles.credentials());
   }
 
   /// Revokes the certificate of a client connected to all members, and returns how long it took for
   /// all of them to disconnect it.
   private Duration revokeOneClient(Path folder) throws Exception {
-    X509Bundle revoked = authority.issue("revoked");
-    CertificateFiles files = new CertificateFiles(folder, Replacement.PER_FILE, revoked, authority);
+    X509Bundle revoked = ca.issue("revoked");
+    CertificateFiles files = new CertificateFiles(folder, Replacement.PER_FILE, revoked, ca);
     List<Watch> watches = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       ManagedChannel channel =
@@ -163,18 +163,18 @@ class CertificateRenewalIT {
       watches.add(new Watch(channel));
     }
     for (Watch watch : watches) {
-      watch.begun.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      watch.begun.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
-    long begunNanos = System.nanoTime();
+    long startNanos = System.nanoTime();
 
-    changeMembers(own -> own.setCrl(authority.revoke(revoked)));
+    changeMembers(own -> own.setCrl(ca.revoke(revoked)));
 
-    long endNanos = begunNanos;
+    long endNanos = startNanos;
     for (Watch watch : watches) {
-      endNanos = Math.max(endNanos, watch.endNanos.get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+      endNanos = Math.max(endNanos, watch.endNanos.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
       watch.channel.shutdownNow();
     }
-    return Duration.ofNanos(endNanos - begunNanos);
+    return Duration.ofNanos(endNanos - startNanos);
   }
 
   /// A watch that holds a connection open and detects when it closes.

@@ -28,7 +28,7 @@ class ClockJumpsIT {
   }
 
   @Test
-  void clock_isAheadOrBehind_byWhatIsAsked() throws Exception {
+  void clock_shifted_isOffByRequestedAmount() throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     ClockJumps jumps = ClockJumps.prepare(compiler.orElseThrow(), directory);

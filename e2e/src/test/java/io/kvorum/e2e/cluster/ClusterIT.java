@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// affected.
 @Tag("soak")
 class ClusterIT {
-  private static final Duration ENOUGH = Duration.ofMinutes(2);
-  private static final Duration TOO_SHORT = Duration.ofSeconds(3);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
   @TempDir private Path directory;
   private Cluster cluster;
@@ -43,7 +43,7 @@ class ClusterIT {
   /// Writes a key through one member, retrying on failure because requests forwarded to a failed
   /// leader are lost.
   private long put(int member, String value) {
-    long deadlineNanos = System.nanoTime() + ENOUGH.toNanos();
+    long deadlineNanos = System.nanoTime() + LONG_TIMEOUT.toNanos();
     while (true) {
       try {
         return putOnce(member, value);
@@ -57,12 +57,12 @@ class ClusterIT {
 
   private long putOnce(int member, String value) {
     String endpoint = cluster.endpoints().get(member);
-    try (Client client = Client.builder(endpoint).callTimeout(TOO_SHORT).build()) {
+    try (Client client = Client.builder(endpoint).callTimeout(SHORT_TIMEOUT).build()) {
       return client.kv().put("key", value).join().getHeader().getRevision();
     }
   }
 
-  private void assertCutOff(int member) {
+  private void assertIsolated(int member) {
     assertThatThrownBy(() -> putOnce(member, "lost"))
         .isInstanceOf(CompletionException.class)
         .hasCauseInstanceOf(ClientException.class);
@@ -74,11 +74,11 @@ class ClusterIT {
   }
 
   @Test
-  void memberCutOffFromAll_othersGoOn_andItFollowsWhenHealed() {
+  void isolatedMember_othersContinue_andItCatchesUpAfterHealing() {
     cutBothWays(new Route(0, 1));
     cutBothWays(new Route(0, 2));
 
-    assertCutOff(0);
+    assertIsolated(0);
     long revision = put(1, "by the majority");
     assertThat(put(2, "again")).isGreaterThan(revision);
 
@@ -87,11 +87,11 @@ class ClusterIT {
   }
 
   @Test
-  void memberThatCannotSpeak_isCutOffAsWell() {
+  void memberThatCannotSend_isAlsoIsolated() {
     cluster.network().cut(new Route(0, 1));
     cluster.network().cut(new Route(0, 2));
 
-    assertCutOff(0);
+    assertIsolated(0);
     assertThat(put(1, "by the majority")).isPositive();
 
     cluster.network().heal();
@@ -99,7 +99,7 @@ class ClusterIT {
   }
 
   @Test
-  void killedAndPausedMember_othersGoOn_andItComesBack() throws Exception {
+  void killedAndPausedMember_othersContinue_andItRecovers() throws Exception {
     ClusterMember member = cluster.member(2);
     member.kill();
     assertThat(member.isRunning()).isFalse();
@@ -109,7 +109,7 @@ class ClusterIT {
     assertThat(put(2, "of three")).isPositive();
 
     member.pause();
-    assertCutOff(2);
+    assertIsolated(2);
     assertThat(put(1, "of two again")).isPositive();
     member.resume();
     assertThat(put(2, "of three again")).isPositive();

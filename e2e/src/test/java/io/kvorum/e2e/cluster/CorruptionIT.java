@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.LogAssertions;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that members detect when one member's data has diverged (spec/operations.md §5.9).
 class CorruptionIT {
-  private static final Duration ENOUGH = Duration.ofMinutes(2);
-  private static final String COMPARED_AT_START = "--feature-gates=InitialCorruptCheck=true";
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String INITIAL_CHECK = "--feature-gates=InitialCorruptCheck=true";
   private static final String PERIODIC = "--corrupt-check-time=500ms";
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final int SIGTERM_STATUS = 143;
@@ -39,44 +39,43 @@ class CorruptionIT {
   @TempDir Path directory;
 
   @Test
-  void memberWithDamagedData_isKeptFromServing_orNamedByAnAlarmThatStopsAllWrites()
-      throws Exception {
+  void corruptMember_doesNotServe_orRaisesAlarmThatBlocksWrites() throws Exception {
     try (Cluster cluster = Cluster.start(directory, PERIODIC)) {
       ClusterMember leader = cluster.leader();
-      ClusterMember sound = cluster.followers().getFirst();
-      ClusterMember damaged = cluster.followers().getLast();
+      ClusterMember healthy = cluster.followers().getFirst();
+      ClusterMember corrupted = cluster.followers().getLast();
       put(leader, "right");
       KeyHash.assertEqualOn(cluster.members());
 
-      damage(damaged);
-      damaged.start(COMPARED_AT_START);
-      long id = idOf(damaged, leader);
-      assertThat(damaged.process().awaitExit(ENOUGH)).isEqualTo(1);
-      assertThat(Files.readString(damaged.logFile()))
+      corruptStore(corrupted);
+      corrupted.start(INITIAL_CHECK);
+      long id = idOf(corrupted, leader);
+      assertThat(corrupted.process().awaitExit(TIMEOUT)).isEqualTo(1);
+      assertThat(Files.readString(corrupted.logFile()))
           .contains(Long.toHexString(id) + " found data inconsistency with peers");
 
-      damaged.start();
+      corrupted.start();
       assertThat(awaitAlarm(leader)).isEqualTo(corrupt(id));
       assertReported(leader, id);
-      assertWritesRefused(leader);
-      assertWritesRefused(sound);
-      assertThat(value(sound)).isEqualTo("right");
-      assertThat(KeyHash.of(damaged, 2)).isNotEqualTo(KeyHash.of(leader, 2));
+      assertWritesRejected(leader);
+      assertWritesRejected(healthy);
+      assertThat(value(healthy)).isEqualTo("right");
+      assertThat(KeyHash.of(corrupted, 2)).isNotEqualTo(KeyHash.of(leader, 2));
 
-      damaged.kill();
+      corrupted.kill();
       disarm(leader, id);
       put(leader, "on");
-      assertThat(value(sound)).isEqualTo("on");
+      assertThat(value(healthy)).isEqualTo("on");
       assertThat(leader.process().get("/readyz")).isEqualTo("ok\n");
       for (ClusterMember member : cluster.members()) {
-        OperatorWords.assertIn(member.logFile());
+        LogAssertions.assertNoJavaInternals(member.logFile());
       }
     }
   }
 
   @Test
-  void soundMember_comparedWithItsPeers_serves() throws Exception {
-    try (Cluster cluster = Cluster.start(directory, COMPARED_AT_START)) {
+  void healthyMember_passesCheck_andServes() throws Exception {
+    try (Cluster cluster = Cluster.start(directory, INITIAL_CHECK)) {
       put(cluster.leader(), "right");
       ClusterMember member = cluster.followers().getFirst();
       assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
@@ -88,17 +87,17 @@ class CorruptionIT {
     }
   }
 
-  private static void damage(ClusterMember member) throws Exception {
+  private static void corruptStore(ClusterMember member) throws Exception {
     assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
     assertThat(
-            DamagedStore.change(
+            StoreCorruptor.replace(
                 member.dataDirectory().resolve("member").resolve("db"), "right", "wrong"))
         .as("rows in the latest state and in history")
         .isEqualTo(2);
   }
 
-  private static long idOf(ClusterMember member, ClusterMember asked) {
-    return asked
+  private static long idOf(ClusterMember member, ClusterMember via) {
+    return via
         .cluster()
         .memberList(MemberListRequest.getDefaultInstance())
         .getMembersList()
@@ -120,10 +119,9 @@ class CorruptionIT {
         .getAlarms(0);
   }
 
-  private static void disarm(ClusterMember asked, long id) {
+  private static void disarm(ClusterMember via, long id) {
     assertThat(
-            asked
-                .maintenance()
+            via.maintenance()
                 .alarm(
                     AlarmRequest.newBuilder()
                         .setAction(AlarmAction.DEACTIVATE)
@@ -150,7 +148,7 @@ class CorruptionIT {
         .containsExactly("memberID:" + Long.toUnsignedString(id) + " alarm:CORRUPT");
   }
 
-  private static void assertWritesRefused(ClusterMember member) {
+  private static void assertWritesRejected(ClusterMember member) {
     PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
     DeleteRangeRequest delete = DeleteRangeRequest.newBuilder().setKey(KEY).build();
     TxnRequest txn =
@@ -167,9 +165,9 @@ class CorruptionIT {
       assertThatThrownBy(write::run)
           .isInstanceOfSatisfying(
               StatusRuntimeException.class,
-              refusal -> {
-                assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.DATA_LOSS);
-                assertThat(refusal.getStatus().getDescription())
+              rejection -> {
+                assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.DATA_LOSS);
+                assertThat(rejection.getStatus().getDescription())
                     .isEqualTo("etcdserver: corrupt cluster");
               });
     }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Bootstraps a cluster without a static member list. The members discover each other through DNS
 /// or another cluster.
 class DiscoveryIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String DOMAIN = "kvorum.test";
   private static final String PLAIN = "_etcd-server._tcp." + DOMAIN;
   private static final String ENCRYPTED = "_etcd-server-ssl._tcp." + DOMAIN;
@@ -67,10 +67,10 @@ class DiscoveryIT {
     members.getLast().restart();
   }
 
-  private static void assertRefusedStart(ClusterMember member, String text, String... flags)
+  private static void assertStartFails(ClusterMember member, String text, String... flags)
       throws Exception {
     member.start(flags);
-    assertThat(member.process().awaitExit(PATIENCE)).isEqualTo(1);
+    assertThat(member.process().awaitExit(TIMEOUT)).isEqualTo(1);
     assertThat(member.logFile()).content().contains("discovery failed", text);
   }
 
@@ -89,7 +89,7 @@ class DiscoveryIT {
   }
 
   @Test
-  void srvRecords_nameTheFirstMembers_andAreNotAskedForAgain() throws Exception {
+  void srvRecords_listInitialMembers_andAreNotQueriedOnRestart() throws Exception {
     try (NameServer dns = NameServer.start()) {
       dns.put(PLAIN, members.stream().map(DiscoveryIT::targetOf).toList());
       discoverThrough(dns);
@@ -102,19 +102,19 @@ class DiscoveryIT {
   }
 
   @Test
-  void srvRecords_thatDoNotNameTheMember_areRefused() throws Exception {
+  void srvRecords_missingLocalMember_areRejected() throws Exception {
     try (NameServer dns = NameServer.start()) {
       dns.put(PLAIN, List.of(targetOf(members.get(0))));
       dns.put(ENCRYPTED, List.of(targetOf(members.get(1))));
       dns.put("_etcd-server-a._tcp." + DOMAIN, List.of(targetOf(members.get(1))));
       discoverThrough(dns);
 
-      assertRefusedStart(members.get(2), "cannot find local etcd member \\\"n3\\\" in SRV records");
-      assertRefusedStart(
+      assertStartFails(members.get(2), "cannot find local etcd member \\\"n3\\\" in SRV records");
+      assertStartFails(
           members.get(1),
           "from DNS for _etcd-server-ssl has scheme mismatch with expected peer "
               + members.get(1).peerUrl());
-      assertRefusedStart(
+      assertStartFails(
           members.get(0),
           "error querying DNS SRV records for _etcd-server-no-such-name",
           "--discovery-srv-name=no-such-name");
@@ -124,7 +124,7 @@ class DiscoveryIT {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
-  void discoveryService_bringsTheFirstMembersTogether_andRefusesTheRest(ServerKind kind)
+  void discoveryService_bootstrapsInitialMembers_andRejectsExtraOnes(ServerKind kind)
       throws Exception {
     assumeTrue(
         kind != ServerKind.ETCD || EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
@@ -136,9 +136,9 @@ class DiscoveryIT {
       members.forEach(member -> member.addFlags(flags));
       assertOneCluster(members.stream().map(ClusterMember::peerUrl).toList());
 
-      assertRefused("n7", flags, "failed to join discovery cluster (discovery: cluster is full)");
-      assertRefused("n8", flags(service, "unknown"), "discovery: size key not found");
-      assertRefused("n9", flags(service, "broken"), "discovery: size key is bad");
+      assertRejected("n7", flags, "failed to join discovery cluster (discovery: cluster is full)");
+      assertRejected("n8", flags(service, "unknown"), "discovery: size key not found");
+      assertRejected("n9", flags(service, "broken"), "discovery: size key is bad");
     }
     restartLast();
   }
@@ -155,9 +155,9 @@ class DiscoveryIT {
     };
   }
 
-  private void assertRefused(String name, String[] flags, String text) throws Exception {
+  private void assertRejected(String name, String[] flags, String text) throws Exception {
     ClusterMember member = cluster.newMember(name);
-    assertRefusedStart(member, text, flags);
+    assertStartFails(member, text, flags);
     assertThat(member.logFile()).content().contains("discovery token was already used");
   }
 }

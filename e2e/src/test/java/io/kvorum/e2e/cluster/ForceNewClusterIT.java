@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForceNewClusterIT {
   private static final String FORCE = "--force-new-cluster";
   private static final String UNCHECKED = "--strict-reconfig-check=false";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration TTL = Duration.ofMinutes(10);
   private static final long WITHOUT_QUORUM_MILLIS = 2_000;
   private static final int WRITES = 200;
@@ -117,7 +117,7 @@ class ForceNewClusterIT {
         .toList();
   }
 
-  private void assertHas(Acknowledged written) throws Exception {
+  private void assertContains(Acknowledged written) throws Exception {
     try (Client client = Client.of(survivor.endpoint())) {
       List<String> keys = written.keys();
       assertThat(client.kv().get(Get.prefix("").keysOnly()).join().getKvsList())
@@ -152,7 +152,7 @@ class ForceNewClusterIT {
     List<String> keys = new ArrayList<>();
     try (Watcher _ = client.watch().watch(WatchSpec.prefix("").from(1), listener)) {
       while (keys.size() < count) {
-        Event event = events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        Event event = events.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(event).as("event after %d", keys.size()).isNotNull();
         keys.add(event.getKv().getKey().toStringUtf8());
         assertThat(event.getKv().getModRevision()).isEqualTo(keys.size() + 1L);
@@ -162,20 +162,20 @@ class ForceNewClusterIT {
   }
 
   @Test
-  void lastOfThree_forced_keepsWhatWasAcknowledged_andGrowsAgain() throws Exception {
+  void lastOfThree_forced_keepsAcknowledgedWrites_andCanGrow() throws Exception {
     Acknowledged written = writeAndLoseTwo();
     survivor.kill();
     assertDoesNotServeAlone();
 
     survivor.restart(FORCE);
     assertAlone();
-    assertHas(written);
+    assertContains(written);
     assertThat(survivor.logFile()).content().contains("FORCING A NEW CLUSTER");
 
     survivor.kill(); // its state was not flushed yet, so it replays the log
     survivor.restart(FORCE);
     assertAlone();
-    assertHas(written);
+    assertContains(written);
 
     List<ClusterMember> grown = grow();
     survivor.restart();
@@ -218,7 +218,7 @@ class ForceNewClusterIT {
 
   @Test
   @Tag("slow")
-  void oldMembers_comingBack_areToldThatTheyWereRemoved_andDisturbNobody() throws Exception {
+  void oldMembers_restarted_learnOfTheirRemoval_andDoNotDisruptCluster() throws Exception {
     Acknowledged written = writeAndLoseTwo();
     survivor.restart(FORCE);
     long term = survivor.status().getRaftTerm();
@@ -234,7 +234,7 @@ class ForceNewClusterIT {
     survivor.restart();
     assertLostMembersExit();
     assertAlone();
-    assertHas(written);
+    assertContains(written);
   }
 
   private void startLost() throws IOException {
@@ -245,7 +245,7 @@ class ForceNewClusterIT {
 
   private void assertLostMembersExit() throws Exception {
     for (ClusterMember member : lost) {
-      assertThat(member.process().awaitExit(PATIENCE)).isZero();
+      assertThat(member.process().awaitExit(TIMEOUT)).isZero();
       assertThat(member.logFile()).content().contains("permanently removed from the cluster");
     }
   }

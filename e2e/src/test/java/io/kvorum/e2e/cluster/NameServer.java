@@ -18,11 +18,11 @@ import java.util.concurrent.ConcurrentHashMap;
 final class NameServer implements AutoCloseable {
   private static final int HEADER_BYTES = 12;
   private static final int MAX_BYTES = 512;
-  private static final int ANSWER = 0x8180;
-  private static final int NO_SUCH_NAME = 0x8183;
+  private static final int FLAGS_NOERROR = 0x8180;
+  private static final int FLAGS_NXDOMAIN = 0x8183;
   private static final int QUESTION_NAME = 0xc000 | HEADER_BYTES;
   private static final int SRV = 33;
-  private static final int INTERNET = 1;
+  private static final int CLASS_IN = 1;
 
   private final DatagramSocket socket;
   private final Map<String, List<Target>> services = new ConcurrentHashMap<>();
@@ -55,8 +55,8 @@ final class NameServer implements AutoCloseable {
       while (true) {
         DatagramPacket packet = new DatagramPacket(bytes, bytes.length);
         socket.receive(packet);
-        byte[] answer = answer(ByteBuffer.wrap(bytes, 0, packet.getLength()));
-        socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+        byte[] response = respond(ByteBuffer.wrap(bytes, 0, packet.getLength()));
+        socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
       }
     } catch (SocketException _) {
       return; // the server was closed
@@ -65,7 +65,7 @@ final class NameServer implements AutoCloseable {
     }
   }
 
-  private byte[] answer(ByteBuffer query) throws IOException {
+  private byte[] respond(ByteBuffer query) throws IOException {
     short id = query.getShort(0);
     query.position(HEADER_BYTES);
     StringBuilder name = new StringBuilder();
@@ -85,7 +85,7 @@ final class NameServer implements AutoCloseable {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeShort(id);
-    out.writeShort(targets.isEmpty() ? NO_SUCH_NAME : ANSWER);
+    out.writeShort(targets.isEmpty() ? FLAGS_NXDOMAIN : FLAGS_NOERROR);
     out.writeShort(1);
     out.writeShort(targets.size());
     out.writeInt(0);
@@ -100,7 +100,7 @@ final class NameServer implements AutoCloseable {
     byte[] host = target.host().getBytes(StandardCharsets.US_ASCII); // a single label
     out.writeShort(QUESTION_NAME);
     out.writeShort(SRV);
-    out.writeShort(INTERNET);
+    out.writeShort(CLASS_IN);
     out.writeInt(60);
     out.writeShort(3 * Short.BYTES + 1 + host.length + 1);
     out.writeShort(0);

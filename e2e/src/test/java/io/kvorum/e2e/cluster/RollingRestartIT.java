@@ -2,7 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.OperatorWords;
+import io.kvorum.e2e.LogAssertions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,13 +18,13 @@ class RollingRestartIT {
   @TempDir Path directory;
 
   @Test
-  void membersRestartedOneByOneUnderLoad_noCallFails_noEventIsMissed_leaseLives() throws Exception {
+  void rollingRestartUnderLoad_noCallFails_noEventIsMissed_leaseSurvives() throws Exception {
     try (Cluster cluster = Cluster.start(directory)) {
       List<ClusterMember> order = new ArrayList<>(cluster.followers());
       order.add(1, cluster.leader());
       restartUnderLoad(order);
       for (ClusterMember member : order) {
-        OperatorWords.assertIn(member.logFile());
+        LogAssertions.assertNoJavaInternals(member.logFile());
       }
     }
   }
@@ -41,14 +41,14 @@ class RollingRestartIT {
         boolean leads = member.isLeader();
         long termNanos = System.nanoTime();
         assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
-        long goneNanos = System.nanoTime();
+        long exitNanos = System.nanoTime();
         load.awaitMoreWrites();
         System.out.printf(
             "%s %s stopped in %d ms, longest time without an acknowledged write: %d ms%n",
             leads ? "leader" : "follower",
             member.name(),
-            Duration.ofNanos(goneNanos - termNanos).toMillis(),
-            load.longestSilenceSince(termNanos).toMillis());
+            Duration.ofNanos(exitNanos - termNanos).toMillis(),
+            load.maxWriteGapSince(termNanos).toMillis());
         member.restart();
         load.awaitMoreWrites();
       }

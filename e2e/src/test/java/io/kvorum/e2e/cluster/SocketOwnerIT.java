@@ -12,20 +12,20 @@ class SocketOwnerIT {
   private static final long SELF = ProcessHandle.current().pid();
 
   @Test
-  void connectionOfThisProcess_eachEnd_isItsOwn() throws Exception {
+  void connectionWithinThisProcess_bothEnds_areOwnedByIt() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
         Socket accepted = server.accept()) {
-      int dialling = accepted.getPort();
+      int dialing = accepted.getPort();
 
-      assertThat(SocketOwner.of(dialling, server.getLocalPort(), SELF))
+      assertThat(SocketOwner.of(dialing, server.getLocalPort(), SELF))
           .isEqualTo(OptionalLong.of(SELF));
-      assertThat(SocketOwner.of(client.getPort(), dialling, SELF)).isEqualTo(OptionalLong.of(SELF));
+      assertThat(SocketOwner.of(client.getPort(), dialing, SELF)).isEqualTo(OptionalLong.of(SELF));
     }
   }
 
   @Test
-  void connectionOfNobodyNamed_hasNoOwner() throws Exception {
+  void connectionOfUnlistedProcess_hasNoOwner() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket client = new Socket(server.getInetAddress(), server.getLocalPort())) {
       assertThat(SocketOwner.of(client.getLocalPort(), client.getPort())).isEmpty();

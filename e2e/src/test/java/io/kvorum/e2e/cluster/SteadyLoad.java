@@ -38,9 +38,9 @@ final class SteadyLoad implements AutoCloseable {
   private static final String LEASED = "leased";
   private static final int WRITERS_PER_CLIENT = 3;
   private static final int PAUSE_MILLIS = 20;
-  private static final int SOME_WRITES = 100;
+  private static final int PROGRESS_WRITES = 100;
   private static final Duration TTL = Duration.ofSeconds(15);
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final List<Client> clients;
   private final List<CompletableFuture<Void>> writers = new ArrayList<>();
@@ -51,14 +51,14 @@ final class SteadyLoad implements AutoCloseable {
   private final List<KeyValue> seen = Collections.synchronizedList(new ArrayList<>());
   private final long firstRevision;
   private final long lease;
-  private final KeepAlive kept;
+  private final KeepAlive leaseKeepAlive;
   private volatile boolean stopping;
 
   private SteadyLoad(List<Client> clients) {
     this.clients = List.copyOf(clients);
     Client granter = clients.getFirst();
     lease = granter.lease().grant(TTL).join().getID();
-    kept = granter.lease().keepAlive(lease, TTL);
+    leaseKeepAlive = granter.lease().keepAlive(lease, TTL);
     firstRevision =
         granter.kv().put(Put.of(LEASED, "v").lease(lease)).join().getHeader().getRevision() + 1;
     var _ = granter.watch().watch(WatchSpec.prefix(PREFIX).from(firstRevision), new Listener());
@@ -71,7 +71,7 @@ final class SteadyLoad implements AutoCloseable {
     for (int first = 0; first < endpoints.size(); first++) {
       List<String> order = new ArrayList<>(endpoints);
       Collections.rotate(order, -first);
-      clients.add(Client.builder(order.toArray(String[]::new)).callTimeout(PATIENCE).build());
+      clients.add(Client.builder(order.toArray(String[]::new)).callTimeout(TIMEOUT).build());
     }
     return with(clients);
   }
@@ -102,20 +102,20 @@ final class SteadyLoad implements AutoCloseable {
       }
       done.complete(null);
     } catch (CompletionException | InterruptedException e) {
-      failures.add("writer %d after %d reads: %s".formatted(writer, reads.get(), said(e)));
+      failures.add("writer %d after %d reads: %s".formatted(writer, reads.get(), describe(e)));
       done.completeExceptionally(e);
     }
   }
 
   private void read(Client client, String key, long revision) {
-    List<KeyValue> pairs = client.kv().get(key).join().getKvsList();
-    if (pairs.size() != 1 || pairs.getFirst().getModRevision() != revision) {
-      failures.add("%s was written at %d, and read as %s".formatted(key, revision, pairs));
+    List<KeyValue> kvs = client.kv().get(key).join().getKvsList();
+    if (kvs.size() != 1 || kvs.getFirst().getModRevision() != revision) {
+      failures.add("%s was written at %d, and read as %s".formatted(key, revision, kvs));
     }
     reads.incrementAndGet();
   }
 
-  private static String said(Exception failure) {
+  private static String describe(Exception failure) {
     return failure.getCause() instanceof ClientException known
         ? known.outcome() + " " + known.code() + " " + known.getMessage()
         : failure.toString();
@@ -123,13 +123,13 @@ final class SteadyLoad implements AutoCloseable {
 
   /// Waits for some more writes to be acknowledged.
   void awaitMoreWrites() {
-    int wanted = acknowledged.size() + SOME_WRITES;
-    await("more writes").until(() -> acknowledged.size() >= wanted || !failures.isEmpty());
+    int target = acknowledged.size() + PROGRESS_WRITES;
+    await("more writes").until(() -> acknowledged.size() >= target || !failures.isEmpty());
     assertThat(failures).isEmpty();
   }
 
   /// Returns the longest gap between acknowledged writes, among the gaps that ended after `nanos`.
-  Duration longestSilenceSince(long nanos) {
+  Duration maxWriteGapSince(long nanos) {
     long longest = 0;
     long before = nanos;
     for (long written : writtenNanos.stream().sorted().toList()) {
@@ -143,10 +143,10 @@ final class SteadyLoad implements AutoCloseable {
 
   /// Stops the load and verifies the results.
   void finish() throws Exception {
-    long renewals = kept.renewals();
+    long renewals = leaseKeepAlive.renewals();
     stopping = true;
     for (CompletableFuture<Void> writer : writers) {
-      writer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      writer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
     assertThat(failures).isEmpty();
     Client reader = clients.getLast();
@@ -167,18 +167,19 @@ final class SteadyLoad implements AutoCloseable {
     awaitEvents(written.size());
     assertThat(List.copyOf(seen)).isEqualTo(written);
     awaitRenewalAfter(renewals);
-    assertThat(kept.lost()).isNotDone();
+    assertThat(leaseKeepAlive.lost()).isNotDone();
     assertThat(reader.lease().timeToLive(lease).join().getTTL()).isPositive();
     assertThat(reader.kv().get(LEASED).join().getCount()).isEqualTo(1);
     System.out.printf(
         "%d writes, %d reads, %d events, %d renewals, no failure%n",
-        written.size(), reads.get(), seen.size(), kept.renewals());
+        written.size(), reads.get(), seen.size(), leaseKeepAlive.renewals());
   }
 
   /// Verifies that keep-alives still work, even if the test took less than the TTL.
   private void awaitRenewalAfter(long renewals) {
-    await("a lease renewal").until(() -> kept.renewals() != renewals || kept.lost().isDone());
-    assertThat(kept.lost()).isNotDone();
+    await("a lease renewal")
+        .until(() -> leaseKeepAlive.renewals() != renewals || leaseKeepAlive.lost().isDone());
+    assertThat(leaseKeepAlive.lost()).isNotDone();
   }
 
   private void awaitEvents(int count) {

@@ -25,7 +25,7 @@ class SyncFaultsIT {
   }
 
   @Test
-  void syncs_fail_orTakeLonger_untilHealed() throws Exception {
+  void fsync_failsOrIsDelayed_untilHealed() throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     SyncFaults faults = SyncFaults.prepare(compiler.orElseThrow(), directory);

@@ -62,7 +62,7 @@ class UpgradeIT {
 
   @Test
   @Tag("slow")
-  void membersReplacedOneByOneUnderLoad_noCallFails_levelRisesAfterTheLast() throws Exception {
+  void rollingUpgradeUnderLoad_noCallFails_levelRisesAfterLastMember() throws Exception {
     try (Cluster cluster = Cluster.start(directory, CHECKS)) {
       List<ClusterMember> order = new ArrayList<>(cluster.followers());
       order.add(cluster.leader());
@@ -71,7 +71,7 @@ class UpgradeIT {
   }
 
   @Test
-  void newCluster_oneMemberNeverStarts_hasItsProgramsLevelAndAuthentication() throws Exception {
+  void newCluster_oneMemberNeverStarts_usesBinaryLevelAndSupportsAuth() throws Exception {
     try (Cluster cluster = Cluster.builder(directory).command(nextVersion).stableLeader().build()) {
       ClusterMember first = cluster.member(0);
       ClusterMember second = cluster.member(1);

@@ -37,7 +37,7 @@ class CrashIT {
   private static final int WRITERS = 6;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
-  private final Acknowledged acknowledged = new Acknowledged();
+  private final WriteJournal writeJournal = new WriteJournal();
   @TempDir Path directory;
   private @Nullable ServerProcess server; // the next server to kill
   private int powerFailures;
@@ -52,7 +52,7 @@ class CrashIT {
   }
 
   @Test
-  void loadedServer_killedAgainAndAgain_losesNothingAcknowledged() throws Exception {
+  void serverUnderLoad_killedRepeatedly_losesNoAcknowledgedWrite() throws Exception {
     var compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     Path data = Files.createDirectory(directory.resolve("data"));
@@ -81,7 +81,7 @@ class CrashIT {
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
       Writer writer =
-          new Writer(channel, (char) ('a' + i) + "-" + round, acknowledged, random.split(), stop);
+          new Writer(channel, (char) ('a' + i) + "-" + round, writeJournal, random.split(), stop);
       threads.add(Thread.ofPlatform().start(writer));
     }
     // The sleep only picks the moment of the kill; the result does not depend on it.
@@ -98,15 +98,15 @@ class CrashIT {
   /// data.
   private HashKVResponse audit(Path data, PowerFailure power, int kill) throws Exception {
     String context = "seed %d, kill %d of %d".formatted(SEED, kill, KILLS);
-    Map<Long, List<Acknowledged.Change>> history;
+    Map<Long, List<WriteJournal.Change>> history;
     try (ServerProcess auditor = ServerProcess.kvorum(data, power.environment())) {
       ManagedChannel channel = channel(auditor);
       history = History.read(channel);
-      assertThat(acknowledged.compare(history)).as(context).isEmpty();
-      Map<Long, List<Acknowledged.Change>> sample = newest(history, 300);
+      assertThat(writeJournal.compare(history)).as(context).isEmpty();
+      Map<Long, List<WriteJournal.Change>> sample = latest(history, 300);
       assertThat(History.differencesAtEachRevision(channel, sample)).as(context).isEmpty();
-      Acknowledged.Change probe = new Acknowledged.Change("probe", "after kill " + kill, false);
-      acknowledged.acknowledged(History.probe(channel, probe), List.of(probe));
+      WriteJournal.Change probe = new WriteJournal.Change("probe", "after kill " + kill, false);
+      writeJournal.recordAcknowledged(History.probe(channel, probe), List.of(probe));
       HashKVResponse hash = hash(channel);
       channel.shutdownNow();
       return hash;
@@ -125,13 +125,13 @@ class CrashIT {
     return restarted;
   }
 
-  private static Map<Long, List<Acknowledged.Change>> newest(
-      Map<Long, List<Acknowledged.Change>> history, int count) {
+  private static Map<Long, List<WriteJournal.Change>> latest(
+      Map<Long, List<WriteJournal.Change>> history, int count) {
     List<Long> revisions = new ArrayList<>(history.keySet());
     List<Long> chosen = revisions.subList(Math.max(0, revisions.size() - count), revisions.size());
-    Map<Long, List<Acknowledged.Change>> newest = new TreeMap<>();
-    chosen.forEach(revision -> newest.put(revision, history.get(revision)));
-    return newest;
+    Map<Long, List<WriteJournal.Change>> latest = new TreeMap<>();
+    chosen.forEach(revision -> latest.put(revision, history.get(revision)));
+    return latest;
   }
 
   private static HashKVResponse hash(ManagedChannel channel) {
@@ -146,7 +146,7 @@ class CrashIT {
     String line =
         "| %d | %d | %d | %d | %d | %d | none |%n"
             .formatted(
-                SEED, KILLS, powerFailures, lostSectors, lostGrowthBytes, acknowledged.count());
+                SEED, KILLS, powerFailures, lostSectors, lostGrowthBytes, writeJournal.count());
     System.out.print("kills: " + line);
     String ledger = System.getProperty("kvorum.ledger", "");
     if (!ledger.isEmpty()) {

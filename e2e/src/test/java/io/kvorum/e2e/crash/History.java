@@ -27,10 +27,10 @@ final class History {
   private History() {}
 
   /// Returns all changes up to the server's current revision.
-  static Map<Long, List<Acknowledged.Change>> read(Channel channel) throws InterruptedException {
+  static Map<Long, List<WriteJournal.Change>> read(Channel channel) throws InterruptedException {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     long newest = revision(kv);
-    Map<Long, List<Acknowledged.Change>> history = new TreeMap<>();
+    Map<Long, List<WriteJournal.Change>> history = new TreeMap<>();
     BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     StreamObserver<WatchRequest> requests =
         WatchGrpc.newStub(channel).watch(new Collector(responses));
@@ -56,12 +56,12 @@ final class History {
 
   /// Reads each changed key at the revision of its change and returns the mismatches.
   static List<String> differencesAtEachRevision(
-      Channel channel, Map<Long, List<Acknowledged.Change>> history) {
+      Channel channel, Map<Long, List<WriteJournal.Change>> history) {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-    List<String> wrong = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
     history.forEach(
         (revision, changes) -> {
-          for (Acknowledged.Change change : changes) {
+          for (WriteJournal.Change change : changes) {
             var found =
                 kv.range(
                     RangeRequest.newBuilder()
@@ -72,11 +72,11 @@ final class History {
             String value =
                 found.getKvsCount() == 0 ? "" : found.getKvs(0).getValue().toStringUtf8();
             if (!value.equals(change.value())) {
-              wrong.add("at revision %d: %s is %s".formatted(revision, change, value));
+              mismatches.add("at revision %d: %s is %s".formatted(revision, change, value));
             }
           }
         });
-    return wrong;
+    return mismatches;
   }
 
   private static long revision(KVGrpc.KVBlockingStub kv) {
@@ -86,7 +86,7 @@ final class History {
   }
 
   /// Writes a key, to verify that the server accepts writes after a crash.
-  static long probe(Channel channel, Acknowledged.Change change) {
+  static long probe(Channel channel, WriteJournal.Change change) {
     return KVGrpc.newBlockingStub(channel)
         .put(
             PutRequest.newBuilder()
@@ -97,8 +97,8 @@ final class History {
         .getRevision();
   }
 
-  private static Acknowledged.Change change(Event event) {
-    return new Acknowledged.Change(
+  private static WriteJournal.Change change(Event event) {
+    return new WriteJournal.Change(
         event.getKv().getKey().toStringUtf8(),
         event.getKv().getValue().toStringUtf8(),
         event.getType() == Event.EventType.DELETE);

@@ -42,12 +42,12 @@ class PowerFailureIT {
   }
 
   @Test
-  void shortenedFile_keepsWhatWasNotCutOff() throws Exception {
+  void truncatedFile_keepsRemainingBytes() throws Exception {
     assertThat(sizesAfter("truncate", "-s", "700", "file")).containsOnly(700);
   }
 
   @Test
-  void grownFile_losesNoMoreThanItsGrowth() throws Exception {
+  void extendedFile_losesAtMostAppendedBytes() throws Exception {
     long[] sizes =
         sizesAfter(
             "dd", "if=/dev/zero", "of=file", "bs=3000", "count=1", "oflag=append", "conv=notrunc");

@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
 final class Writer implements Runnable {
   private final KVGrpc.KVBlockingStub kv;
   private final String name;
-  private final Acknowledged acknowledged;
+  private final WriteJournal writeJournal;
   private final RandomGenerator random;
   private final AtomicBoolean stop;
   private final Set<String> present = new HashSet<>();
@@ -27,12 +27,12 @@ final class Writer implements Runnable {
   Writer(
       Channel channel,
       String name,
-      Acknowledged acknowledged,
+      WriteJournal writeJournal,
       RandomGenerator random,
       AtomicBoolean stop) {
     this.kv = KVGrpc.newBlockingStub(channel);
     this.name = name;
-    this.acknowledged = acknowledged;
+    this.writeJournal = writeJournal;
     this.random = random;
     this.stop = stop;
   }
@@ -41,33 +41,33 @@ final class Writer implements Runnable {
   public void run() {
     for (int number = 0; !stop.get(); number++) {
       String value = name + "-" + number + "x".repeat(random.nextInt(400));
-      List<Acknowledged.Change> changes = changes(value);
+      List<WriteJournal.Change> changes = changes(value);
       try {
-        acknowledged.acknowledged(send(changes), changes);
+        writeJournal.recordAcknowledged(send(changes), changes);
         if (!changes.getLast().isDelete()) {
           present.add(changes.getLast().key());
         }
       } catch (StatusRuntimeException e) {
-        acknowledged.unknown(changes);
+        writeJournal.recordUnknown(changes);
         return;
       }
     }
   }
 
-  private List<Acknowledged.Change> changes(String value) {
+  private List<WriteJournal.Change> changes(String value) {
     String key = name.charAt(0) + "/" + random.nextInt(50);
     String second = key + "/second";
-    Acknowledged.Change put = new Acknowledged.Change(key, value, false);
+    WriteJournal.Change put = new WriteJournal.Change(key, value, false);
     if (random.nextInt(3) > 0) {
       return List.of(put);
     }
     // A delete produces an event only if the key exists, so only keys known to exist are deleted.
     return present.remove(second)
-        ? List.of(put, new Acknowledged.Change(second, "", true))
-        : List.of(put, new Acknowledged.Change(second, value, false));
+        ? List.of(put, new WriteJournal.Change(second, "", true))
+        : List.of(put, new WriteJournal.Change(second, value, false));
   }
 
-  private long send(List<Acknowledged.Change> changes) {
+  private long send(List<WriteJournal.Change> changes) {
     if (changes.size() == 1) {
       return kv.put(put(changes.getFirst())).getHeader().getRevision();
     }
@@ -76,7 +76,7 @@ final class Writer implements Runnable {
     return kv.txn(txn.build()).getHeader().getRevision();
   }
 
-  private static RequestOp operation(Acknowledged.Change change) {
+  private static RequestOp operation(WriteJournal.Change change) {
     return change.isDelete()
         ? RequestOp.newBuilder()
             .setRequestDeleteRange(
@@ -85,7 +85,7 @@ final class Writer implements Runnable {
         : RequestOp.newBuilder().setRequestPut(put(change)).build();
   }
 
-  private static PutRequest put(Acknowledged.Change change) {
+  private static PutRequest put(WriteJournal.Change change) {
     return PutRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(change.key()))
         .setValue(ByteString.copyFromUtf8(change.value()))

@@ -16,18 +16,18 @@ final class AlarmScript {
   private static final int UNKNOWN_ENUM_NUMBER = 9;
   private static final int COMMANDS_DURING_ALARM = 20;
 
-  private final Dice dice;
+  private final Rng rng;
   private final KvScript kv;
   private final LeaseScript leases;
 
-  AlarmScript(Dice dice, KvScript kv, LeaseScript leases) {
-    this.dice = dice;
+  AlarmScript(Rng rng, KvScript kv, LeaseScript leases) {
+    this.rng = rng;
     this.kv = kv;
     this.leases = leases;
   }
 
   List<Command> next() {
-    AlarmType type = dice.oneOf(List.of(AlarmType.NOSPACE, AlarmType.CORRUPT));
+    AlarmType type = rng.oneOf(List.of(AlarmType.NOSPACE, AlarmType.CORRUPT));
     List<Command> commands = new ArrayList<>();
     commands.add(alarm(AlarmAction.DEACTIVATE, type));
     commands.add(alarm(AlarmAction.ACTIVATE, AlarmType.NONE));
@@ -35,7 +35,7 @@ final class AlarmScript {
         new Command.Alarm(AlarmRequest.newBuilder().setActionValue(UNKNOWN_ENUM_NUMBER).build()));
     commands.add(alarm(AlarmAction.ACTIVATE, type));
     for (int i = 0; i < COMMANDS_DURING_ALARM; i++) {
-      commands.addAll(during());
+      commands.addAll(commandsDuringAlarm());
     }
     commands.add(alarm(AlarmAction.ACTIVATE, type));
     commands.add(alarm(AlarmAction.GET, AlarmType.NONE));
@@ -45,12 +45,12 @@ final class AlarmScript {
     return commands;
   }
 
-  private List<Command> during() {
-    return switch (dice.below(7)) {
+  private List<Command> commandsDuringAlarm() {
+    return switch (rng.below(7)) {
       case 0, 1 -> List.of(new Command.Put(kv.put()));
       case 2 -> List.of(new Command.DeleteRange(kv.deleteRange()));
       case 3 -> List.of(new Command.Range(kv.range()));
-      case 4 -> List.of(new Command.Txn(FlatTxn.of(dice, kv)));
+      case 4 -> List.of(new Command.Txn(FlatTxn.of(rng, kv)));
       default -> leases.next();
     };
   }

@@ -56,9 +56,9 @@ class CertificatesDifferentialIT {
   }
 
   @Test
-  void certificates_presentedByClientsAndPeers_getTheSameVerdicts() throws Exception {
-    Map<String, Boolean> etcd = serverVerdicts(ServerKind.ETCD, Map.of());
-    Map<String, Boolean> kvorum = serverVerdicts(ServerKind.KVORUM, etcd);
+  void certificates_presentedByClientsAndPeers_areValidatedAsInEtcd() throws Exception {
+    Map<String, Boolean> etcd = acceptedByServer(ServerKind.ETCD, Map.of());
+    Map<String, Boolean> kvorum = acceptedByServer(ServerKind.KVORUM, etcd);
 
     assertThat(etcd).containsEntry("client, valid", true).containsEntry("peer, valid", true);
     assertThat(etcd).containsEntry("client, expired root that was renewed", true);
@@ -67,7 +67,7 @@ class CertificatesDifferentialIT {
   }
 
   @Test
-  void certificates_presentedByServers_getTheSameVerdicts() throws Exception {
+  void certificates_presentedByServers_areValidatedAsInEtcd() throws Exception {
     Map<String, Boolean> etcdctl = new TreeMap<>();
     Map<String, Boolean> kvorum = new TreeMap<>();
     List<X509Certificate> trusted = Pem.certificates(Files.readAllBytes(roots));
@@ -154,7 +154,7 @@ class CertificatesDifferentialIT {
   ///
   /// @param expected certificates that should be accepted are retried, because Kvorum switches its
   ///   TLS engine for some key types only after a failed handshake
-  private Map<String, Boolean> serverVerdicts(ServerKind kind, Map<String, Boolean> expected)
+  private Map<String, Boolean> acceptedByServer(ServerKind kind, Map<String, Boolean> expected)
       throws Exception {
     Path home = Files.createDirectory(directory.resolve(kind.name()));
     X509Bundle own = Objects.requireNonNull(matrix.cases().get("valid"));
@@ -181,18 +181,18 @@ class CertificatesDifferentialIT {
       flags.add(prefix + "client-cert-auth");
     }
 
-    Map<String, Boolean> verdicts = new TreeMap<>();
+    Map<String, Boolean> results = new TreeMap<>();
     try (ServerProcess server = ServerProcess.spawn(kind, home, Map.of(), clientPort, flags)) {
       server.awaitHealthy();
       for (Map.Entry<String, X509Bundle> entry : matrix.cases().entrySet()) {
         for (int port : List.of(clientPort, peerPort)) {
           String name = (port == clientPort ? "client, " : "peer, ") + entry.getKey();
           int attempts = expected.getOrDefault(name, false) ? MAX_ATTEMPTS : 1;
-          verdicts.put(name, isServed(entry.getValue(), port, attempts));
+          results.put(name, isServed(entry.getValue(), port, attempts));
         }
       }
     }
-    return verdicts;
+    return results;
   }
 
   /// Returns whether a request with this certificate gets a response.

@@ -59,7 +59,7 @@ sealed interface Command {
 
   /// Returns whether this command can affect which events or previous key-values are still
   /// deliverable. All earlier events must arrive before it is sent.
-  default boolean endsDelivery() {
+  default boolean affectsDelivery() {
     return switch (this) {
       case Compact _, WatchCancel _, WatchReopen _ -> true;
       case Range _,
@@ -105,6 +105,6 @@ sealed interface Command {
 
   private static String line(String name, Message request) {
     String text = TextFormat.printer().emittingSingleLine(true).printToString(request);
-    return name + " { " + Answer.shortened(text) + " }";
+    return name + " { " + RpcResult.abbreviate(text) + " }";
   }
 }

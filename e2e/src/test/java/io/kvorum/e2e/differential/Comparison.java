@@ -11,14 +11,14 @@ final class Comparison {
   private Comparison() {}
 
   /// Describes the difference between two results to a command, or returns empty if they match.
-  static Optional<String> ofAnswers(Command command, Answer reference, Answer subject) {
-    Answer expected = AnswerForm.of(command, reference);
-    Answer actual = AnswerForm.of(command, subject);
+  static Optional<String> ofResults(Command command, RpcResult reference, RpcResult subject) {
+    RpcResult expected = ResultNormalizer.of(command, reference);
+    RpcResult actual = ResultNormalizer.of(command, subject);
     if (expected.equals(actual)) {
       return Optional.empty();
     }
-    if (expected instanceof Answer.Replied(LeaseTimeToLiveResponse left)
-        && actual instanceof Answer.Replied(LeaseTimeToLiveResponse right)
+    if (expected instanceof RpcResult.Success(LeaseTimeToLiveResponse left)
+        && actual instanceof RpcResult.Success(LeaseTimeToLiveResponse right)
         && Math.abs(left.getTTL() - right.getTTL()) <= 1
         && Math.min(left.getTTL(), right.getTTL()) > 0
         && left.equals(right.toBuilder().setTTL(left.getTTL()).build())) {
@@ -56,6 +56,6 @@ final class Comparison {
   }
 
   private static String eventAt(List<Event> events, int index) {
-    return index < events.size() ? Answer.shortened(events.get(index).toString()) : "(none)";
+    return index < events.size() ? RpcResult.abbreviate(events.get(index).toString()) : "(none)";
   }
 }

@@ -27,30 +27,30 @@ class ComparisonTest {
   private static final Command PUT = new Command.Put(PutRequest.getDefaultInstance());
 
   @Test
-  void errors_oneTextChanged_differ() {
-    Answer expected = new Answer.Failed(Status.Code.NOT_FOUND, "requested lease not found");
-    Answer actual = new Answer.Failed(Status.Code.NOT_FOUND, "requested lease not found.");
+  void errors_differentMessage_differ() {
+    RpcResult expected = new RpcResult.Failed(Status.Code.NOT_FOUND, "requested lease not found");
+    RpcResult actual = new RpcResult.Failed(Status.Code.NOT_FOUND, "requested lease not found.");
 
-    assertThat(Comparison.ofAnswers(PUT, expected, actual)).isPresent();
+    assertThat(Comparison.ofResults(PUT, expected, actual)).isPresent();
   }
 
   @Test
-  void errors_oneCodeChanged_differ() {
-    Answer expected = new Answer.Failed(Status.Code.NOT_FOUND, "requested lease not found");
-    Answer actual = new Answer.Failed(Status.Code.UNKNOWN, "requested lease not found");
+  void errors_differentCode_differ() {
+    RpcResult expected = new RpcResult.Failed(Status.Code.NOT_FOUND, "requested lease not found");
+    RpcResult actual = new RpcResult.Failed(Status.Code.UNKNOWN, "requested lease not found");
 
-    assertThat(Comparison.ofAnswers(PUT, expected, actual)).isPresent();
+    assertThat(Comparison.ofResults(PUT, expected, actual)).isPresent();
   }
 
   @Test
-  void putAnswers_emptyPreviousPairDropped_differ() {
+  void putResponses_emptyPrevKvDropped_differ() {
     PutResponse with = PutResponse.newBuilder().setPrevKv(KeyValue.getDefaultInstance()).build();
 
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 PUT,
-                new Answer.Replied(with),
-                new Answer.Replied(PutResponse.getDefaultInstance())))
+                new RpcResult.Success(with),
+                new RpcResult.Success(PutResponse.getDefaultInstance())))
         .isPresent();
   }
 
@@ -59,10 +59,10 @@ class ComparisonTest {
     Command.Range range = sorted(SortTarget.VERSION);
 
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 range,
-                pairs(false, pair("a", 2), pair("b", 2), pair("c", 5)),
-                pairs(false, pair("b", 2), pair("a", 2), pair("c", 5))))
+                rangeResult(false, keyValue("a", 2), keyValue("b", 2), keyValue("c", 5)),
+                rangeResult(false, keyValue("b", 2), keyValue("a", 2), keyValue("c", 5))))
         .isEmpty();
   }
 
@@ -71,45 +71,45 @@ class ComparisonTest {
     Command.Range range = sorted(SortTarget.VERSION);
 
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 range,
-                pairs(false, pair("a", 2), pair("c", 5)),
-                pairs(false, pair("c", 5), pair("a", 2))))
+                rangeResult(false, keyValue("a", 2), keyValue("c", 5)),
+                rangeResult(false, keyValue("c", 5), keyValue("a", 2))))
         .isPresent();
   }
 
   @Test
-  void sortedRange_tiesCutByLimit_mayLeaveOutAnyOfThem() {
+  void sortedRange_tiesCutByLimit_mayOmitAnyOfThem() {
     Command.Range range = sorted(SortTarget.VERSION);
 
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 range,
-                pairs(true, pair("a", 1), pair("b", 2)),
-                pairs(true, pair("a", 1), pair("c", 2))))
+                rangeResult(true, keyValue("a", 1), keyValue("b", 2)),
+                rangeResult(true, keyValue("a", 1), keyValue("c", 2))))
         .isEmpty();
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 range,
-                pairs(true, pair("a", 1), pair("b", 2)),
-                pairs(true, pair("x", 1), pair("b", 2))))
+                rangeResult(true, keyValue("a", 1), keyValue("b", 2)),
+                rangeResult(true, keyValue("x", 1), keyValue("b", 2))))
         .isPresent();
   }
 
   @Test
-  void keyOrder_pairsSwapped_differ() {
+  void keyOrder_keysSwapped_differ() {
     Command.Range range = sorted(SortTarget.KEY);
 
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 range,
-                pairs(false, pair("a", 2), pair("b", 2)),
-                pairs(false, pair("b", 2), pair("a", 2))))
+                rangeResult(false, keyValue("a", 2), keyValue("b", 2)),
+                rangeResult(false, keyValue("b", 2), keyValue("a", 2))))
         .isPresent();
   }
 
   @Test
-  void txn_tiesInItsRange_areEqualToo() {
+  void txn_tiesInNestedRange_areEqual() {
     RangeRequest range = sorted(SortTarget.VERSION).request();
     Command.Txn txn =
         new Command.Txn(
@@ -118,10 +118,10 @@ class ComparisonTest {
                 .build());
 
     assertThat(
-            Comparison.ofAnswers(
+            Comparison.ofResults(
                 txn,
-                txnOf(pairs(false, pair("a", 2), pair("b", 2))),
-                txnOf(pairs(false, pair("b", 2), pair("a", 2)))))
+                txnOf(rangeResult(false, keyValue("a", 2), keyValue("b", 2))),
+                txnOf(rangeResult(false, keyValue("b", 2), keyValue("a", 2)))))
         .isEmpty();
   }
 
@@ -129,14 +129,14 @@ class ComparisonTest {
   void timeToLive_oneSecondApart_isEqual_twoDiffer() {
     Command look = new Command.LeaseTimeToLive(LeaseTimeToLiveRequest.getDefaultInstance());
 
-    assertThat(Comparison.ofAnswers(look, remaining(60), remaining(59))).isEmpty();
-    assertThat(Comparison.ofAnswers(look, remaining(60), remaining(58))).isPresent();
-    assertThat(Comparison.ofAnswers(look, remaining(0), remaining(-1))).isPresent();
+    assertThat(Comparison.ofResults(look, remaining(60), remaining(59))).isEmpty();
+    assertThat(Comparison.ofResults(look, remaining(60), remaining(58))).isPresent();
+    assertThat(Comparison.ofResults(look, remaining(0), remaining(-1))).isPresent();
   }
 
   @Test
-  void events_onePreviousPairDropped_differ() {
-    Event with = Event.newBuilder().setKv(pair("a", 2)).setPrevKv(pair("a", 1)).build();
+  void events_onePrevKvDropped_differ() {
+    Event with = Event.newBuilder().setKv(keyValue("a", 2)).setPrevKv(keyValue("a", 1)).build();
     Event without = with.toBuilder().clearPrevKv().build();
 
     assertThat(Comparison.ofEvents(watched(with), watched(with))).isEmpty();
@@ -150,8 +150,8 @@ class ComparisonTest {
     return watched;
   }
 
-  private static Answer remaining(long seconds) {
-    return new Answer.Replied(LeaseTimeToLiveResponse.newBuilder().setTTL(seconds).build());
+  private static RpcResult remaining(long seconds) {
+    return new RpcResult.Success(LeaseTimeToLiveResponse.newBuilder().setTTL(seconds).build());
   }
 
   private static Command.Range sorted(SortTarget target) {
@@ -162,21 +162,21 @@ class ComparisonTest {
             .build());
   }
 
-  private static Answer pairs(boolean more, KeyValue... pairs) {
-    return new Answer.Replied(
+  private static RpcResult rangeResult(boolean more, KeyValue... pairs) {
+    return new RpcResult.Success(
         RangeResponse.newBuilder().addAllKvs(List.of(pairs)).setMore(more).build());
   }
 
-  private static Answer txnOf(Answer range) {
-    RangeResponse response = (RangeResponse) ((Answer.Replied) range).message();
-    return new Answer.Replied(
+  private static RpcResult txnOf(RpcResult range) {
+    RangeResponse response = (RangeResponse) ((RpcResult.Success) range).message();
+    return new RpcResult.Success(
         TxnResponse.newBuilder()
             .setSucceeded(true)
             .addResponses(ResponseOp.newBuilder().setResponseRange(response))
             .build());
   }
 
-  private static KeyValue pair(String key, long version) {
+  private static KeyValue keyValue(String key, long version) {
     return KeyValue.newBuilder()
         .setKey(ByteString.copyFromUtf8(key))
         .setVersion(version)

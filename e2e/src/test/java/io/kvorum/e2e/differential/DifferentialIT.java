@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DifferentialIT {
 
   /// Outcomes that any reasonably long script must produce. A missing one indicates a coverage gap.
-  private static final List<String> MUST_OCCUR =
+  private static final List<String> REQUIRED_OUTCOMES =
       List.of(
           "Compact: OK",
           "Compact: etcdserver: mvcc: required revision has been compacted",
@@ -53,7 +53,7 @@ class DifferentialIT {
           "WatchCreate: mvcc: watcher range is empty");
 
   @BeforeEach
-  void needsEtcd() {
+  void requireEtcd() {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
@@ -61,27 +61,28 @@ class DifferentialIT {
   @ParameterizedTest
   @CsvSource({"2, BY_CLIENT, 8000", "3, BY_SERVER, 4000"})
   @Tag("slow")
-  void fixedSeed_wholeScript_answersAsEtcd(long seed, Ids leaseIds, int requests) throws Exception {
+  void fixedSeed_fullScript_matchesEtcd(long seed, Ids leaseIds, int requests) throws Exception {
     try (ServerPair servers = ServerPair.start()) {
       DifferentialRun run = new DifferentialRun(seed, leaseIds, servers);
 
-      Tally tally = run.run(requests);
+      OutcomeCounts outcomeCounts = run.run(requests);
 
       assertCompared(run, requests);
       if (leaseIds == Ids.BY_CLIENT) {
-        assertThat(MUST_OCCUR).allSatisfy(outcome -> assertThat(tally.of(outcome)).isPositive());
+        assertThat(REQUIRED_OUTCOMES)
+            .allSatisfy(outcome -> assertThat(outcomeCounts.of(outcome)).isPositive());
       }
     }
   }
 
   /// The seed is fixed by default and rotates in soak runs.
   @Test
-  void newSeed_wholeScript_answersAsEtcd() throws Exception {
+  void newSeed_fullScript_matchesEtcd() throws Exception {
     try (ServerPair servers = ServerPair.start()) {
       DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
 
       int requests = Integer.getInteger("kvorum.requests", 2_500);
-      Tally _ = run.run(requests);
+      OutcomeCounts _ = run.run(requests);
 
       assertCompared(run, requests);
     }
@@ -90,30 +91,30 @@ class DifferentialIT {
   /// Compares with Debian's etcd, the version that many clients and scripts were written for.
   @Test
   @Tag("soak")
-  void etcd34_wholeScript_answersAlikeBesideWhatChangedSince() throws Exception {
+  void etcd34_fullScript_matchesExceptForKnownDifferences() throws Exception {
     assumeTrue(Processes.find("etcd").isPresent(), "install etcd-server");
-    try (ServerPair servers = ServerPair.start(Program.ETCD_3_4, Program.KVORUM)) {
+    try (ServerPair servers = ServerPair.start(Implementation.ETCD_3_4, Implementation.KVORUM)) {
       DifferentialRun run = new DifferentialRun(2, Ids.BY_CLIENT, servers);
 
-      Tally _ = run.run(4_000);
+      OutcomeCounts _ = run.run(4_000);
 
       assertCompared(run, 4_000);
     }
   }
 
-  private static void assertCompared(DifferentialRun run, int wanted) {
+  private static void assertCompared(DifferentialRun run, int minRequests) {
     System.out.printf("differential: %d requests compared%n", run.requests());
-    assertThat(run.requests()).isGreaterThanOrEqualTo(wanted);
+    assertThat(run.requests()).isGreaterThanOrEqualTo(minRequests);
   }
 
   /// The comparison must not report differences between two identical servers.
   @Test
   @Tag("slow")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
-    try (ServerPair servers = ServerPair.start(Program.ETCD, Program.ETCD)) {
+    try (ServerPair servers = ServerPair.start(Implementation.ETCD, Implementation.ETCD)) {
       DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
 
-      Tally _ = run.run(1_000);
+      OutcomeCounts _ = run.run(1_000);
 
       assertThat(run.requests()).isGreaterThanOrEqualTo(1_000);
     }

@@ -6,11 +6,11 @@ package io.kvorum.e2e.differential;
 /// one. Events can arrive at any time. They are compared periodically, and before every command
 /// that could prevent their delivery.
 final class DifferentialRun {
-  private static final int REQUESTS_BETWEEN_SETTLEMENTS = 150;
+  private static final int REQUESTS_PER_WATCH_SYNC = 150;
 
   private final LockStep servers;
   private final ScriptGenerator script;
-  private int requestsWhenSettled;
+  private int requestsAtLastSync;
 
   DifferentialRun(long seed, LeaseScript.Ids leaseIds, ServerPair servers) {
     this.servers =
@@ -20,11 +20,11 @@ final class DifferentialRun {
   }
 
   /// Runs until each server has received at least `count` requests. Throws on the first difference.
-  Tally run(int count) throws InterruptedException {
-    while (servers.requests() < count || script.isInEpisode()) {
+  OutcomeCounts run(int count) throws InterruptedException {
+    while (servers.requests() < count || script.isInSequence()) {
       step(script.next());
     }
-    settle();
+    syncWatches();
     return servers.tally();
   }
 
@@ -33,15 +33,15 @@ final class DifferentialRun {
   }
 
   private void step(Command command) throws InterruptedException {
-    boolean due = servers.requests() - requestsWhenSettled >= REQUESTS_BETWEEN_SETTLEMENTS;
-    if (command.endsDelivery() || (due && !script.isInEpisode())) {
-      settle();
+    boolean due = servers.requests() - requestsAtLastSync >= REQUESTS_PER_WATCH_SYNC;
+    if (command.affectsDelivery() || (due && !script.isInSequence())) {
+      syncWatches();
     }
-    servers.exchange(command).ifPresent(answer -> script.state().observe(command, answer));
+    servers.exchange(command).ifPresent(rpcResult -> script.state().observe(command, rpcResult));
   }
 
-  private void settle() throws InterruptedException {
-    servers.settle();
-    requestsWhenSettled = servers.requests();
+  private void syncWatches() throws InterruptedException {
+    servers.syncWatches();
+    requestsAtLastSync = servers.requests();
   }
 }

@@ -20,25 +20,25 @@ import java.util.stream.Stream;
 /// which has an older API. Everything that is not in these tables must be equal. Sections are those
 /// of spec/api-3.4-differences.md, unless the row names another page.
 ///
-/// Two more differences need no row, because [AnswerForm] removes them for all servers: the order
-/// of equal elements, and the lease in keys_only answers (§2). The scripts contain no progress
-/// requests (§3), HashKV and Status (§5); see [SubjectAloneIT].
+/// Two more differences need no row, because [ResultNormalizer] removes them for all servers: the
+/// order of equal elements, and the lease in keys_only answers (§2). The scripts contain no
+/// progress requests (§3), HashKV and Status (§5); see [SingleServerIT].
 final class ExpectedDifferences {
 
   /// How to compare a listed command.
   sealed interface Handling {}
 
   /// Sends the command only to Kvorum and checks the result.
-  record KvorumOnly(String expectation, Predicate<Answer> isExpected) implements Handling {}
+  record KvorumOnly(String expectation, Predicate<RpcResult> isExpected) implements Handling {}
 
   /// Sends the command to both servers and compares only part of each result.
-  record Reduced(UnaryOperator<Answer> reduction) implements Handling {}
+  record Reduced(UnaryOperator<RpcResult> reduction) implements Handling {}
 
-  record Row(String section, String what, Predicate<Command> applies, Handling handling) {}
+  record Row(String section, String description, Predicate<Command> applies, Handling handling) {}
 
-  private static final int LARGEST_MESSAGE_BYTES = 2_097_152;
+  private static final int MAX_MESSAGE_BYTES = 2_097_152;
   private static final ByteString ZERO = Keys.ZERO;
-  private static final WatchResponse REFUSED_WATCH =
+  private static final WatchResponse REJECTED_WATCH =
       WatchResponse.newBuilder()
           .setCreated(true)
           .setCanceled(true)
@@ -47,17 +47,17 @@ final class ExpectedDifferences {
           .build();
 
   /// Differences from every version of etcd.
-  private static final List<Row> ALWAYS =
+  private static final List<Row> ALL_VERSIONS =
       List.of(
           new Row(
               "§1",
               "a put and a delete of an open range around its key: etcd accepts it and may crash",
-              ExpectedDifferences::putsUnderEndlessDelete,
+              ExpectedDifferences::putsInOpenEndedDelete,
               new KvorumOnly(
                   "duplicate key",
-                  answer ->
-                      answer.equals(
-                          new Answer.Failed(
+                  rpcResult ->
+                      rpcResult.equals(
+                          new RpcResult.Failed(
                               Status.Code.INVALID_ARGUMENT,
                               "etcdserver: duplicate key given in txn request")))),
           new Row(
@@ -68,21 +68,22 @@ final class ExpectedDifferences {
                       && request.getAction() == AlarmRequest.AlarmAction.UNRECOGNIZED,
               new KvorumOnly(
                   "no alarms, or InvalidArgument",
-                  answer ->
-                      switch (answer) {
-                        case Answer.Replied(AlarmResponse alarms) -> alarms.getAlarmsCount() == 0;
-                        case Answer.Failed(var code, _) -> code == Status.Code.INVALID_ARGUMENT;
-                        case Answer.Replied _, Answer.Silent _ -> false;
+                  rpcResult ->
+                      switch (rpcResult) {
+                        case RpcResult.Success(AlarmResponse alarms) ->
+                            alarms.getAlarmsCount() == 0;
+                        case RpcResult.Failed(var code, _) -> code == Status.Code.INVALID_ARGUMENT;
+                        case RpcResult.Success _, RpcResult.NoResponse _ -> false;
                       })),
           new Row(
               "spec/api.md §4, other statuses",
               "a message above the transport's limit: each gRPC library has its own text",
               command ->
                   command instanceof Command.Put(var request)
-                      && request.getSerializedSize() > LARGEST_MESSAGE_BYTES,
-              new Reduced(ExpectedDifferences::withoutText)));
+                      && request.getSerializedSize() > MAX_MESSAGE_BYTES,
+              new Reduced(ExpectedDifferences::withoutMessage)));
 
-  private static final List<Row> TO_3_4 =
+  private static final List<Row> ETCD_3_4_ONLY =
       List.of(
           new Row(
               "§1, §2",
@@ -90,8 +91,8 @@ final class ExpectedDifferences {
               ExpectedDifferences::hasUnknownSort,
               new KvorumOnly(
                   "InvalidArgument",
-                  answer ->
-                      answer instanceof Answer.Failed(var code, var _)
+                  rpcResult ->
+                      rpcResult instanceof RpcResult.Failed(var code, var _)
                           && code == Status.Code.INVALID_ARGUMENT)),
           new Row(
               "§1, §5",
@@ -102,8 +103,8 @@ final class ExpectedDifferences {
                       && request.getAlarm() == AlarmType.NONE,
               new KvorumOnly(
                   "no alarms",
-                  answer ->
-                      answer instanceof Answer.Replied(AlarmResponse alarms)
+                  rpcResult ->
+                      rpcResult instanceof RpcResult.Success(AlarmResponse alarms)
                           && alarms.getAlarmsCount() == 0)),
           new Row(
               "§3",
@@ -113,19 +114,19 @@ final class ExpectedDifferences {
                       && create.request().getStartRevision() < 0,
               new KvorumOnly(
                   "refused as compacted",
-                  answer ->
-                      answer instanceof Answer.Replied(WatchResponse response)
-                          && response.toBuilder().clearHeader().build().equals(REFUSED_WATCH))),
+                  rpcResult ->
+                      rpcResult instanceof RpcResult.Success(WatchResponse response)
+                          && response.toBuilder().clearHeader().build().equals(REJECTED_WATCH))),
           new Row(
               "§1",
               "a transaction with several errors: 3.4 checks puts before ranges, and keys before"
                   + " leases",
               command -> command instanceof Command.Txn,
               new Reduced(
-                  answer ->
-                      answer instanceof Answer.Failed
-                          ? new Answer.Failed(Status.Code.UNKNOWN, "refused")
-                          : answer)),
+                  rpcResult ->
+                      rpcResult instanceof RpcResult.Failed
+                          ? new RpcResult.Failed(Status.Code.UNKNOWN, "refused")
+                          : rpcResult)),
           new Row(
               "§5",
               "the header of an Alarm answer: 3.4 has none",
@@ -134,22 +135,25 @@ final class ExpectedDifferences {
 
   private ExpectedDifferences() {}
 
-  static Optional<Row> find(Command command, Program reference) {
-    Stream<Row> older = reference == Program.ETCD_3_4 ? TO_3_4.stream() : Stream.empty();
-    return Stream.concat(ALWAYS.stream(), older)
+  static Optional<Row> find(Command command, Implementation reference) {
+    Stream<Row> older =
+        reference == Implementation.ETCD_3_4 ? ETCD_3_4_ONLY.stream() : Stream.empty();
+    return Stream.concat(ALL_VERSIONS.stream(), older)
         .filter(row -> row.applies().test(command))
         .findFirst();
   }
 
-  private static Answer withoutAlarmHeader(Answer answer) {
-    return answer instanceof Answer.Replied(AlarmResponse alarms)
-        ? new Answer.Replied(
+  private static RpcResult withoutAlarmHeader(RpcResult rpcResult) {
+    return rpcResult instanceof RpcResult.Success(AlarmResponse alarms)
+        ? new RpcResult.Success(
             alarms.toBuilder().setHeader(ResponseHeader.getDefaultInstance()).build())
-        : answer;
+        : rpcResult;
   }
 
-  private static Answer withoutText(Answer answer) {
-    return answer instanceof Answer.Failed(var code, _) ? new Answer.Failed(code, "") : answer;
+  private static RpcResult withoutMessage(RpcResult rpcResult) {
+    return rpcResult instanceof RpcResult.Failed(var code, _)
+        ? new RpcResult.Failed(code, "")
+        : rpcResult;
   }
 
   private static boolean hasUnknownSort(Command command) {
@@ -175,7 +179,7 @@ final class ExpectedDifferences {
                     : operation.hasRequestTxn() && hasUnknownSort(operation.getRequestTxn()));
   }
 
-  private static boolean putsUnderEndlessDelete(Command command) {
+  private static boolean putsInOpenEndedDelete(Command command) {
     return command instanceof Command.Txn(var txn)
         && operations(txn)
             .anyMatch(

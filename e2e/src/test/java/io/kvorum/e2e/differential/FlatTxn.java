@@ -7,15 +7,15 @@ import io.kvorum.proto.etcd.TxnRequest;
 final class FlatTxn {
   private FlatTxn() {}
 
-  static TxnRequest of(Dice dice, KvScript kv) {
+  static TxnRequest of(Rng rng, KvScript kv) {
     return TxnRequest.newBuilder()
-        .addSuccess(operation(dice, kv))
-        .addFailure(operation(dice, kv))
+        .addSuccess(operation(rng, kv))
+        .addFailure(operation(rng, kv))
         .build();
   }
 
-  private static RequestOp operation(Dice dice, KvScript kv) {
-    return switch (dice.below(3)) {
+  private static RequestOp operation(Rng rng, KvScript kv) {
+    return switch (rng.below(3)) {
       case 0 -> RequestOp.newBuilder().setRequestPut(kv.put()).build();
       case 1 -> RequestOp.newBuilder().setRequestDeleteRange(kv.deleteRange()).build();
       default -> RequestOp.newBuilder().setRequestRange(kv.streamedRange()).build();

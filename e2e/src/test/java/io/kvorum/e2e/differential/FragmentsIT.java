@@ -20,28 +20,28 @@ class FragmentsIT {
   private static final int VALUE_BYTES = 450_000;
 
   @BeforeEach
-  void needsEtcd() {
+  void requireEtcd() {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   @Test
-  void largeHistory_watchedWithAndWithoutFragments_isTheSameAsInEtcd() throws Exception {
+  void largeHistory_watchedWithAndWithoutFragments_matchesEtcd() throws Exception {
     try (ServerPair pair = ServerPair.start()) {
       LockStep servers = new LockStep(pair, "fragments");
       for (int i = 0; i < REVISIONS; i++) {
         servers.exchange(new Command.Txn(largeTxn(i)));
       }
-      servers.settle();
+      servers.syncWatches();
       servers.exchange(new Command.WatchReopen(0));
 
       servers.exchange(watchFromStart(1, true));
       servers.exchange(watchFromStart(2, false));
-      servers.settle();
+      servers.syncWatches();
 
-      for (Peer peer : new Peer[] {pair.reference(), pair.subject()}) {
-        WatchStream stream = peer.watches().stream(0).orElseThrow();
-        assertThat(stream.watcher(1).fragments()).as("%s", peer.program()).isPositive();
-        assertThat(stream.watcher(2).fragments()).as("%s", peer.program()).isZero();
+      for (ServerDriver serverDriver : new ServerDriver[] {pair.reference(), pair.subject()}) {
+        WatchStream stream = serverDriver.watches().stream(0).orElseThrow();
+        assertThat(stream.watcher(1).fragments()).as("%s", serverDriver.program()).isPositive();
+        assertThat(stream.watcher(2).fragments()).as("%s", serverDriver.program()).isZero();
       }
     }
   }

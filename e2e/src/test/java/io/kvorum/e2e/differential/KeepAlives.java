@@ -10,35 +10,35 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// A script's keep-alive stream. Responses arrive in request order (spec/api.md §3.4).
 final class KeepAlives implements StreamObserver<LeaseKeepAliveResponse> {
-  private final Queue<CompletableFuture<Answer>> waiting = new ConcurrentLinkedQueue<>();
+  private final Queue<CompletableFuture<RpcResult>> pending = new ConcurrentLinkedQueue<>();
   private final StreamObserver<LeaseKeepAliveRequest> requests;
 
   KeepAlives(LeaseGrpc.LeaseStub leases) {
     requests = leases.leaseKeepAlive(this);
   }
 
-  CompletableFuture<Answer> send(LeaseKeepAliveRequest request) {
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
-    waiting.add(answer);
+  CompletableFuture<RpcResult> send(LeaseKeepAliveRequest request) {
+    CompletableFuture<RpcResult> response = new CompletableFuture<>();
+    pending.add(response);
     requests.onNext(request);
-    return answer;
+    return response;
   }
 
-  private void complete(Answer answer) {
-    CompletableFuture<Answer> next = waiting.poll();
+  private void complete(RpcResult rpcResult) {
+    CompletableFuture<RpcResult> next = pending.poll();
     if (next != null) {
-      next.complete(answer);
+      next.complete(rpcResult);
     }
   }
 
   @Override
   public void onNext(LeaseKeepAliveResponse response) {
-    complete(new Answer.Replied(response));
+    complete(new RpcResult.Success(response));
   }
 
   @Override
   public void onError(Throwable cause) {
-    complete(Answer.failed(cause));
+    complete(RpcResult.failed(cause));
   }
 
   @Override

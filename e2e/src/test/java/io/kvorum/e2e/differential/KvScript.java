@@ -13,63 +13,61 @@ import java.util.List;
 final class KvScript {
   private static final int UNKNOWN_ENUM_NUMBER = 9;
 
-  private final Dice dice;
+  private final Rng rng;
   private final ScriptState state;
   private final LeaseScript leases;
 
-  KvScript(Dice dice, ScriptState state, LeaseScript leases) {
-    this.dice = dice;
+  KvScript(Rng rng, ScriptState state, LeaseScript leases) {
+    this.rng = rng;
     this.state = state;
     this.leases = leases;
   }
 
   ByteString key() {
-    return dice.oneIn(150) ? ByteString.EMPTY : dice.oneOf(Keys.ALL);
+    return rng.oneIn(150) ? ByteString.EMPTY : rng.oneOf(Keys.ALL);
   }
 
   /// Picks a range end for `key`: a single key, open-ended, a prefix, any other key, or an empty
   /// range.
   ByteString rangeEnd(ByteString key) {
-    return switch (dice.below(10)) {
+    return switch (rng.below(10)) {
       case 0, 1, 2 -> ByteString.EMPTY;
       case 3, 4 -> Keys.ZERO;
       case 5 -> Keys.prefixEnd(key);
       case 6 -> key;
-      default -> dice.oneOf(Keys.ALL);
+      default -> rng.oneOf(Keys.ALL);
     };
   }
 
   ByteString value() {
-    return dice.oneIn(3)
-        ? ByteString.copyFromUtf8("v" + dice.below(1000))
-        : dice.oneOf(Keys.VALUES);
+    return rng.oneIn(3) ? ByteString.copyFromUtf8("v" + rng.below(1000)) : rng.oneOf(Keys.VALUES);
   }
 
   /// Picks a revision, usually near the current or the compacted one.
   long revision() {
-    return switch (dice.below(12)) {
-      case 0, 1, 2 -> state.head() - dice.below(12);
-      case 3 -> state.head() + 1 + dice.below(3);
-      case 4, 5 -> state.compacted() - 1 + dice.below(4);
-      case 6 -> -dice.between(1, 4);
-      case 7 -> dice.oneIn(4) ? Long.MAX_VALUE : state.head();
-      case 8 -> dice.oneIn(4) ? Long.MIN_VALUE : state.head() - 1;
-      default -> dice.between(0, state.head() + 1);
+    return switch (rng.below(12)) {
+      case 0, 1, 2 -> state.currentRevision() - rng.below(12);
+      case 3 -> state.currentRevision() + 1 + rng.below(3);
+      case 4, 5 -> state.compacted() - 1 + rng.below(4);
+      case 6 -> -rng.between(1, 4);
+      case 7 -> rng.oneIn(4) ? Long.MAX_VALUE : state.currentRevision();
+      case 8 -> rng.oneIn(4) ? Long.MIN_VALUE : state.currentRevision() - 1;
+      default -> rng.between(0, state.currentRevision() + 1);
     };
   }
 
   RangeRequest range() {
     RangeRequest.Builder range = plainRange();
-    if (dice.oneIn(3)) {
-      SortOrder order = dice.oneOf(List.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND));
-      range.setSortOrder(order).setSortTargetValue(dice.below(SortTarget.VALUE_VALUE + 1));
+    if (rng.oneIn(3)) {
+      SortOrder order = rng.oneOf(List.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND));
+      range.setSortOrder(order).setSortTargetValue(rng.below(SortTarget.VALUE_VALUE + 1));
     }
-    if (dice.oneIn(150)) {
+    if (rng.oneIn(150)) {
       range.setSortTargetValue(UNKNOWN_ENUM_NUMBER);
-    } else if (dice.oneIn(150)) {
+    } else if (rng.oneIn(150)) {
       range.setSortOrderValue(UNKNOWN_ENUM_NUMBER);
     }
-    if (dice.oneIn(4)) {
+    if (rng.oneIn(4)) {
       addFilters(range);
     }
     return range.build();
@@ -78,7 +76,7 @@ final class KvScript {
   /// Generates a key-ordered range without filters, as RangeStream requires.
   RangeRequest streamedRange() {
     RangeRequest.Builder range = plainRange();
-    if (dice.oneIn(4)) {
+    if (rng.oneIn(4)) {
       range.setSortOrder(SortOrder.ASCEND);
     }
     return range.build();
@@ -87,35 +85,32 @@ final class KvScript {
   private RangeRequest.Builder plainRange() {
     ByteString key = key();
     RangeRequest.Builder range = RangeRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd(key));
-    if (dice.oneIn(3)) {
-      range.setLimit(dice.oneIn(8) ? -dice.between(1, 5) : dice.below(8));
+    if (rng.oneIn(3)) {
+      range.setLimit(rng.oneIn(8) ? -rng.between(1, 5) : rng.below(8));
     }
-    if (dice.oneIn(3)) {
+    if (rng.oneIn(3)) {
       range.setRevision(revision());
     }
-    return range
-        .setSerializable(dice.oneIn(3))
-        .setKeysOnly(dice.oneIn(6))
-        .setCountOnly(dice.oneIn(8));
+    return range.setSerializable(rng.oneIn(3)).setKeysOnly(rng.oneIn(6)).setCountOnly(rng.oneIn(8));
   }
 
   private void addFilters(RangeRequest.Builder range) {
-    if (dice.oneIn(2)) {
+    if (rng.oneIn(2)) {
       range.setMinModRevision(filter());
     }
-    if (dice.oneIn(3)) {
+    if (rng.oneIn(3)) {
       range.setMaxModRevision(filter());
     }
-    if (dice.oneIn(3)) {
+    if (rng.oneIn(3)) {
       range.setMinCreateRevision(filter());
     }
-    if (dice.oneIn(3)) {
+    if (rng.oneIn(3)) {
       range.setMaxCreateRevision(filter());
     }
   }
 
   private long filter() {
-    return dice.oneIn(8) ? -dice.between(1, 4) : state.head() - dice.below(25);
+    return rng.oneIn(8) ? -rng.between(1, 4) : state.currentRevision() - rng.below(25);
   }
 
   PutRequest put() {
@@ -123,14 +118,14 @@ final class KvScript {
   }
 
   PutRequest put(ByteString key) {
-    PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setPrevKv(dice.oneIn(3));
-    boolean ignoreValue = dice.oneIn(12);
-    boolean ignoreLease = dice.oneIn(12);
-    if (!ignoreValue || dice.oneIn(8)) {
+    PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setPrevKv(rng.oneIn(3));
+    boolean ignoreValue = rng.oneIn(12);
+    boolean ignoreLease = rng.oneIn(12);
+    if (!ignoreValue || rng.oneIn(8)) {
       put.setValue(value());
     }
-    if (dice.oneIn(4) && (!ignoreLease || dice.oneIn(4))) {
-      put.setLease(leases.attached());
+    if (rng.oneIn(4) && (!ignoreLease || rng.oneIn(4))) {
+      put.setLease(leases.leaseToAttach());
     }
     return put.setIgnoreValue(ignoreValue).setIgnoreLease(ignoreLease).build();
   }
@@ -140,29 +135,29 @@ final class KvScript {
     return DeleteRangeRequest.newBuilder()
         .setKey(key)
         .setRangeEnd(rangeEnd(key))
-        .setPrevKv(dice.oneIn(2))
+        .setPrevKv(rng.oneIn(2))
         .build();
   }
 
   CompactionRequest compaction() {
     long revision =
-        switch (dice.below(8)) {
+        switch (rng.below(8)) {
           case 0 -> state.compacted();
-          case 1 -> state.head() + 1 + dice.below(3);
-          case 2 -> -dice.between(1, 4);
+          case 1 -> state.currentRevision() + 1 + rng.below(3);
+          case 2 -> -rng.between(1, 4);
           case 3 -> 0;
-          case 4 -> state.head();
-          default -> state.head() - dice.below(60);
+          case 4 -> state.currentRevision();
+          default -> state.currentRevision() - rng.below(60);
         };
-    return CompactionRequest.newBuilder().setRevision(revision).setPhysical(dice.oneIn(3)).build();
+    return CompactionRequest.newBuilder().setRevision(revision).setPhysical(rng.oneIn(3)).build();
   }
 
   /// Generates a put whose value is too large for the log, or even for the transport (spec/api.md
   /// §4.2).
   PutRequest tooLarge() {
     return PutRequest.newBuilder()
-        .setKey(dice.oneOf(Keys.ALL))
-        .setValue(ByteString.copyFrom(new byte[dice.oneIn(2) ? 1_600_000 : 2_200_000]))
+        .setKey(rng.oneOf(Keys.ALL))
+        .setValue(ByteString.copyFrom(new byte[rng.oneIn(2) ? 1_600_000 : 2_200_000]))
         .build();
   }
 }

@@ -17,7 +17,7 @@ final class LeaseAliases {
   private final Map<Long, Long> aliasByReal = new ConcurrentHashMap<>();
 
   /// Assigns the next alias to a server-assigned lease ID.
-  void name(long realId) {
+  void register(long realId) {
     long alias = FIRST + realByAlias.size();
     realByAlias.put(alias, realId);
     aliasByReal.put(realId, alias);

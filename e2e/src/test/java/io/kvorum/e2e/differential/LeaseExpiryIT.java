@@ -24,20 +24,20 @@ class LeaseExpiryIT {
   private static final long LONGER_SECONDS = 4;
 
   @BeforeEach
-  void needsEtcd() {
+  void requireEtcd() {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   @ParameterizedTest
   @EnumSource
-  void twoLeases_runOut_deleteTheirKeysAsInEtcd(LeaseScript.Ids ids) throws Exception {
+  void twoLeases_expire_deleteTheirKeysAsInEtcd(LeaseScript.Ids ids) throws Exception {
     try (ServerPair pair = ServerPair.startWithShortLeases()) {
       LockStep servers = new LockStep(pair, "lease expiry, ids " + ids);
-      boolean chosenByServer = ids == LeaseScript.Ids.BY_SERVER;
-      long shorter = chosenByServer ? LeaseAliases.FIRST : -7;
-      long longer = chosenByServer ? LeaseAliases.FIRST + 1 : 8;
-      grant(servers, chosenByServer ? 0 : longer, chosenByServer ? SHORT_SECONDS : LONGER_SECONDS);
-      grant(servers, chosenByServer ? 0 : shorter, chosenByServer ? LONGER_SECONDS : SHORT_SECONDS);
+      boolean serverAssigned = ids == LeaseScript.Ids.BY_SERVER;
+      long shorter = serverAssigned ? LeaseAliases.FIRST : -7;
+      long longer = serverAssigned ? LeaseAliases.FIRST + 1 : 8;
+      grant(servers, serverAssigned ? 0 : longer, serverAssigned ? SHORT_SECONDS : LONGER_SECONDS);
+      grant(servers, serverAssigned ? 0 : shorter, serverAssigned ? LONGER_SECONDS : SHORT_SECONDS);
       put(servers, "b", shorter);
       put(servers, "a", shorter);
       put(servers, "moved", shorter);
@@ -45,7 +45,7 @@ class LeaseExpiryIT {
       put(servers, "detached", longer);
       long lastPut = put(servers, "detached", 0);
 
-      servers.settleAt(lastPut + 2); // one revision for each lease
+      servers.syncWatchesAt(lastPut + 2); // one revision for each lease
 
       for (long lease : new long[] {shorter, longer}) {
         servers.exchange(
@@ -72,7 +72,7 @@ class LeaseExpiryIT {
   }
 
   private static long put(LockStep servers, String key, long lease) throws Exception {
-    Answer answer =
+    RpcResult rpcResult =
         servers
             .exchange(
                 new Command.Put(
@@ -81,6 +81,6 @@ class LeaseExpiryIT {
                         .setLease(lease)
                         .build()))
             .orElseThrow();
-    return ((PutResponse) ((Answer.Replied) answer).message()).getHeader().getRevision();
+    return ((PutResponse) ((RpcResult.Success) rpcResult).message()).getHeader().getRevision();
   }
 }

@@ -24,12 +24,12 @@ final class LeaseScript {
   private static final List<Long> LONG_TTLS = List.of(600L, 3_600L, 86_400L, 9_000_000_000L);
   private static final List<Long> TTLS_BELOW_MINIMUM = List.of(0L, 1L, -1L, Long.MIN_VALUE);
 
-  private final Dice dice;
+  private final Rng rng;
   private final ScriptState state;
   private final Ids ids;
 
-  LeaseScript(Dice dice, ScriptState state, Ids ids) {
-    this.dice = dice;
+  LeaseScript(Rng rng, ScriptState state, Ids ids) {
+    this.rng = rng;
     this.state = state;
     this.ids = ids;
   }
@@ -39,22 +39,22 @@ final class LeaseScript {
   }
 
   /// Picks the lease to attach a key to, usually an existing one.
-  long attached() {
+  long leaseToAttach() {
     List<Long> existing = state.leases();
-    return existing.isEmpty() || dice.oneIn(12) ? anyId() : dice.oneOf(existing);
+    return existing.isEmpty() || rng.oneIn(12) ? anyId() : rng.oneOf(existing);
   }
 
   private long anyId() {
     List<Long> existing = state.leases();
-    if (!existing.isEmpty() && dice.oneIn(2)) {
-      return dice.oneOf(existing);
+    if (!existing.isEmpty() && rng.oneIn(2)) {
+      return rng.oneOf(existing);
     }
-    return ids == Ids.BY_SERVER || dice.oneIn(4) ? NEVER_GRANTED : dice.oneOf(CHOSEN_IDS);
+    return ids == Ids.BY_SERVER || rng.oneIn(4) ? NEVER_GRANTED : rng.oneOf(CHOSEN_IDS);
   }
 
   /// Generates one or more lease commands.
   List<Command> next() {
-    return switch (dice.below(10)) {
+    return switch (rng.below(10)) {
       case 0, 1 -> List.of(grant());
       case 2, 3 -> shortLived();
       case 4 -> List.of(revoke(anyId()));
@@ -66,15 +66,15 @@ final class LeaseScript {
 
   private Command grant() {
     if (ids == Ids.BY_SERVER && state.leases().size() > 8) {
-      return revoke(dice.oneOf(state.leases()));
+      return revoke(rng.oneOf(state.leases()));
     }
-    return grant(dice.oneIn(12) ? TOO_LONG_SECONDS : dice.oneOf(LONG_TTLS));
+    return grant(rng.oneIn(12) ? TOO_LONG_SECONDS : rng.oneOf(LONG_TTLS));
   }
 
   private Command grant(long ttlSeconds) {
     return new Command.LeaseGrant(
         LeaseGrantRequest.newBuilder()
-            .setID(ids == Ids.BY_SERVER ? 0 : dice.oneOf(CHOSEN_IDS))
+            .setID(ids == Ids.BY_SERVER ? 0 : rng.oneOf(CHOSEN_IDS))
             .setTTL(ttlSeconds)
             .build());
   }
@@ -85,7 +85,7 @@ final class LeaseScript {
     if (ids == Ids.BY_SERVER) {
       return List.of(grant());
     }
-    Command grant = grant(dice.oneOf(TTLS_BELOW_MINIMUM));
+    Command grant = grant(rng.oneOf(TTLS_BELOW_MINIMUM));
     long id = ((Command.LeaseGrant) grant).request().getID();
     return List.of(grant, timeToLive(id), keepAlive(id), revoke(id));
   }
@@ -100,6 +100,6 @@ final class LeaseScript {
 
   private Command timeToLive(long id) {
     return new Command.LeaseTimeToLive(
-        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(dice.oneIn(2)).build());
+        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(rng.oneIn(2)).build());
   }
 }

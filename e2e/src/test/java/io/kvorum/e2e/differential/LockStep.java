@@ -19,16 +19,16 @@ import java.util.function.UnaryOperator;
 /// Sends each command to two servers and compares their results and watch events. All methods throw
 /// on the first difference.
 final class LockStep {
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(60);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
   private static final int TAIL_LINES = 24;
 
-  private final Peer reference;
-  private final Peer subject;
+  private final ServerDriver reference;
+  private final ServerDriver subject;
   private final String origin;
   private final Deque<String> tail = new ArrayDeque<>();
-  private final Tally tally = new Tally();
+  private final OutcomeCounts outcomeCounts = new OutcomeCounts();
   private int requests;
-  private boolean lateWatchers;
+  private boolean hasUnsyncedWatchers;
 
   /// Creates the comparison.
   ///
@@ -44,82 +44,85 @@ final class LockStep {
     return requests;
   }
 
-  Tally tally() {
-    return tally;
+  OutcomeCounts tally() {
+    return outcomeCounts;
   }
 
   /// Sends a command to both servers, unless an expected difference applies. Returns the
   /// reference's result, if the command was sent to it.
-  Optional<Answer> exchange(Command command) throws InterruptedException {
+  Optional<RpcResult> exchange(Command command) throws InterruptedException {
     Optional<ExpectedDifferences.Row> row = ExpectedDifferences.find(command, reference.program());
     if (row.isEmpty()) {
-      return Optional.of(askBoth(command, UnaryOperator.identity()));
+      return Optional.of(sendToBoth(command, UnaryOperator.identity()));
     }
     return switch (row.get().handling()) {
-      case ExpectedDifferences.Reduced(var reduction) -> Optional.of(askBoth(command, reduction));
+      case ExpectedDifferences.Reduced(var reduction) ->
+          Optional.of(sendToBoth(command, reduction));
       case ExpectedDifferences.KvorumOnly kvorumOnly -> {
-        if (subject.program() == Program.KVORUM) {
-          askKvorum(command, kvorumOnly);
+        if (subject.program() == Implementation.KVORUM) {
+          sendToKvorum(command, kvorumOnly);
         }
         yield Optional.empty();
       }
     };
   }
 
-  private Answer askBoth(Command command, UnaryOperator<Answer> reduction)
+  private RpcResult sendToBoth(Command command, UnaryOperator<RpcResult> reduction)
       throws InterruptedException {
-    remember(command.line());
+    appendToTail(command.line());
     requests++;
-    lateWatchers |=
+    hasUnsyncedWatchers |=
         command instanceof Command.WatchCreate create && create.request().getStartRevision() > 0;
-    CompletableFuture<Answer> left = reference.send(command);
-    CompletableFuture<Answer> right = subject.send(command);
-    Answer expected = reduction.apply(await(left));
-    Answer actual = reduction.apply(await(right));
-    remember("  " + expected.line());
-    Optional<String> difference = Comparison.ofAnswers(command, expected, actual);
+    CompletableFuture<RpcResult> left = reference.send(command);
+    CompletableFuture<RpcResult> right = subject.send(command);
+    RpcResult expected = reduction.apply(await(left));
+    RpcResult actual = reduction.apply(await(right));
+    appendToTail("  " + expected.line());
+    Optional<String> difference = Comparison.ofResults(command, expected, actual);
     if (difference.isPresent()) {
       throw failure("the answers differ", difference.get());
     }
-    tally.count(command, expected);
+    outcomeCounts.count(command, expected);
     return expected;
   }
 
-  private void askKvorum(Command command, ExpectedDifferences.KvorumOnly kvorumOnly)
+  private void sendToKvorum(Command command, ExpectedDifferences.KvorumOnly kvorumOnly)
       throws InterruptedException {
-    remember(command.line() + "   (only to " + subject.program() + ")");
+    appendToTail(command.line() + "   (only to " + subject.program() + ")");
     requests++;
-    Answer answer = await(subject.send(command));
-    if (!kvorumOnly.isExpected().test(answer)) {
+    RpcResult rpcResult = await(subject.send(command));
+    if (!kvorumOnly.isExpected().test(rpcResult)) {
       throw failure(
           "not the answer that the API asks for",
-          "expected " + kvorumOnly.expectation() + ", got " + answer.line());
+          "expected " + kvorumOnly.expectation() + ", got " + rpcResult.line());
     }
   }
 
-  private static Answer await(CompletableFuture<Answer> answer) throws InterruptedException {
+  private static RpcResult await(CompletableFuture<RpcResult> response)
+      throws InterruptedException {
     try {
-      return answer.get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+      return response.get(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
-      return Answer.failed(e);
+      return RpcResult.failed(e);
     } catch (TimeoutException e) {
-      return new Answer.Failed(Status.Code.DEADLINE_EXCEEDED, "no answer within " + ANSWER_LIMIT);
+      return new RpcResult.Failed(
+          Status.Code.DEADLINE_EXCEEDED, "no answer within " + RESPONSE_TIMEOUT);
     }
   }
 
   /// Writes a marker, waits for all events up to it, and compares them.
-  void settle() throws InterruptedException {
+  void syncWatches() throws InterruptedException {
     PutRequest marker = PutRequest.newBuilder().setKey(Keys.MARKER).build();
-    Answer answer = askBoth(new Command.Put(marker), UnaryOperator.identity());
-    if (!(answer instanceof Answer.Replied(PutResponse put))) {
-      throw failure("the marker was refused", answer.line());
+    RpcResult rpcResult = sendToBoth(new Command.Put(marker), UnaryOperator.identity());
+    if (!(rpcResult instanceof RpcResult.Success(PutResponse put))) {
+      throw failure("the marker was refused", rpcResult.line());
     }
     long revision = put.getHeader().getRevision();
-    if (lateWatchers) {
-      lateWatchers = false;
+    if (hasUnsyncedWatchers) {
+      hasUnsyncedWatchers = false;
       probe(revision);
     }
-    settleAt(revision);
+    syncWatchesAt(revision);
   }
 
   /// Ensures that all unsynced watchers have caught up, including those with no events. etcd syncs
@@ -131,23 +134,25 @@ final class LockStep {
             .setKey(Keys.MARKER)
             .setStartRevision(markerRevision)
             .build();
-    for (Peer peer : List.of(reference, subject)) {
-      var _ = peer.send(new Command.WatchReopen(WatchLog.PROBE_SLOT));
-      Answer _ = await(peer.send(new Command.WatchCreate(WatchLog.PROBE_SLOT, marker, -1)));
+    for (ServerDriver serverDriver : List.of(reference, subject)) {
+      var _ = serverDriver.send(new Command.WatchReopen(WatchLog.PROBE_SLOT));
+      RpcResult _ =
+          await(serverDriver.send(new Command.WatchCreate(WatchLog.PROBE_SLOT, marker, -1)));
     }
   }
 
   /// Waits until both stores reach the revision and all events up to it have arrived, then compares
   /// the events.
-  void settleAt(long revision) throws InterruptedException {
-    for (Peer peer : List.of(reference, subject)) {
-      Optional<String> missing = peer.watches().settle(revision);
+  void syncWatchesAt(long revision) throws InterruptedException {
+    for (ServerDriver serverDriver : List.of(reference, subject)) {
+      Optional<String> missing = serverDriver.watches().awaitCaughtUp(revision);
       if (missing.isPresent()) {
-        throw failure("events of " + peer.program(), missing.get());
+        throw failure("events of " + serverDriver.program(), missing.get());
       }
-      List<String> breaches = peer.watches().breaches();
-      if (!breaches.isEmpty()) {
-        throw failure("watch rules broken by " + peer.program(), String.join("\n", breaches));
+      List<String> violations = serverDriver.watches().violations();
+      if (!violations.isEmpty()) {
+        throw failure(
+            "watch rules broken by " + serverDriver.program(), String.join("\n", violations));
       }
     }
     Optional<String> difference =
@@ -155,23 +160,23 @@ final class LockStep {
     if (difference.isPresent()) {
       throw failure("the events differ", difference.get());
     }
-    var expected = reference.watches().endings();
-    var actual = subject.watches().endings();
+    var expected = reference.watches().cancellations();
+    var actual = subject.watches().cancellations();
     if (!expected.equals(actual)) {
       throw failure("compacted watchers end differently", expected + "\n  !=  " + actual);
     }
   }
 
-  private void remember(String line) {
+  private void appendToTail(String line) {
     tail.addLast(line);
     if (tail.size() > TAIL_LINES) {
       tail.removeFirst();
     }
   }
 
-  private AssertionError failure(String what, String details) {
+  private AssertionError failure(String summary, String details) {
     List<String> lines = new ArrayList<>();
-    lines.add(what + " (" + reference.program() + ", " + subject.program() + "):");
+    lines.add(summary + " (" + reference.program() + ", " + subject.program() + "):");
     lines.add(details);
     lines.add("after " + requests + " requests of " + origin + "; the last ones were");
     lines.addAll(tail);

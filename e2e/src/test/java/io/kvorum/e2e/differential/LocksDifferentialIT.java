@@ -46,19 +46,19 @@ import org.junit.jupiter.api.Test;
 /// Makes the same `Lock` and `Election` calls on etcd and Kvorum and compares all responses
 /// (spec/api.md §3.8).
 class LocksDifferentialIT {
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
   private static final long UNKNOWN_LEASE = 99;
 
   /// The script's leases. etcd formats negative IDs in a special way.
   private static final long[] LEASES = {1, 2, 3, 4, -31};
 
   @BeforeEach
-  void needsEtcd() {
+  void requireEtcd() {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
   }
 
   @Test
-  void locks_takenAwaitedAndLost_areThoseOfEtcd() throws Exception {
+  void locks_acquiredAwaitedAndLost_matchEtcd() throws Exception {
     try (ServerPair pair = ServerPair.start()) {
       List<String> expected = locks(new Server(pair.reference().channel()));
 
@@ -68,19 +68,19 @@ class LocksDifferentialIT {
   }
 
   private static List<String> locks(Server server) throws Exception {
-    server.say(() -> server.lock("a", 1));
-    server.say(() -> server.lock("a", UNKNOWN_LEASE));
-    server.say(() -> server.lock("", 1));
-    server.say(() -> server.lock("b", -31));
-    server.say(() -> server.unlock("missing"));
-    server.say(() -> server.unlock(""));
+    server.recordCall(() -> server.lock("a", 1));
+    server.recordCall(() -> server.lock("a", UNKNOWN_LEASE));
+    server.recordCall(() -> server.lock("", 1));
+    server.recordCall(() -> server.lock("b", -31));
+    server.recordCall(() -> server.unlock("missing"));
+    server.recordCall(() -> server.unlock(""));
 
     CompletableFuture<String> second = server.later(() -> server.lock("a", 2));
     server.awaitKeys("a", 2);
     CompletableFuture<String> third = server.later(() -> server.lock("a", 3));
     server.awaitKeys("a", 3);
-    server.say(() -> server.unlock("a/1"));
-    server.said(second);
+    server.recordCall(() -> server.unlock("a/1"));
+    server.recorded(second);
 
     Context.CancellableContext given = Context.current().withCancellation();
     Thread.startVirtualThread(
@@ -93,18 +93,18 @@ class LocksDifferentialIT {
     server.awaitKeys("a", 2);
 
     server.revoke(3);
-    server.say(() -> server.unlock("a/2"));
-    server.said(third);
+    server.recordCall(() -> server.unlock("a/2"));
+    server.recorded(third);
     server.awaitKeys("a", 0);
-    return server.said;
+    return server.recorded;
   }
 
   /// Kvorum rewrites the key in this case, so the revisions differ (decision 30).
   @Test
-  void calls_repeatedWithTheSameLease_returnTheSameKeysAsEtcd() throws Exception {
+  void calls_retriedWithSameLease_returnSameKeysAsEtcd() throws Exception {
     try (ServerPair pair = ServerPair.start()) {
-      for (Peer peer : List.of(pair.reference(), pair.subject())) {
-        Server server = new Server(peer.channel());
+      for (ServerDriver serverDriver : List.of(pair.reference(), pair.subject())) {
+        Server server = new Server(serverDriver.channel());
         ByteString held = ((LockResponse) server.lock("a", 1)).getKey();
         LeaderKey won = server.campaign(1, "one").getLeader();
 
@@ -118,15 +118,15 @@ class LocksDifferentialIT {
 
   /// A request without a lease gets a new one.
   @Test
-  void locksWithoutALease_taken_getOneOfTheSameLength() throws Exception {
+  void lockWithoutLease_acquired_getsLeaseWithSameTtl() throws Exception {
     try (ServerPair pair = ServerPair.start()) {
-      for (Peer peer : List.of(pair.reference(), pair.subject())) {
+      for (ServerDriver serverDriver : List.of(pair.reference(), pair.subject())) {
         LockResponse held =
-            LockGrpc.newBlockingStub(peer.channel()).lock(LockRequest.getDefaultInstance());
+            LockGrpc.newBlockingStub(serverDriver.channel()).lock(LockRequest.getDefaultInstance());
         long lease = Long.parseLong(held.getKey().toStringUtf8().substring(1), 16);
 
         assertThat(
-                LeaseGrpc.newBlockingStub(peer.channel())
+                LeaseGrpc.newBlockingStub(serverDriver.channel())
                     .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
                     .getGrantedTTL())
             .isEqualTo(60);
@@ -135,7 +135,7 @@ class LocksDifferentialIT {
   }
 
   @Test
-  void elections_wonObservedAndLeft_areThoseOfEtcd() throws Exception {
+  void elections_wonObservedAndResigned_matchEtcd() throws Exception {
     try (ServerPair pair = ServerPair.start()) {
       List<String> expected = elections(new Server(pair.reference().channel()));
 
@@ -146,31 +146,32 @@ class LocksDifferentialIT {
   }
 
   private static List<String> elections(Server server) throws Exception {
-    server.say(server::leader);
-    server.say(() -> server.campaign(UNKNOWN_LEASE, "x"));
+    server.recordCall(server::leader);
+    server.recordCall(() -> server.campaign(UNKNOWN_LEASE, "x"));
     BlockingQueue<String> observed = server.observe();
     LeaderKey first = server.campaign(1, "one").getLeader();
-    server.heard(observed);
-    server.say(server::leader);
+    server.recordObserved(observed);
+    server.recordCall(server::leader);
     CompletableFuture<String> second = server.later(() -> server.campaign(2, "two"));
     server.awaitKeys("office", 2);
-    server.say(() -> server.proclaim(first, "still one"));
-    server.heard(observed);
-    server.say(() -> server.proclaim(first.toBuilder().setRev(1).build(), "wrong"));
-    server.say(() -> server.proclaim(first.toBuilder().clearKey().build(), "wrong"));
-    server.say(() -> server.proclaim(first.toBuilder().setLease(UNKNOWN_LEASE).build(), "wrong"));
-    server.say(() -> server.resign(first.toBuilder().setRev(1).build()));
-    server.say(() -> server.resign(first));
-    server.said(second);
-    server.heard(observed);
+    server.recordCall(() -> server.proclaim(first, "still one"));
+    server.recordObserved(observed);
+    server.recordCall(() -> server.proclaim(first.toBuilder().setRev(1).build(), "wrong"));
+    server.recordCall(() -> server.proclaim(first.toBuilder().clearKey().build(), "wrong"));
+    server.recordCall(
+        () -> server.proclaim(first.toBuilder().setLease(UNKNOWN_LEASE).build(), "wrong"));
+    server.recordCall(() -> server.resign(first.toBuilder().setRev(1).build()));
+    server.recordCall(() -> server.resign(first));
+    server.recorded(second);
+    server.recordObserved(observed);
     server.revoke(2);
-    server.say(server::leader);
-    server.say(() -> server.resign(first));
-    server.say(() -> server.campaign(3, "three"));
-    server.heard(observed);
-    server.say(() -> server.elections.proclaim(ProclaimRequest.getDefaultInstance()));
-    server.say(() -> server.elections.resign(ResignRequest.getDefaultInstance()));
-    return server.said;
+    server.recordCall(server::leader);
+    server.recordCall(() -> server.resign(first));
+    server.recordCall(() -> server.campaign(3, "three"));
+    server.recordObserved(observed);
+    server.recordCall(() -> server.elections.proclaim(ProclaimRequest.getDefaultInstance()));
+    server.recordCall(() -> server.elections.resign(ResignRequest.getDefaultInstance()));
+    return server.recorded;
   }
 
   /// One of the two servers and the transcript of its responses.
@@ -181,7 +182,7 @@ class LocksDifferentialIT {
     private final LockBlockingStub locks;
     private final ElectionBlockingStub elections;
     private final ServerIdentity identity;
-    private final List<String> said = new ArrayList<>();
+    private final List<String> recorded = new ArrayList<>();
 
     Server(Channel channel) {
       this.channel = channel;
@@ -244,16 +245,16 @@ class LocksDifferentialIT {
       }
     }
 
-    void say(Supplier<? extends Message> call) {
-      said.add(outcome(call));
+    void recordCall(Supplier<? extends Message> call) {
+      recorded.add(outcome(call));
     }
 
     CompletableFuture<String> later(Supplier<? extends Message> call) {
       return CompletableFuture.supplyAsync(() -> outcome(call), Thread::startVirtualThread);
     }
 
-    void said(CompletableFuture<String> outcome) throws Exception {
-      said.add(outcome.get(PATIENCE_SECONDS, TimeUnit.SECONDS));
+    void recorded(CompletableFuture<String> outcome) throws Exception {
+      recorded.add(outcome.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
     BlockingQueue<String> observe() {
@@ -280,8 +281,8 @@ class LocksDifferentialIT {
       return observed;
     }
 
-    void heard(BlockingQueue<String> observed) throws InterruptedException {
-      said.add("observed " + observed.poll(PATIENCE_SECONDS, TimeUnit.SECONDS));
+    void recordObserved(BlockingQueue<String> observed) throws InterruptedException {
+      recorded.add("observed " + observed.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
     /// Waits until the queue for a name has this many keys.
@@ -292,10 +293,10 @@ class LocksDifferentialIT {
               .setRangeEnd(bytes(name + "0"))
               .setCountOnly(true)
               .build();
-      long begunNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       while (kv.range(queue).getCount() != count) {
-        assertThat(System.nanoTime() - begunNanos)
-            .isLessThan(TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS));
+        assertThat(System.nanoTime() - startNanos)
+            .isLessThan(TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS));
         TimeUnit.MILLISECONDS.sleep(5);
       }
     }

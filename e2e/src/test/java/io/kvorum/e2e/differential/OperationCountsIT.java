@@ -26,7 +26,7 @@ class OperationCountsIT {
   /// Includes read-only transactions, which bypass the log. No key is overwritten or deleted,
   /// because etcd would also count the reads it makes for watchers.
   @Test
-  void readsAndWrites_alone_andInTransactions_areCountedAsInEtcd() throws Exception {
+  void readsAndWrites_standaloneAndInTxns_areCountedAsInEtcd() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     try (ServerPair pair = ServerPair.start()) {
       LockStep servers = new LockStep(pair, "operations that are counted");

@@ -12,19 +12,19 @@ import java.util.Optional;
 /// Guarded by the lock of its [WatchLog].
 final class RecordedWatcher {
   /// `--max-request-bytes` plus 512 KiB (spec/api.md §3.3 Fragment).
-  private static final int LARGEST_FRAGMENT_BYTES = 2 << 20;
+  private static final int MAX_FRAGMENT_BYTES = 2 << 20;
 
   private final Command.WatchCreate command;
   private final WatchedRange range;
   private final List<Event> events = new ArrayList<>();
-  private final List<String> breaches = new ArrayList<>();
-  private Optional<WatchResponse> ended = Optional.empty();
+  private final List<String> violations = new ArrayList<>();
+  private Optional<WatchResponse> canceled = Optional.empty();
   private long lastRevision;
   private boolean inFragments;
   private int fragments;
 
   private int expectedEvents;
-  private int ledgerPosition;
+  private int baselinePosition;
   private int comparedEvents;
 
   RecordedWatcher(Command.WatchCreate command, WatchResponse created) {
@@ -40,13 +40,13 @@ final class RecordedWatcher {
     return events;
   }
 
-  List<String> breaches() {
-    return breaches;
+  List<String> violations() {
+    return violations;
   }
 
   /// Returns the response that canceled the watcher because its start revision was compacted.
-  Optional<WatchResponse> ended() {
-    return ended;
+  Optional<WatchResponse> canceled() {
+    return canceled;
   }
 
   /// Returns the number of non-final fragments.
@@ -57,19 +57,19 @@ final class RecordedWatcher {
   /// Records a response with events.
   void events(WatchResponse response) {
     if (response.getEventsCount() == 0) {
-      breaches.add("response without events: " + response);
+      violations.add("response without events: " + response);
     }
     long before = lastRevision;
     for (Event event : response.getEventsList()) {
       long revision = event.getKv().getModRevision();
       if (revision < lastRevision) {
-        breaches.add("revision " + revision + " after " + lastRevision);
+        violations.add("revision " + revision + " after " + lastRevision);
       }
       if (event.hasPrevKv() && !command.request().getPrevKv()) {
-        breaches.add("a previous pair that was not asked for at revision " + revision);
+        violations.add("a previous pair that was not asked for at revision " + revision);
       }
       lastRevision = revision;
-      if (!isOfCompactedStart(event)) {
+      if (!isAtCompactedRevision(event)) {
         events.add(event);
       }
     }
@@ -77,21 +77,21 @@ final class RecordedWatcher {
         && before != 0
         && response.getEventsCount() > 0
         && response.getEvents(0).getKv().getModRevision() == before) {
-      breaches.add("revision " + before + " split over responses");
+      violations.add("revision " + before + " split over responses");
     }
     if (response.getHeader().getRevision() < lastRevision) {
-      breaches.add("header older than the events of revision " + lastRevision);
+      violations.add("header older than the events of revision " + lastRevision);
     }
     if (response.getFragment() && !command.request().getFragment()) {
-      breaches.add("a fragment that was not asked for");
+      violations.add("a fragment that was not asked for");
     }
     if (response.getFragment()) {
       fragments++;
     }
     if (command.request().getFragment()
         && response.getEventsCount() > 1
-        && response.getSerializedSize() >= LARGEST_FRAGMENT_BYTES) {
-      breaches.add("a fragment of " + response.getSerializedSize() + " bytes");
+        && response.getSerializedSize() >= MAX_FRAGMENT_BYTES) {
+      violations.add("a fragment of " + response.getSerializedSize() + " bytes");
     }
     inFragments = response.getFragment();
   }
@@ -99,34 +99,34 @@ final class RecordedWatcher {
   /// Returns whether the event is at the compacted revision itself. Such events are available only
   /// until the server physically deletes that history, which can happen any time after the
   /// compaction, so neither server has to send them to a later watcher.
-  private boolean isOfCompactedStart(Event event) {
+  private boolean isAtCompactedRevision(Event event) {
     return event.getKv().getModRevision() == command.compactedRevision();
   }
 
-  void ended(WatchResponse response) {
-    if (ended.isPresent()) {
-      breaches.add("ended twice: " + response);
+  void canceled(WatchResponse response) {
+    if (canceled.isPresent()) {
+      violations.add("ended twice: " + response);
     }
-    ended = Optional.of(response);
+    canceled = Optional.of(response);
   }
 
-  boolean mustEnd() {
+  boolean expectsCancel() {
     long start = command.request().getStartRevision();
     return start > 0 && start < command.compactedRevision();
   }
 
   /// Scans the new baseline events and counts those this watcher must receive.
-  void expectFrom(List<Event> ledger) {
-    while (ledgerPosition < ledger.size()) {
-      Event event = ledger.get(ledgerPosition++);
-      if (!mustEnd() && range.covers(event) && !isOfCompactedStart(event)) {
+  void expectFrom(List<Event> baseline) {
+    while (baselinePosition < baseline.size()) {
+      Event event = baseline.get(baselinePosition++);
+      if (!expectsCancel() && range.covers(event) && !isAtCompactedRevision(event)) {
         expectedEvents++;
       }
     }
   }
 
-  boolean isSettled() {
-    return events.size() >= expectedEvents && (!mustEnd() || ended.isPresent());
+  boolean isCaughtUp() {
+    return events.size() >= expectedEvents && (!expectsCancel() || canceled.isPresent());
   }
 
   String progress() {
@@ -134,8 +134,8 @@ final class RecordedWatcher {
         + " of "
         + expectedEvents
         + " events"
-        + (mustEnd() ? ", must end as compacted" : "")
-        + (ended.isPresent() ? ", ended" : "")
+        + (expectsCancel() ? ", must end as compacted" : "")
+        + (canceled.isPresent() ? ", ended" : "")
         + ": "
         + command.line();
   }

@@ -17,58 +17,58 @@ class RecordedWatcherTest {
   private final RecordedWatcher watcher = watcher(WatchCreateRequest.newBuilder());
 
   @Test
-  void revision_splitOverTwoResponses_isABreach() {
+  void revision_splitAcrossResponses_isViolation() {
     watcher.events(response(5, event("a", 5)));
     watcher.events(response(5, event("b", 5)));
 
-    assertThat(watcher.breaches()).containsExactly("revision 5 split over responses");
+    assertThat(watcher.violations()).containsExactly("revision 5 split over responses");
   }
 
   @Test
-  void revision_splitIntoFragments_isNone() {
+  void revision_splitIntoFragments_isAllowed() {
     RecordedWatcher fragmented = watcher(WatchCreateRequest.newBuilder().setFragment(true));
 
     fragmented.events(response(5, event("a", 5)).toBuilder().setFragment(true).build());
     fragmented.events(response(5, event("b", 5)));
     fragmented.events(response(6, event("b", 6)));
 
-    assertThat(fragmented.breaches()).isEmpty();
+    assertThat(fragmented.violations()).isEmpty();
   }
 
   @Test
-  void revisions_goingBack_areABreach() {
+  void revisions_decreasing_areViolation() {
     watcher.events(response(6, event("a", 6)));
     watcher.events(response(6, event("a", 5)));
 
-    assertThat(watcher.breaches()).containsExactly("revision 5 after 6");
+    assertThat(watcher.violations()).containsExactly("revision 5 after 6");
   }
 
   @Test
-  void previousPair_notAskedFor_isABreach() {
+  void prevKv_notRequested_isViolation() {
     Event event = event("a", 5).toBuilder().setPrevKv(KeyValue.getDefaultInstance()).build();
 
     watcher.events(response(5, event));
 
-    assertThat(watcher.breaches()).hasSize(1);
+    assertThat(watcher.violations()).hasSize(1);
   }
 
   @Test
-  void response_empty_isABreach() {
+  void response_empty_isViolation() {
     watcher.events(response(5));
 
-    assertThat(watcher.breaches()).hasSize(1);
+    assertThat(watcher.violations()).hasSize(1);
   }
 
   @Test
-  void ledger_oneEventAhead_watcherIsNotSettled() {
-    List<Event> ledger = List.of(event("a", 3), event("other", 4), event("a", 5));
+  void baseline_oneEventAhead_watcherIsNotCaughtUp() {
+    List<Event> baseline = List.of(event("a", 3), event("other", 4), event("a", 5));
     watcher.events(response(3, event("a", 3)));
 
-    watcher.expectFrom(ledger);
+    watcher.expectFrom(baseline);
 
-    assertThat(watcher.isSettled()).isFalse();
+    assertThat(watcher.isCaughtUp()).isFalse();
     watcher.events(response(5, event("a", 5)));
-    assertThat(watcher.isSettled()).isTrue();
+    assertThat(watcher.isCaughtUp()).isTrue();
   }
 
   private static RecordedWatcher watcher(WatchCreateRequest.Builder request) {

@@ -7,9 +7,9 @@ import java.util.SplittableRandom;
 /// Generates an unbounded script from a seed. Each command depends on earlier results, tracked in
 /// [ScriptState], so identical results give identical scripts.
 final class ScriptGenerator {
-  private static final int FIRST_WRITES = 40;
+  private static final int INITIAL_WRITES = 40;
 
-  private final Dice dice;
+  private final Rng rng;
   private final ScriptState state = new ScriptState();
   private final KvScript kv;
   private final TxnScript txns;
@@ -20,12 +20,12 @@ final class ScriptGenerator {
   private int generated;
 
   ScriptGenerator(long seed, LeaseScript.Ids leaseIds) {
-    dice = new Dice(new SplittableRandom(seed));
-    leases = new LeaseScript(dice, state, leaseIds);
-    kv = new KvScript(dice, state, leases);
-    txns = new TxnScript(dice, state, kv, leases);
-    watches = new WatchScript(dice, state, kv);
-    alarms = new AlarmScript(dice, kv, leases);
+    rng = new Rng(new SplittableRandom(seed));
+    leases = new LeaseScript(rng, state, leaseIds);
+    kv = new KvScript(rng, state, leases);
+    txns = new TxnScript(rng, state, kv, leases);
+    watches = new WatchScript(rng, state, kv);
+    alarms = new AlarmScript(rng, kv, leases);
   }
 
   ScriptState state() {
@@ -33,7 +33,7 @@ final class ScriptGenerator {
   }
 
   /// Returns whether the next command must directly follow the last one.
-  boolean isInEpisode() {
+  boolean isInSequence() {
     return !planned.isEmpty();
   }
 
@@ -48,12 +48,12 @@ final class ScriptGenerator {
   }
 
   private void plan() {
-    if (generated == FIRST_WRITES + 400 || dice.oneIn(1_500)) {
+    if (generated == INITIAL_WRITES + 400 || rng.oneIn(1_500)) {
       planned.addAll(alarms.next());
       return;
     }
-    int roll = dice.below(1_000);
-    if (generated < FIRST_WRITES || roll < 230) {
+    int roll = rng.below(1_000);
+    if (generated < INITIAL_WRITES || roll < 230) {
       planned.add(new Command.Put(kv.put()));
     } else if (roll < 300) {
       planned.add(new Command.DeleteRange(kv.deleteRange()));

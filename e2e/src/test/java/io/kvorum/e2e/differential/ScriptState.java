@@ -25,13 +25,13 @@ final class ScriptState {
     boolean halfClosed;
   }
 
-  private long head = 1;
+  private long currentRevision = 1;
   private long compacted = -1;
   private final NavigableSet<Long> leases = new TreeSet<>();
   private final NavigableMap<Integer, Stream> streams = new TreeMap<>();
 
-  long head() {
-    return head;
+  long currentRevision() {
+    return currentRevision;
   }
 
   /// Returns the compacted revision, or -1 before the first compaction.
@@ -48,12 +48,12 @@ final class ScriptState {
   }
 
   /// Updates the state from the reference server's result.
-  void observe(Command command, Answer answer) {
+  void observe(Command command, RpcResult rpcResult) {
     if (command instanceof Command.WatchReopen(var slot)) {
       streams.put(slot, new Stream());
     } else if (command instanceof Command.WatchHalfClose(var slot)) {
       stream(slot).halfClosed = true;
-    } else if (answer instanceof Answer.Replied(var message)) {
+    } else if (rpcResult instanceof RpcResult.Success(var message)) {
       observe(command, message);
     }
   }
@@ -64,9 +64,9 @@ final class ScriptState {
 
   private void observe(Command command, Message message) {
     switch (message) {
-      case PutResponse put -> head = put.getHeader().getRevision();
-      case DeleteRangeResponse deleted -> head = deleted.getHeader().getRevision();
-      case TxnResponse txn -> head = txn.getHeader().getRevision();
+      case PutResponse put -> currentRevision = put.getHeader().getRevision();
+      case DeleteRangeResponse deleted -> currentRevision = deleted.getHeader().getRevision();
+      case TxnResponse txn -> currentRevision = txn.getHeader().getRevision();
       case CompactionResponse _ -> {
         if (command instanceof Command.Compact(var request)) {
           compacted = request.getRevision();
@@ -74,7 +74,7 @@ final class ScriptState {
       }
       case LeaseGrantResponse granted -> leases.add(granted.getID());
       case LeaseRevokeResponse revoked -> {
-        head = revoked.getHeader().getRevision();
+        currentRevision = revoked.getHeader().getRevision();
         if (command instanceof Command.LeaseRevoke(var request)) {
           leases.remove(request.getID());
         }

@@ -16,8 +16,8 @@ record ServerPair(
     Path directory,
     ServerProcess referenceProcess,
     ServerProcess subjectProcess,
-    Peer reference,
-    Peer subject)
+    ServerDriver reference,
+    ServerDriver subject)
     implements AutoCloseable {
   private static final Path MEMORY = Path.of("/dev/shm");
 
@@ -33,47 +33,48 @@ record ServerPair(
 
   /// Starts the current etcd and Kvorum.
   static ServerPair start() throws IOException {
-    return start(Program.ETCD, Program.KVORUM);
+    return start(Implementation.ETCD, Implementation.KVORUM);
   }
 
-  static ServerPair start(Program reference, Program subject) throws IOException {
+  static ServerPair start(Implementation reference, Implementation subject) throws IOException {
     return start(reference, subject, SLOW_ELECTIONS);
   }
 
   /// Starts two servers with cheap password hashing.
   ///
   /// @param tokens the value of `--auth-token`
-  static ServerPair startForUsers(String tokens) throws IOException {
-    return start(Program.ETCD, Program.KVORUM, "--bcrypt-cost=4", "--auth-token=" + tokens);
+  static ServerPair startForAuth(String tokens) throws IOException {
+    return start(
+        Implementation.ETCD, Implementation.KVORUM, "--bcrypt-cost=4", "--auth-token=" + tokens);
   }
 
   static ServerPair startWithShortLeases() throws IOException {
-    return start(Program.ETCD, Program.KVORUM, FAST_ELECTIONS);
+    return start(Implementation.ETCD, Implementation.KVORUM, FAST_ELECTIONS);
   }
 
   /// Starts both concurrently, because a new etcd waits several seconds before electing itself.
-  private static ServerPair start(Program reference, Program subject, String... flags)
+  private static ServerPair start(Implementation reference, Implementation subject, String... flags)
       throws IOException {
     Path directory = freshDirectory();
-    Path referenceFolder = folder(directory, "reference");
-    Path subjectFolder = folder(directory, "subject");
+    Path referenceDirectory = subdirectory(directory, "reference");
+    Path subjectDirectory = subdirectory(directory, "subject");
     CompletableFuture<ServerProcess> started =
         CompletableFuture.supplyAsync(
             () -> {
               try {
-                return reference.start(referenceFolder, flags);
+                return reference.start(referenceDirectory, flags);
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }
             });
-    ServerProcess subjectProcess = subject.start(subjectFolder, flags);
+    ServerProcess subjectProcess = subject.start(subjectDirectory, flags);
     ServerProcess referenceProcess = started.join();
     return new ServerPair(
         directory,
         referenceProcess,
         subjectProcess,
-        new Peer(reference, referenceProcess.endpoint()),
-        new Peer(subject, subjectProcess.endpoint()));
+        new ServerDriver(reference, referenceProcess.endpoint()),
+        new ServerDriver(subject, subjectProcess.endpoint()));
   }
 
   private static Path freshDirectory() throws IOException {
@@ -82,7 +83,7 @@ record ServerPair(
         : Files.createTempDirectory("kvorum-differential-");
   }
 
-  private static Path folder(Path directory, String name) throws IOException {
+  private static Path subdirectory(Path directory, String name) throws IOException {
     return Files.createDirectory(directory.resolve(name));
   }
 

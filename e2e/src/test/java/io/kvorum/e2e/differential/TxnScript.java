@@ -23,56 +23,56 @@ import java.util.Random;
 /// can crash etcd permanently (spec/api-3.4-differences.md §1). The one exception is a special
 /// transaction listed in [ExpectedDifferences].
 final class TxnScript {
-  private static final int DEEPEST = 4;
+  private static final int MAX_DEPTH = 4;
   private static final int UNKNOWN_ENUM_NUMBER = 9;
 
-  private final Dice dice;
+  private final Rng rng;
   private final ScriptState state;
   private final KvScript kv;
   private final LeaseScript leases;
   private final Deque<ByteString> freshKeys = new ArrayDeque<>();
-  private boolean endlessDeletes;
+  private boolean openEndedDeletes;
 
-  TxnScript(Dice dice, ScriptState state, KvScript kv, LeaseScript leases) {
-    this.dice = dice;
+  TxnScript(Rng rng, ScriptState state, KvScript kv, LeaseScript leases) {
+    this.rng = rng;
     this.state = state;
     this.kv = kv;
     this.leases = leases;
   }
 
   TxnRequest next() {
-    endlessDeletes = dice.oneIn(10);
+    openEndedDeletes = rng.oneIn(10);
     List<ByteString> shuffled = new ArrayList<>(Keys.ALL);
-    Collections.shuffle(shuffled, new Random(dice.between(0, Long.MAX_VALUE)));
+    Collections.shuffle(shuffled, new Random(rng.between(0, Long.MAX_VALUE)));
     freshKeys.clear();
     freshKeys.addAll(shuffled);
-    return switch (dice.below(40)) {
-      case 0 -> manyOperations(dice.oneIn(2) ? 128 : 129);
-      case 1 -> chain(dice.below(40));
+    return switch (rng.below(40)) {
+      case 0 -> manyOperations(rng.oneIn(2) ? 128 : 129);
+      case 1 -> chain(rng.below(40));
       case 2 -> TxnRequest.getDefaultInstance();
-      case 3 -> putUnderEndlessDelete();
+      case 3 -> putInOpenEndedDelete();
       case 4, 5, 6, 7 -> readOnly();
-      default -> nested(dice.below(DEEPEST + 1));
+      default -> nested(rng.below(MAX_DEPTH + 1));
     };
   }
 
   private TxnRequest nested(int depth) {
-    TxnRequest.Builder txn = guards();
-    for (int i = dice.below(4); i > 0; i--) {
+    TxnRequest.Builder txn = withCompares();
+    for (int i = rng.below(4); i > 0; i--) {
       txn.addSuccess(operation(depth));
     }
-    for (int i = dice.below(3); i > 0; i--) {
+    for (int i = rng.below(3); i > 0; i--) {
       txn.addFailure(operation(depth));
     }
     return txn.build();
   }
 
   private TxnRequest readOnly() {
-    TxnRequest.Builder txn = guards();
-    for (int i = dice.below(4); i > 0; i--) {
+    TxnRequest.Builder txn = withCompares();
+    for (int i = rng.below(4); i > 0; i--) {
       txn.addSuccess(RequestOp.newBuilder().setRequestRange(kv.range()));
     }
-    for (int i = dice.below(3); i > 0; i--) {
+    for (int i = rng.below(3); i > 0; i--) {
       txn.addFailure(RequestOp.newBuilder().setRequestRange(kv.range()));
     }
     return txn.build();
@@ -81,7 +81,7 @@ final class TxnScript {
   /// Generates a transaction with exactly `count` operations, in one level or split across two.
   private TxnRequest manyOperations(int count) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    int inside = dice.oneIn(2) ? 0 : dice.below(count - 1) + 1;
+    int inside = rng.oneIn(2) ? 0 : rng.below(count - 1) + 1;
     RequestOp range = RequestOp.newBuilder().setRequestRange(kv.streamedRange()).build();
     for (int i = inside == 0 ? 0 : 1; i < count - inside; i++) {
       txn.addSuccess(range);
@@ -97,14 +97,14 @@ final class TxnScript {
   }
 
   /// Generates the combination that can crash etcd. It is sent only to Kvorum.
-  private TxnRequest putUnderEndlessDelete() {
-    ByteString key = dice.oneOf(Keys.ALL);
+  private TxnRequest putInOpenEndedDelete() {
+    ByteString key = rng.oneOf(Keys.ALL);
     RequestOp delete =
         RequestOp.newBuilder()
             .setRequestDeleteRange(
                 DeleteRangeRequest.newBuilder().setKey(key).setRangeEnd(Keys.ZERO))
             .build();
-    PutRequest put = PutRequest.newBuilder().setKey(key).setIgnoreValue(dice.oneIn(2)).build();
+    PutRequest put = PutRequest.newBuilder().setKey(key).setIgnoreValue(rng.oneIn(2)).build();
     return TxnRequest.newBuilder()
         .addSuccess(delete)
         .addSuccess(RequestOp.newBuilder().setRequestPut(put))
@@ -115,7 +115,7 @@ final class TxnScript {
   private TxnRequest chain(int levels) {
     TxnRequest inner =
         TxnRequest.newBuilder()
-            .addSuccess(RequestOp.newBuilder().setRequestPut(kv.put(dice.oneOf(Keys.ALL))))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(kv.put(rng.oneOf(Keys.ALL))))
             .build();
     for (int i = 0; i < levels; i++) {
       inner =
@@ -125,47 +125,47 @@ final class TxnScript {
   }
 
   private RequestOp operation(int depth) {
-    if (dice.oneIn(200)) {
+    if (rng.oneIn(200)) {
       return RequestOp.getDefaultInstance();
     }
-    if (depth > 0 && dice.oneIn(3)) {
+    if (depth > 0 && rng.oneIn(3)) {
       return RequestOp.newBuilder().setRequestTxn(nested(depth - 1)).build();
     }
-    return switch (dice.below(5)) {
-      case 0, 1 -> RequestOp.newBuilder().setRequestRange(rangeInside()).build();
-      case 2 -> RequestOp.newBuilder().setRequestDeleteRange(deleteInside()).build();
+    return switch (rng.below(5)) {
+      case 0, 1 -> RequestOp.newBuilder().setRequestRange(rangeOp()).build();
+      case 2 -> RequestOp.newBuilder().setRequestDeleteRange(deleteOp()).build();
       default ->
-          endlessDeletes
-              ? RequestOp.newBuilder().setRequestRange(rangeInside()).build()
-              : RequestOp.newBuilder().setRequestPut(putInside()).build();
+          openEndedDeletes
+              ? RequestOp.newBuilder().setRequestRange(rangeOp()).build()
+              : RequestOp.newBuilder().setRequestPut(putOp()).build();
     };
   }
 
   /// Generates a range, usually at the current revision, since an out-of-bounds revision fails the
   /// whole transaction.
-  private RangeRequest rangeInside() {
+  private RangeRequest rangeOp() {
     RangeRequest range = kv.range();
-    return range.getRevision() != 0 && !dice.oneIn(4)
+    return range.getRevision() != 0 && !rng.oneIn(4)
         ? range.toBuilder().clearRevision().build()
         : range;
   }
 
-  private PutRequest putInside() {
-    if (freshKeys.isEmpty() || dice.oneIn(25)) {
+  private PutRequest putOp() {
+    if (freshKeys.isEmpty() || rng.oneIn(25)) {
       return kv.put();
     }
     return kv.put(freshKeys.removeFirst());
   }
 
-  private DeleteRangeRequest deleteInside() {
-    if (endlessDeletes) {
+  private DeleteRangeRequest deleteOp() {
+    if (openEndedDeletes) {
       return DeleteRangeRequest.newBuilder()
-          .setKey(dice.oneOf(Keys.ALL))
+          .setKey(rng.oneOf(Keys.ALL))
           .setRangeEnd(Keys.ZERO)
-          .setPrevKv(dice.oneIn(2))
+          .setPrevKv(rng.oneIn(2))
           .build();
     }
-    if (freshKeys.isEmpty() || dice.oneIn(12)) {
+    if (freshKeys.isEmpty() || rng.oneIn(12)) {
       DeleteRangeRequest delete = kv.deleteRange();
       return delete.getRangeEnd().equals(Keys.ZERO)
           ? delete.toBuilder().clearRangeEnd().build()
@@ -173,52 +173,52 @@ final class TxnScript {
     }
     return DeleteRangeRequest.newBuilder()
         .setKey(freshKeys.removeFirst())
-        .setPrevKv(dice.oneIn(2))
+        .setPrevKv(rng.oneIn(2))
         .build();
   }
 
-  private TxnRequest.Builder guards() {
+  private TxnRequest.Builder withCompares() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    int count = dice.oneIn(2) ? 0 : 1 + dice.below(3);
+    int count = rng.oneIn(2) ? 0 : 1 + rng.below(3);
     for (int i = 0; i < count; i++) {
-      txn.addCompare(guard());
+      txn.addCompare(compare());
     }
     return txn;
   }
 
-  private Compare guard() {
+  private Compare compare() {
     ByteString key = kv.key();
-    Compare.Builder guard = Compare.newBuilder().setKey(key);
-    if (dice.oneIn(3)) {
-      guard.setRangeEnd(kv.rangeEnd(key));
+    Compare.Builder compare = Compare.newBuilder().setKey(key);
+    if (rng.oneIn(3)) {
+      compare.setRangeEnd(kv.rangeEnd(key));
     }
-    guard.setTargetValue(
-        dice.oneIn(40) ? UNKNOWN_ENUM_NUMBER : dice.below(CompareTarget.LEASE_VALUE + 1));
-    guard.setResultValue(
-        dice.oneIn(40) ? UNKNOWN_ENUM_NUMBER : dice.below(CompareResult.NOT_EQUAL_VALUE + 1));
-    setOperand(guard, dice.oneIn(20) ? dice.below(6) : guard.getTargetValue());
+    compare.setTargetValue(
+        rng.oneIn(40) ? UNKNOWN_ENUM_NUMBER : rng.below(CompareTarget.LEASE_VALUE + 1));
+    compare.setResultValue(
+        rng.oneIn(40) ? UNKNOWN_ENUM_NUMBER : rng.below(CompareResult.NOT_EQUAL_VALUE + 1));
+    setOperand(compare, rng.oneIn(20) ? rng.below(6) : compare.getTargetValue());
     if (leases.ids() == LeaseScript.Ids.BY_SERVER
-        && guard.getTarget() == CompareTarget.LEASE
-        && guard.getResult() != CompareResult.NOT_EQUAL) {
-      guard.setResult(
+        && compare.getTarget() == CompareTarget.LEASE
+        && compare.getResult() != CompareResult.NOT_EQUAL) {
+      compare.setResult(
           CompareResult.EQUAL); // each server assigns different IDs, in a different order
     }
-    return guard.build();
+    return compare.build();
   }
 
   /// Usually sets the operand that matches the target; otherwise sets a different one or none.
-  private void setOperand(Compare.Builder guard, int target) {
+  private void setOperand(Compare.Builder compare, int target) {
     switch (target) {
-      case CompareTarget.VERSION_VALUE -> guard.setVersion(dice.below(4));
-      case CompareTarget.CREATE_VALUE -> guard.setCreateRevision(nearRevision());
-      case CompareTarget.MOD_VALUE -> guard.setModRevision(nearRevision());
-      case CompareTarget.VALUE_VALUE -> guard.setValue(dice.oneOf(Keys.VALUES));
-      case CompareTarget.LEASE_VALUE -> guard.setLease(dice.oneIn(3) ? 0 : leases.attached());
+      case CompareTarget.VERSION_VALUE -> compare.setVersion(rng.below(4));
+      case CompareTarget.CREATE_VALUE -> compare.setCreateRevision(nearRevision());
+      case CompareTarget.MOD_VALUE -> compare.setModRevision(nearRevision());
+      case CompareTarget.VALUE_VALUE -> compare.setValue(rng.oneOf(Keys.VALUES));
+      case CompareTarget.LEASE_VALUE -> compare.setLease(rng.oneIn(3) ? 0 : leases.leaseToAttach());
       default -> {} // no operand
     }
   }
 
   private long nearRevision() {
-    return dice.oneIn(3) ? 0 : state.head() - dice.below(20);
+    return rng.oneIn(3) ? 0 : state.currentRevision() - rng.below(20);
   }
 }

@@ -16,15 +16,15 @@ import java.util.concurrent.locks.ReentrantLock;
 /// determines how many events every other watcher must receive, so the test knows exactly which
 /// events to wait for and detects lost ones.
 final class WatchLog {
-  private static final Duration DELIVERY_LIMIT = Duration.ofMinutes(2);
+  private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(2);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final NavigableMap<Integer, WatchStream> streams = new TreeMap<>();
-  private final List<Event> ledger = new ArrayList<>();
+  private final List<Event> baseline = new ArrayList<>();
 
   /// The slot of the stream that holds only the baseline watcher.
-  static final int LEDGER_SLOT = -1;
+  static final int BASELINE_SLOT = -1;
 
   /// The slot of the stream that [LockStep] uses to check whether unsynced watchers have caught up.
   static final int PROBE_SLOT = -2;
@@ -60,11 +60,11 @@ final class WatchLog {
 
   /// Waits until every watcher has received its events up to `revision`, the store's current
   /// revision. Returns a description of what is missing, if anything.
-  Optional<String> settle(long revision) throws InterruptedException {
-    long remaining = DELIVERY_LIMIT.toNanos();
+  Optional<String> awaitCaughtUp(long revision) throws InterruptedException {
+    long remaining = DELIVERY_TIMEOUT.toNanos();
     lock.lock();
     try {
-      while (!isSettled(revision)) {
+      while (!isCaughtUp(revision)) {
         if (remaining <= 0) {
           return Optional.of(missing());
         }
@@ -76,25 +76,25 @@ final class WatchLog {
     }
   }
 
-  private boolean isSettled(long revision) {
-    WatchStream ledgerStream = streams.get(LEDGER_SLOT);
-    if (ledgerStream == null) {
+  private boolean isCaughtUp(long revision) {
+    WatchStream baselineStream = streams.get(BASELINE_SLOT);
+    if (baselineStream == null) {
       return true;
     }
-    for (RecordedWatcher watcher : ledgerStream.watchers().values()) {
+    for (RecordedWatcher watcher : baselineStream.watchers().values()) {
       List<Event> all = watcher.events();
-      ledger.addAll(all.subList(ledger.size(), all.size()));
+      baseline.addAll(all.subList(baseline.size(), all.size()));
     }
-    if (ledger.isEmpty() || ledger.getLast().getKv().getModRevision() < revision) {
+    if (baseline.isEmpty() || baseline.getLast().getKv().getModRevision() < revision) {
       return false;
     }
-    return streams.values().stream().allMatch(this::isSettled);
+    return streams.values().stream().allMatch(this::isCaughtUp);
   }
 
-  private boolean isSettled(WatchStream stream) {
+  private boolean isCaughtUp(WatchStream stream) {
     for (RecordedWatcher watcher : stream.watchers().values()) {
-      watcher.expectFrom(ledger);
-      if (!watcher.isSettled()) {
+      watcher.expectFrom(baseline);
+      if (!watcher.isCaughtUp()) {
         return false;
       }
     }
@@ -102,13 +102,13 @@ final class WatchLog {
   }
 
   private String missing() {
-    StringBuilder text = new StringBuilder("watchers miss events after " + DELIVERY_LIMIT + ":");
+    StringBuilder text = new StringBuilder("watchers miss events after " + DELIVERY_TIMEOUT + ":");
     streams.forEach(
         (slot, stream) ->
             stream.watchers().values().stream()
-                .filter(watcher -> !watcher.isSettled())
+                .filter(watcher -> !watcher.isCaughtUp())
                 .forEach(watcher -> text.append("\n  ").append(watcher.progress())));
-    return text.append("\n  ledger has ").append(ledger.size()).append(" events").toString();
+    return text.append("\n  ledger has ").append(baseline.size()).append(" events").toString();
   }
 
   /// Returns the events each watcher has received since the last call.
@@ -130,8 +130,8 @@ final class WatchLog {
   }
 
   /// Returns the responses that canceled watchers because of a compaction.
-  NavigableMap<String, String> endings() {
-    NavigableMap<String, String> endings = new TreeMap<>();
+  NavigableMap<String, String> cancellations() {
+    NavigableMap<String, String> cancellations = new TreeMap<>();
     lock.lock();
     try {
       streams.forEach(
@@ -141,38 +141,39 @@ final class WatchLog {
                   .forEach(
                       (id, watcher) ->
                           watcher
-                              .ended()
+                              .canceled()
                               .ifPresent(
                                   ended ->
-                                      endings.put(
+                                      cancellations.put(
                                           "stream " + slot + " id " + id, ended.toString()))));
     } finally {
       lock.unlock();
     }
-    return endings;
+    return cancellations;
   }
 
   /// Returns all violations of the watch stream guarantees so far.
-  List<String> breaches() {
-    List<String> breaches = new ArrayList<>();
+  List<String> violations() {
+    List<String> violations = new ArrayList<>();
     lock.lock();
     try {
       streams.forEach(
           (slot, stream) -> {
-            stream.breaches().forEach(breach -> breaches.add("stream " + slot + ": " + breach));
+            stream.violations().forEach(breach -> violations.add("stream " + slot + ": " + breach));
             stream
                 .watchers()
                 .forEach(
                     (id, watcher) ->
                         watcher
-                            .breaches()
+                            .violations()
                             .forEach(
                                 breach ->
-                                    breaches.add("stream " + slot + " id " + id + ": " + breach)));
+                                    violations.add(
+                                        "stream " + slot + " id " + id + ": " + breach)));
           });
     } finally {
       lock.unlock();
     }
-    return breaches;
+    return violations;
   }
 }

@@ -24,17 +24,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The fields are guarded by the [WatchLog] lock. Requests are sent from the script's thread.
 final class WatchStream implements ClientResponseObserver<WatchRequest, WatchResponse> {
-  private record Creation(Command.WatchCreate command, CompletableFuture<Answer> answer) {}
+  private record PendingCreate(
+      Command.WatchCreate command, CompletableFuture<RpcResult> response) {}
 
   private final WatchLog log;
   private final ServerIdentity identity;
   private final LeaseAliases aliases;
-  private final Queue<Creation> creations = new ArrayDeque<>();
-  private final Map<Long, CompletableFuture<Answer>> cancellations = new HashMap<>();
+  private final Queue<PendingCreate> pendingCreates = new ArrayDeque<>();
+  private final Map<Long, CompletableFuture<RpcResult>> cancellations = new HashMap<>();
   private final NavigableMap<Long, RecordedWatcher> watchers = new TreeMap<>();
-  private final List<String> breaches = new ArrayList<>();
-  private @Nullable CompletableFuture<Answer> progress;
-  private long fragmentsOf = NO_FRAGMENTS;
+  private final List<String> violations = new ArrayList<>();
+  private @Nullable CompletableFuture<RpcResult> progress;
+  private long fragmentedWatchId = NO_FRAGMENTS;
   private boolean abandoned;
   private @Nullable ClientCallStreamObserver<WatchRequest> requests;
 
@@ -60,39 +61,39 @@ final class WatchStream implements ClientResponseObserver<WatchRequest, WatchRes
     requests.onNext(request);
   }
 
-  CompletableFuture<Answer> create(Command.WatchCreate command) {
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
-    log.locked(() -> creations.add(new Creation(command, answer)));
+  CompletableFuture<RpcResult> create(Command.WatchCreate command) {
+    CompletableFuture<RpcResult> response = new CompletableFuture<>();
+    log.locked(() -> pendingCreates.add(new PendingCreate(command, response)));
     send(WatchRequest.newBuilder().setCreateRequest(command.request()).build());
-    return answer;
+    return response;
   }
 
   /// Cancels a watcher. The server does not respond if the ID is not in use.
-  CompletableFuture<Answer> cancel(long watchId) {
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
+  CompletableFuture<RpcResult> cancel(long watchId) {
+    CompletableFuture<RpcResult> response = new CompletableFuture<>();
     log.locked(
         () -> {
           if (watchers.containsKey(watchId)) {
-            cancellations.put(watchId, answer);
+            cancellations.put(watchId, response);
           } else {
-            answer.complete(new Answer.Silent());
+            response.complete(new RpcResult.NoResponse());
           }
         });
     send(
         WatchRequest.newBuilder()
             .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watchId))
             .build());
-    return answer;
+    return response;
   }
 
-  CompletableFuture<Answer> progress() {
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
-    log.locked(() -> progress = answer);
+  CompletableFuture<RpcResult> progress() {
+    CompletableFuture<RpcResult> response = new CompletableFuture<>();
+    log.locked(() -> progress = response);
     send(
         WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build());
-    return answer;
+    return response;
   }
 
   void halfClose() {
@@ -116,79 +117,79 @@ final class WatchStream implements ClientResponseObserver<WatchRequest, WatchRes
     return Optional.ofNullable(watchers.get(watchId)).orElseThrow();
   }
 
-  List<String> breaches() {
-    return breaches;
+  List<String> violations() {
+    return violations;
   }
 
   @Override
   public void onNext(WatchResponse raw) {
     WatchResponse response = identity.masked(aliases.toScript(raw));
-    log.locked(() -> sort(response));
+    log.locked(() -> dispatch(response));
   }
 
-  private void sort(WatchResponse response) {
-    if (fragmentsOf != NO_FRAGMENTS && response.getWatchId() != fragmentsOf) {
-      breaches.add("a response between two fragments: " + response);
+  private void dispatch(WatchResponse response) {
+    if (fragmentedWatchId != NO_FRAGMENTS && response.getWatchId() != fragmentedWatchId) {
+      violations.add("a response between two fragments: " + response);
     }
-    fragmentsOf = response.getFragment() ? response.getWatchId() : NO_FRAGMENTS;
+    fragmentedWatchId = response.getFragment() ? response.getWatchId() : NO_FRAGMENTS;
     RecordedWatcher watcher = watchers.get(response.getWatchId());
     if (response.getCreated()) {
-      created(response);
+      onCreated(response);
     } else if (response.getWatchId() == -1 && response.getEventsCount() == 0 && progress != null) {
-      progress.complete(new Answer.Replied(response));
+      progress.complete(new RpcResult.Success(response));
       progress = null;
     } else if (watcher == null) {
-      breaches.add("a response for no watcher: " + response);
+      violations.add("a response for no watcher: " + response);
     } else if (response.getCompactRevision() != 0) {
-      watcher.ended(response);
+      watcher.canceled(response);
     } else if (response.getCanceled()) {
-      canceled(response);
+      onCanceled(response);
     } else {
       watcher.events(response);
     }
   }
 
-  private void created(WatchResponse response) {
-    Creation creation = creations.poll();
-    if (creation == null) {
-      breaches.add("a creation that was not asked for: " + response);
+  private void onCreated(WatchResponse response) {
+    PendingCreate pendingCreate = pendingCreates.poll();
+    if (pendingCreate == null) {
+      violations.add("a creation that was not asked for: " + response);
       return;
     }
     if (!response.getCanceled()) {
-      watchers.put(response.getWatchId(), new RecordedWatcher(creation.command(), response));
+      watchers.put(response.getWatchId(), new RecordedWatcher(pendingCreate.command(), response));
     }
-    creation.answer().complete(new Answer.Replied(response));
+    pendingCreate.response().complete(new RpcResult.Success(response));
   }
 
-  private void canceled(WatchResponse response) {
-    CompletableFuture<Answer> answer = cancellations.remove(response.getWatchId());
+  private void onCanceled(WatchResponse response) {
+    CompletableFuture<RpcResult> answer = cancellations.remove(response.getWatchId());
     if (answer == null) {
-      breaches.add("a cancellation that was not asked for: " + response);
+      violations.add("a cancellation that was not asked for: " + response);
       return;
     }
     RecordedWatcher watcher = watchers.remove(response.getWatchId());
     if (watcher != null) {
-      breaches.addAll(watcher.breaches());
+      violations.addAll(watcher.violations());
     }
-    answer.complete(new Answer.Replied(response));
+    answer.complete(new RpcResult.Success(response));
   }
 
   @Override
   public void onError(Throwable cause) {
-    log.locked(() -> broken(Status.fromThrowable(cause).toString()));
+    log.locked(() -> onBroken(Status.fromThrowable(cause).toString()));
   }
 
   @Override
   public void onCompleted() {
-    log.locked(() -> broken("ended by the server"));
+    log.locked(() -> onBroken("ended by the server"));
   }
 
-  private void broken(String why) {
+  private void onBroken(String reason) {
     if (!abandoned) {
-      breaches.add("stream broken: " + why);
+      violations.add("stream broken: " + reason);
     }
-    Answer answer = new Answer.Failed(Status.Code.UNAVAILABLE, "watch stream: " + why);
-    creations.forEach(creation -> creation.answer().complete(answer));
-    cancellations.values().forEach(cancellation -> cancellation.complete(answer));
+    RpcResult rpcResult = new RpcResult.Failed(Status.Code.UNAVAILABLE, "watch stream: " + reason);
+    pendingCreates.forEach(pendingCreate -> pendingCreate.response().complete(rpcResult));
+    cancellations.values().forEach(cancellation -> cancellation.complete(rpcResult));
   }
 }

@@ -28,7 +28,7 @@ class EtcdRollbackIT {
   }
 
   /// Tries the current etcd, and the one on the PATH if there is one.
-  private void assertEtcdRefuses(Path home, String... flags) throws IOException {
+  private void assertEtcdFailsToStart(Path home, String... flags) throws IOException {
     for (Optional<Path> etcd : List.of(EtcdBinaries.find("etcd"), Processes.find("etcd"))) {
       if (etcd.isPresent()) {
         assertThatThrownBy(
@@ -53,21 +53,22 @@ class EtcdRollbackIT {
   }
 
   @Test
-  void separateLogDirectory_etcdStartedWithAndWithoutIt_refusesAndTheDataStays() throws Exception {
+  void separateLogDirectory_etcdStartedWithAndWithoutIt_failsAndLeavesDataIntact()
+      throws Exception {
     String walDir = "--wal-dir=" + directory.resolve("log");
     try (ServerProcess member = ServerProcess.kvorum(directory, walDir)) {
       put(member);
       member.kill();
 
-      assertEtcdRefuses(directory, walDir);
-      assertEtcdRefuses(directory);
+      assertEtcdFailsToStart(directory, walDir);
+      assertEtcdFailsToStart(directory);
 
       assertHasKey(member.restart());
     }
   }
 
   @Test
-  void usedAndRestoredDirectories_etcdStarted_refusesAndTheDataStays() throws Exception {
+  void usedAndRestoredDirectories_etcdStarted_failsAndLeavesDataIntact() throws Exception {
     Path restored = Files.createDirectory(directory.resolve("restored"));
     String backup = directory.resolve("backup.db").toString();
     try (ServerProcess member = ServerProcess.kvorum(directory)) {
@@ -80,8 +81,8 @@ class EtcdRollbackIT {
       restore.addAll(List.of(backup, "--data-dir=" + restored.resolve("default.etcd")));
       Processes.run(restore);
 
-      assertEtcdRefuses(directory);
-      assertEtcdRefuses(restored);
+      assertEtcdFailsToStart(directory);
+      assertEtcdFailsToStart(restored);
 
       assertHasKey(member.restart());
       assertHasKey(ServerProcess.kvorum(restored));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Checks that [HistoryCheck] accepts correct histories and detects every kind of anomaly.
 class HistoryCheckTest {
-  private static final Outcome REFUSED = new Outcome.Rejected();
+  private static final Outcome REJECTED = new Outcome.Rejected();
   private static final Outcome UNKNOWN = new Outcome.Unknown();
 
   private final List<Operation> history = new ArrayList<>();
@@ -37,16 +37,16 @@ class HistoryCheckTest {
   }
 
   @Test
-  void readShowsLessThanAWriteThatReturnedBefore_isStale() {
+  void readMissesEarlierCompletedWrite_isStale() {
     write(0, 1, new Put("a", "1"), 2);
     write(2, 3, new Put("a", "2"), 3);
     read(4, 5, 2, pair("a", "1", 2, 2, 1));
 
-    assertFound("does not come after");
+    assertViolation("does not come after");
   }
 
   @Test
-  void serializableReadOfThePast_isFine() {
+  void staleSerializableRead_isAllowed() {
     write(0, 1, new Put("a", "1"), 2);
     write(2, 3, new Put("a", "2"), 3);
     Outcome old = new Outcome.Done(2, false, List.of(pair("a", "1", 2, 2, 1)));
@@ -56,57 +56,57 @@ class HistoryCheckTest {
   }
 
   @Test
-  void readShowsOtherThanTheStateAtItsRevision_isNoticed() {
+  void readDiffersFromStateAtItsRevision_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     read(2, 3, 2);
 
-    assertFound("should show");
+    assertViolation("should show");
   }
 
   @Test
-  void readShowsAWriteThatBeganLater_isNoticed() {
+  void readSeesWriteInvokedLater_isDetected() {
     committed.add(2, List.of(Change.put("a", "1")));
     read(0, 1, 2, pair("a", "1", 2, 2, 1));
     history.add(new Operation("w", 5, 6, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertFound("was invoked after it returned");
+    assertViolation("was invoked after it returned");
   }
 
   @Test
-  void acknowledgedWrite_isNowhere_isLost() {
+  void acknowledgedWrite_missing_isLost() {
     history.add(new Operation("w", 0, 1, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertFound("is in revisions []");
+    assertViolation("is in revisions []");
   }
 
   @Test
-  void acknowledgedDeletion_isNowhere_isLost() {
+  void acknowledgedDelete_missing_isLost() {
     write(0, 1, new Put("a", "1"), 2);
     history.add(new Operation("w", 2, 3, new Delete("a"), Outcome.Done.write(3)));
     committed.add(3, List.of(Change.put("b", "2")));
     history.add(new Operation("w", 2, 3, new Put("b", "2"), UNKNOWN));
 
-    assertFound("belongs to two operations");
+    assertViolation("belongs to two operations");
   }
 
   @Test
-  void writeAppliedTwice_isNoticed() {
+  void writeAppliedTwice_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     committed.add(3, List.of(Change.put("a", "1")));
 
-    assertFound("is in revisions [2, 3]");
+    assertViolation("is in revisions [2, 3]");
   }
 
   @Test
-  void refusedWrite_isThereAllTheSame() {
+  void rejectedWrite_applied_isDetected() {
     committed.add(2, List.of(Change.put("a", "1")));
-    history.add(new Operation("w", 0, 1, new Put("a", "1"), REFUSED));
+    history.add(new Operation("w", 0, 1, new Put("a", "1"), REJECTED));
 
-    assertFound("applied despite rejection");
+    assertViolation("applied despite rejection");
   }
 
   @Test
-  void unknownWrite_mayBeThereOrNot_butOnce() {
+  void unknownWrite_isAppliedAtMostOnce() {
     history.add(new Operation("w", 0, 1, new Put("a", "1"), UNKNOWN));
     history.add(new Operation("w", 0, 1, new Put("a", "2"), UNKNOWN));
     committed.add(2, List.of(Change.put("a", "1")));
@@ -114,79 +114,79 @@ class HistoryCheckTest {
 
     committed.add(3, List.of(Change.put("a", "1")));
 
-    assertFound("is in revisions [2, 3]");
+    assertViolation("is in revisions [2, 3]");
   }
 
   @Test
-  void twoWritesOneAfterTheOther_inTheWrongOrder_isNoticed() {
+  void sequentialWrites_reordered_areDetected() {
     write(0, 1, new Put("a", "1"), 3);
     write(2, 3, new Put("a", "2"), 2);
 
-    assertFound("does not come after");
+    assertViolation("does not come after");
   }
 
   @Test
-  void twoWritesClaimOneRevision_isNoticed() {
+  void twoWritesWithSameRevision_areDetected() {
     write(0, 1, new Put("a", "1"), 2);
     committed.add(2, List.of(Change.put("a", "1"), Change.put("b", "2")));
     history.add(new Operation("w", 0, 1, new Put("b", "2"), Outcome.Done.write(2)));
 
-    assertFound("belongs to two operations");
+    assertViolation("belongs to two operations");
   }
 
   @Test
-  void comparisonThatHeldAndMustNot_isNoticed() {
+  void compareWronglySucceeded_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     write(2, 3, new CompareAndPut("a", 0, "2"), 3);
 
-    assertFound("compared with");
+    assertViolation("compared with");
   }
 
   @Test
-  void comparisonThatFailedAndMustHold_isNoticed() {
+  void compareWronglyFailed_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     Operation refused =
         new Operation("w", 2, 3, new CompareAndPut("a", 2, "2"), Outcome.Done.unchanged(2));
     history.add(refused);
 
-    assertFound("compared with");
+    assertViolation("compared with");
   }
 
   @Test
-  void changeThatNobodyAskedFor_isNoticed() {
+  void unrequestedChange_isDetected() {
     committed.add(2, List.of(Change.put("a", "from nowhere")));
 
-    assertFound("no operation explains");
+    assertViolation("no operation explains");
   }
 
   @Test
-  void changeThatNobodyAskedFor_besideOneThatSomebodyDid_isNoticed() {
+  void unrequestedChange_alongsideRequestedOne_isDetected() {
     committed.add(2, List.of(Change.put("a", "1"), Change.put("b", "from nowhere")));
     history.add(new Operation("w", 0, 1, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertFound("is not what revision 2 did");
+    assertViolation("is not what revision 2 did");
   }
 
   @Test
-  void deletionThatPuts_isNoticed() {
+  void deleteAppliedAsPut_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     history.add(new Operation("w", 2, 3, new Delete("a"), Outcome.Done.write(3)));
     committed.add(3, List.of(Change.put("a", "from nowhere")));
 
-    assertFound("is not what revision 3 did");
+    assertViolation("is not what revision 3 did");
   }
 
   @Test
-  void comparisonOfUnknownOutcome_thatTookEffectAndMustNot_isNoticed() {
+  void compareWithUnknownOutcome_wronglyApplied_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     history.add(new Operation("w", 2, 3, new CompareAndPut("a", 0, "2"), UNKNOWN));
     committed.add(3, List.of(Change.put("a", "2")));
 
-    assertFound("compared with");
+    assertViolation("compared with");
   }
 
   @Test
-  void deletionsOfUnknownOutcome_inWhateverOrderTheyAreListed_areMatchedByTheClock() {
+  void deletesWithUnknownOutcome_inAnyOrder_areMatchedByTime() {
     write(0, 1, new Put("a", "1"), 2);
     history.add(new Operation("late", 100, 101, new Delete("a"), UNKNOWN));
     history.add(new Operation("early", 2, 3, new Delete("a"), UNKNOWN));
@@ -197,43 +197,43 @@ class HistoryCheckTest {
   }
 
   @Test
-  void serializableReadOfTheFuture_isNoticed() {
+  void serializableReadOfFutureRevision_isDetected() {
     committed.add(2, List.of(Change.put("a", "1")));
     Outcome shown = new Outcome.Done(2, false, List.of(pair("a", "1", 2, 2, 1)));
     history.add(new Operation("r", 0, 1, new Range("a", "b", true), shown));
     history.add(new Operation("w", 5, 6, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertFound("was invoked after it returned");
+    assertViolation("was invoked after it returned");
   }
 
   @Test
-  void revisionLeftOut_isNoticed() {
+  void revisionGap_isDetected() {
     write(0, 1, new Put("a", "1"), 2);
     write(2, 3, new Put("a", "2"), 4);
 
-    assertFound("is missing");
+    assertViolation("is missing");
   }
 
   @Test
-  void deletionThatFoundWhatWasNotThere_isNoticed() {
+  void deleteReportsNonexistentKey_isDetected() {
     write(0, 1, new Put("b", "1"), 2);
     write(2, 3, new Delete("a"), 3);
 
-    assertFound("found Optional.empty");
+    assertViolation("found Optional.empty");
   }
 
   @Test
-  void putsOfOneTransaction_inTwoRevisions_areNoticed() {
+  void txnSplitAcrossRevisions_isDetected() {
     PutAll both = new PutAll(List.of(Change.put("a", "1"), Change.put("b", "2")));
     history.add(new Operation("w", 0, 1, both, Outcome.Done.write(2)));
     committed.add(2, List.of(Change.put("a", "1"))).add(3, List.of(Change.put("b", "2")));
 
-    assertFound("is not what revision 2 did");
-    assertFound("no operation explains revision 3");
+    assertViolation("is not what revision 2 did");
+    assertViolation("no operation explains revision 3");
   }
 
   @Test
-  void endOfLease_isAskedForByNobody_butNotOfTwoLeases() {
+  void leaseExpiry_needsNoRequest_butCannotSpanTwoLeases() {
     LeaseRecord one = new LeaseRecord(7, 10, List.of("a", "b"));
     LeaseRecord other = new LeaseRecord(8, 10, List.of("c"));
     write(0, 1, new Put("a", "1"), 2);
@@ -249,7 +249,7 @@ class HistoryCheckTest {
   }
 
   @Test
-  void readOfThePast_showsTheStateThen_orIsNoticed() {
+  void historicalRead_mustMatchStateAtThatRevision() {
     write(0, 1, new Put("a", "1"), 2);
     write(2, 3, new Put("a", "2"), 3);
     Request past = new HistoricalRange("a", "b", 2);
@@ -279,7 +279,7 @@ class HistoryCheckTest {
     return new ObservedKeyValue(key, value, created, modified, version);
   }
 
-  private void assertFound(String text) {
+  private void assertViolation(String text) {
     assertThat(HistoryCheck.violations(history, committed))
         .anySatisfy(violation -> assertThat(violation).contains(text));
   }
@@ -302,17 +302,17 @@ class HistoryCheckTest {
         long instant = 100L * i + 50;
         long invoked = instant - random.nextInt(1, 800);
         long returned = instant + random.nextInt(1, 800);
-        Request request = draw(i);
-        Outcome outcome = random.nextInt(10) == 0 ? refuse() : execute(request);
+        Request request = randomRequest(i);
+        Outcome outcome = random.nextInt(10) == 0 ? reject() : execute(request);
         history.add(new Operation("c", invoked, returned, request, outcome));
       }
     }
 
-    private static Outcome refuse() {
-      return REFUSED;
+    private static Outcome reject() {
+      return REJECTED;
     }
 
-    private Request draw(int number) {
+    private Request randomRequest(int number) {
       String key = "k" + random.nextInt(4);
       return switch (random.nextInt(6)) {
         case 0 -> new Put(key, "v" + number);
@@ -329,7 +329,7 @@ class HistoryCheckTest {
     }
 
     private Outcome execute(Request request) {
-      boolean isUnheard = request instanceof Request.Write && random.nextInt(10) == 0;
+      boolean isResponseLost = request instanceof Request.Write && random.nextInt(10) == 0;
       Outcome outcome =
           switch (request) {
             case Put put -> putAll(put.changes());
@@ -351,7 +351,7 @@ class HistoryCheckTest {
             case Range(var from, var to, _) ->
                 new Outcome.Done(revision, false, List.copyOf(keys.subMap(from, to).values()));
           };
-      return isUnheard ? UNKNOWN : outcome;
+      return isResponseLost ? UNKNOWN : outcome;
     }
 
     private Outcome putAll(List<Change> changes) {

@@ -14,7 +14,7 @@ class LeaseCheckTest {
   private final LeaseRecord lease = new LeaseRecord(7, TTL, List.of("a", "b"));
 
   @Test
-  void endsAfterItsTime_allKeysTogether_isFine() {
+  void expiresAfterTtl_allKeysTogether_isAllowed() {
     lease.renewed(0, 10).renewed(500, 520).aliveAt(1_600).goneAt(1_700);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 
@@ -22,35 +22,35 @@ class LeaseCheckTest {
   }
 
   @Test
-  void endsBeforeTheLastAcknowledgedKeepAliveAllows_isNoticed() {
+  void expiresTooSoonAfterLastKeepAlive_isDetected() {
     lease.renewed(0, 10).renewed(500, 520).goneAt(1_400);
 
     assertThat(violations()).singleElement().asString().contains("ended 100 ns too early");
   }
 
   @Test
-  void revoked_mayEndEarly() {
+  void revoked_canEndEarly() {
     lease.renewed(0, 10).revoked().goneAt(50);
 
     assertThat(violations()).isEmpty();
   }
 
   @Test
-  void livesBeyondItsGrace_isNoticed() {
+  void outlivesGracePeriod_isDetected() {
     lease.renewed(0, 10).aliveAt(1_311);
 
     assertThat(violations()).singleElement().asString().contains("lived 1 ns too long");
   }
 
   @Test
-  void renewedAfterItsEnd_isNoticed() {
+  void renewedAfterExpiry_isDetected() {
     lease.renewed(0, 10).goneAt(1_200).renewed(1_201, 1_210);
 
     assertThat(violations()).anySatisfy(it -> assertThat(it).contains("after it was gone"));
   }
 
   @Test
-  void keysGoInTwoRevisions_isNoticed() {
+  void keysDeletedInTwoRevisions_isDetected() {
     lease.renewed(0, 10).goneAt(1_100);
     committed.add(2, List.of(Change.delete("a"))).add(3, List.of(Change.delete("b")));
 
@@ -58,7 +58,7 @@ class LeaseCheckTest {
   }
 
   @Test
-  void oneKeyStays_isNoticed() {
+  void oneKeyRemains_isDetected() {
     lease.renewed(0, 10).goneAt(1_100);
     committed.add(2, List.of(Change.delete("a")));
 
@@ -66,7 +66,7 @@ class LeaseCheckTest {
   }
 
   @Test
-  void keyThatWasNeverThere_isNotMissed() {
+  void keyNeverWritten_isIgnored() {
     LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).renewed(0, 10);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 

@@ -10,7 +10,7 @@ class WatchCheckTest {
   private static final Change A1 = Change.put("a", "1");
   private static final Change A2 = Change.put("a", "2");
   private static final Change B = Change.put("b", "3");
-  private static final Change GONE = Change.delete("a");
+  private static final Change DELETE_A = Change.delete("a");
 
   /// Revisions 2 to 5. Revision 4 changes two keys.
   private final CommittedHistory committed =
@@ -18,84 +18,84 @@ class WatchCheckTest {
           .add(2, List.of(A1))
           .add(3, List.of(Change.put("z", "other")))
           .add(4, List.of(A2, B))
-          .add(5, List.of(GONE));
+          .add(5, List.of(DELETE_A));
 
   private final WatchRecord watch = new WatchRecord("a", "c", 2);
 
   @Test
-  void everything_inOrder_isFine() {
+  void allEventsInOrder_isAllowed() {
     watch.events(List.of(event(2, A1))).progress(3);
-    watch.events(List.of(event(4, A2), event(4, B), event(5, GONE))).progress(5);
+    watch.events(List.of(event(4, A2), event(4, B), event(5, DELETE_A))).progress(5);
 
     assertThat(WatchCheck.violations(watch, committed, 5)).isEmpty();
   }
 
   @Test
-  void endNotYetHeard_isFine() {
+  void lastEventsNotYetReceived_isAllowed() {
     watch.events(List.of(event(2, A1)));
 
     assertThat(WatchCheck.violations(watch, committed, 3)).isEmpty();
   }
 
   @Test
-  void eventLeftOut_isNoticed() {
-    watch.events(List.of(event(2, A1))).events(List.of(event(5, GONE)));
+  void skippedEvent_isDetected() {
+    watch.events(List.of(event(2, A1))).events(List.of(event(5, DELETE_A)));
 
-    assertFound("is missing");
+    assertViolation("is missing");
   }
 
   @Test
-  void endMissing_isNoticed() {
+  void lastEventsMissing_isDetected() {
     watch.events(List.of(event(2, A1), event(4, A2), event(4, B)));
 
-    assertFound("instead");
+    assertViolation("instead");
   }
 
   @Test
-  void eventTwice_isNoticed() {
+  void duplicateEvent_isDetected() {
     watch.events(List.of(event(2, A1))).events(List.of(event(2, A1)));
 
-    assertFound("had been sent");
+    assertViolation("had been sent");
   }
 
   @Test
-  void eventsOutOfOrder_isNoticed() {
+  void eventsOutOfOrder_isDetected() {
     watch.events(List.of(event(4, A2), event(4, B), event(2, A1)));
 
-    assertFound("arrived after revision 4");
+    assertViolation("arrived after revision 4");
   }
 
   @Test
-  void revisionInTwoResponses_isNoticed() {
+  void revisionSplitAcrossResponses_isDetected() {
     watch.events(List.of(event(2, A1), event(4, A2))).events(List.of(event(4, B)));
 
-    assertFound("had been sent");
+    assertViolation("had been sent");
   }
 
   @Test
-  void eventThatNeverHappened_isNoticed() {
-    watch.events(List.of(event(2, A1), event(4, A2), event(4, B), event(5, GONE)));
+  void phantomEvent_isDetected() {
+    watch.events(List.of(event(2, A1), event(4, A2), event(4, B), event(5, DELETE_A)));
     watch.events(List.of(event(6, A1)));
 
-    assertFound("never happened");
+    assertViolation("never happened");
   }
 
   @Test
-  void eventOfAnotherKey_isNoticed() {
+  void eventForUnwatchedKey_isDetected() {
     watch.events(List.of(event(2, A1), event(3, Change.put("z", "other"))));
 
-    assertFound("instead");
+    assertViolation("instead");
   }
 
   @Test
-  void progressTooFar_isNoticed() {
+  void prematureProgress_isDetected() {
     watch.progress(4).events(List.of(event(4, A2), event(4, B)));
 
-    assertFound("had been sent");
+    assertViolation("had been sent");
   }
 
   @Test
-  void progressPastAnEventThatNeverComes_isNoticed() {
+  void progressPastUndeliveredEvent_isDetected() {
     watch.events(List.of(event(2, A1))).progress(4);
 
     assertThat(WatchCheck.violations(watch, committed, 2)).hasSize(1);
@@ -105,7 +105,7 @@ class WatchCheckTest {
     return new Event(revision, change);
   }
 
-  private void assertFound(String text) {
+  private void assertViolation(String text) {
     assertThat(WatchCheck.violations(watch, committed, 5))
         .anySatisfy(violation -> assertThat(violation).contains(text));
   }

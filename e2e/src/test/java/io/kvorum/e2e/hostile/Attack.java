@@ -131,7 +131,7 @@ enum Attack {
         RequestOp.Builder put = RequestOp.newBuilder().setRequestPut(smallPut());
         attacker.flood(1, 1, Flood.of(getTxnMethod(), rangeCompares().addSuccess(put)));
       }
-      case LOGINS -> attacker.flood(10, 100, login(attacker));
+      case LOGINS -> attacker.flood(10, 100, authenticate(attacker));
       case LARGE_WATCH_KEYS -> attacker.flood(2, 4, watch(1 << 20).streaming(100));
       case MANY_WATCHES -> attacker.flood(2, 4, watch(8).streaming(100_000));
       case PENDING_LOCKS -> {
@@ -235,11 +235,11 @@ enum Attack {
   }
 
   /// An attacker without a token does not know the password either.
-  private static Flood login(Attacker attacker) {
-    AuthenticateRequest.Builder login = Testbed.User.LOGIN_FLOODER.login().toBuilder();
+  private static Flood authenticate(Attacker attacker) {
+    AuthenticateRequest.Builder authenticate = Testbed.User.LOGIN_FLOODER.login().toBuilder();
     return Flood.of(
         AuthGrpc.getAuthenticateMethod(),
-        attacker.token().isPresent() ? login : login.setPassword("wrong"));
+        attacker.token().isPresent() ? authenticate : authenticate.setPassword("wrong"));
   }
 
   private static Flood watch(int keyBytes) {

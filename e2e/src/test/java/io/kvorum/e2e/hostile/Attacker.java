@@ -25,7 +25,7 @@ final class Attacker implements AutoCloseable {
   private final Optional<String> token;
   private final List<Thread> threads = new ArrayList<>();
   private final Semaphore deliveries = new Semaphore(0);
-  private final AtomicLong endedCalls = new AtomicLong();
+  private final AtomicLong finishedCalls = new AtomicLong();
   private final AtomicLong responseBytes = new AtomicLong();
 
   /// The behavior of a hostile client on a new connection.
@@ -44,8 +44,8 @@ final class Attacker implements AutoCloseable {
       }
     }
 
-    void callEnded() {
-      endedCalls.incrementAndGet();
+    void onCallFinished() {
+      finishedCalls.incrementAndGet();
     }
 
     void received(int bytes) {
@@ -124,8 +124,8 @@ final class Attacker implements AutoCloseable {
   }
 
   /// Returns the number of gRPC calls the server has completed or rejected.
-  long endedCalls() {
-    return endedCalls.get();
+  long finishedCalls() {
+    return finishedCalls.get();
   }
 
   /// Returns the total response bytes so far. A rejected gRPC call contributes none.

@@ -255,7 +255,7 @@ final class FloodConnection {
       openStreams.clear(stream);
       openCount--;
       uploads.remove(stream);
-      progress.callEnded();
+      progress.onCallFinished();
     }
   }
 

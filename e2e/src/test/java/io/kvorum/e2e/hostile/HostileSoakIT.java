@@ -135,7 +135,7 @@ class HostileSoakIT {
             "round %d: %s: %d calls ended, %d bytes received%n",
             rounds.size(),
             round.get(i),
-            attackers.get(i).endedCalls(),
+            attackers.get(i).finishedCalls(),
             attackers.get(i).responseBytes());
       }
       System.out.printf(

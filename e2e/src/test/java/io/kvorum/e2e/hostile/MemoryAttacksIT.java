@@ -39,7 +39,7 @@ class MemoryAttacksIT {
           .build();
 
   /// This many keys or values of 1 MiB exceed the heap of a small member.
-  private static final int MORE_THAN_THE_HEAP = 140;
+  private static final int HEAP_OVERFLOW_COUNT = 140;
 
   private static final RangeRequest NUMBERED_KEYS =
       RangeRequest.newBuilder()
@@ -50,7 +50,7 @@ class MemoryAttacksIT {
   @TempDir private Path directory;
 
   @Test
-  void gzipBombs_withoutCredentials_harmNobodyAndCompressionStillWorks() throws Exception {
+  void gzipBombs_withoutCredentials_areHarmlessAndCompressionStillWorks() throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER)) {
       assertHarmless(testbed, User.ANONYMOUS, Attack.GZIP_BOMBS);
 
@@ -66,7 +66,7 @@ class MemoryAttacksIT {
 
   @ParameterizedTest
   @EnumSource(names = {"UNCLOSED_REQUESTS", "IDLE_STREAMS"})
-  void unfinishedCalls_withoutCredentials_harmNobody(Attack attack) throws Exception {
+  void unfinishedCalls_withoutCredentials_areHarmless(Attack attack) throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER)) {
       assertHarmless(testbed, User.ANONYMOUS, attack);
     }
@@ -82,7 +82,7 @@ class MemoryAttacksIT {
   @ParameterizedTest
   @CsvSource({"NO_ROLES, LEASE_KEYS", "PERMITTED, UNREAD_LEASE_KEYS"})
   @Tag("soak")
-  void keysOfALargeLease_listedThousandsOfTimes_harmNobody(User user, Attack attack)
+  void keysOfLargeLease_listedThousandsOfTimes_isHarmless(User user, Attack attack)
       throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER, Dataset.LEASED_KEYS)) {
       assertHarmless(testbed, user, attack);
@@ -92,13 +92,13 @@ class MemoryAttacksIT {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("soak")
-  void keysLargerThanTheHeapInTotal_deletedAtOnce_memberKeepsServing(boolean byRevoke)
+  void keysExceedingHeapSize_deletedInOneRequest_memberKeepsServing(boolean byRevoke)
       throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);
         Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
       long lease =
           session.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
-      for (int i = 0; i < MORE_THAN_THE_HEAP; i++) {
+      for (int i = 0; i < HEAP_OVERFLOW_COUNT; i++) {
         ByteString key = numberedKey(i).concat(LARGE_PUT.getValue());
         session
             .kv()
@@ -134,12 +134,12 @@ class MemoryAttacksIT {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);
         Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
       long revision = 0;
-      for (int i = 0; i < MORE_THAN_THE_HEAP; i++) {
+      for (int i = 0; i < HEAP_OVERFLOW_COUNT; i++) {
         PutRequest put =
             PutRequest.newBuilder().setKey(numberedKey(i)).setValue(copyFromUtf8("x")).build();
         revision = session.kv().put(put).getHeader().getRevision();
       }
-      for (int i = 0; i < MORE_THAN_THE_HEAP; i++) {
+      for (int i = 0; i < HEAP_OVERFLOW_COUNT; i++) {
         session.kv().put(LARGE_PUT.toBuilder().setKey(numberedKey(i)).build());
       }
 
@@ -147,7 +147,7 @@ class MemoryAttacksIT {
           session.kv().range(NUMBERED_KEYS.toBuilder().setRevision(revision).build());
 
       assertThat(old.getKvsList())
-          .hasSize(MORE_THAN_THE_HEAP)
+          .hasSize(HEAP_OVERFLOW_COUNT)
           .allMatch(kv -> kv.getValue().size() == 1);
     }
   }
@@ -176,8 +176,8 @@ class MemoryAttacksIT {
 
   private static void putLargeValueThroughEachMember(Testbed testbed) {
     for (Member member : testbed.members()) {
-      try (Session newcomer = testbed.connect(member, User.WELL_BEHAVED)) {
-        newcomer.kv().put(LARGE_PUT);
+      try (Session newClient = testbed.connect(member, User.WELL_BEHAVED)) {
+        newClient.kv().put(LARGE_PUT);
       }
     }
   }

@@ -31,7 +31,7 @@ class SchedulingIT {
   @TempDir private Path directory;
 
   @Test
-  void threeHundredLogins_madeAtOnce_allSucceed() throws Exception {
+  void threeHundredConcurrentAuthenticateCalls_allSucceed() throws Exception {
     List<Session> sessions = new ArrayList<>();
     try (Testbed testbed = Testbed.start(directory, new Options(1, 512, Options.WITHOUT_C2, 8))) {
       Member member = testbed.leader();
@@ -59,7 +59,7 @@ class SchedulingIT {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void launchedMember_afterLoginHandshakeAndBackup_noThreadHasALowerPriority() throws Exception {
+  void launchedMember_afterAuthHandshakeAndBackup_hasNoLowPriorityThread() throws Exception {
     try (Testbed testbed = Testbed.start(directory, new Options(1, 512, "", 4));
         Session root = testbed.connect(testbed.leader(), User.ROOT)) {
       Member member = testbed.leader();

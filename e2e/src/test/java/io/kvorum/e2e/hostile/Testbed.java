@@ -31,8 +31,8 @@ import java.util.Optional;
 ///
 /// The launcher of the distribution starts the members, so they run with the JVM options that users
 /// get. No cgroup enforces the limit: the heap and the budgets outside it are set as the launcher
-/// and the server's `MemoryShares` would derive them, and [Member#peakResidentBytes] tells whether
-/// the kernel would have killed the member.
+/// and the server's `MemoryDefaults` would derive them, and [Member#peakResidentBytes] tells
+/// whether the kernel would have killed the member.
 final class Testbed implements AutoCloseable {
   /// The default leaves room for slow test machines. A member's own default is 1000.
   private static final int ELECTION_TIMEOUT_MILLIS =

@@ -7,9 +7,9 @@ import java.util.List;
 /// An active fault.
 ///
 /// @param victims the members that may be down because of it
-record Fault(FaultKind kind, List<ClusterMember> victims, Ending ending) {
+record Fault(FaultKind kind, List<ClusterMember> victims, Healer healer) {
   /// Heals the fault.
-  interface Ending {
+  interface Healer {
     void end() throws IOException;
   }
 
@@ -17,7 +17,7 @@ record Fault(FaultKind kind, List<ClusterMember> victims, Ending ending) {
     victims = List.copyOf(victims);
   }
 
-  void end() throws IOException {
-    ending.end();
+  void heal() throws IOException {
+    healer.end();
   }
 }

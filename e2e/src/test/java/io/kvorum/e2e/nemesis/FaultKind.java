@@ -59,7 +59,7 @@ enum FaultKind {
   }
 
   /// Returns whether this fault can cause a member to exit.
-  boolean mayEndMember() {
+  boolean canCauseExit() {
     return switch (this) {
       case FULL_DISK, FAILING_SYNC, REPLACE -> true;
       case KILL_ONE,

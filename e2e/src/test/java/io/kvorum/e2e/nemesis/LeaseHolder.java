@@ -26,10 +26,10 @@ import java.util.function.BooleanSupplier;
 /// members, and then revokes it or lets it expire.
 final class LeaseHolder implements AutoCloseable {
   static final String PREFIX = "l/";
-  private static final int SHORTEST_TTL_SECONDS = 2;
-  private static final int LONGEST_TTL_SECONDS = 4;
-  private static final int LONGEST_PAUSE_MILLIS = 900;
-  private static final int ANSWER_SECONDS = 2;
+  private static final int MIN_TTL_SECONDS = 2;
+  private static final int MAX_TTL_SECONDS = 4;
+  private static final int MAX_PAUSE_MILLIS = 900;
+  private static final int RPC_TIMEOUT_SECONDS = 2;
 
   private final String name;
   private final Client client;
@@ -40,10 +40,14 @@ final class LeaseHolder implements AutoCloseable {
   private int writes;
 
   LeaseHolder(
-      String name, Client client, Access access, Recorder recorder, SplittableRandom random) {
+      String name,
+      Client client,
+      ClusterConnector clusterConnector,
+      Recorder recorder,
+      SplittableRandom random) {
     this.name = name;
     this.client = client;
-    this.members = access.channels();
+    this.members = clusterConnector.channels();
     this.recorder = recorder;
     this.random = random;
   }
@@ -51,21 +55,20 @@ final class LeaseHolder implements AutoCloseable {
   /// Cycles through leases until `isStopped` returns true.
   void run(BooleanSupplier isStopped) throws InterruptedException {
     while (!isStopped.getAsBoolean()) {
-      liveOnce(isStopped);
+      runOneLease(isStopped);
       pause();
     }
   }
 
   private void pause() throws InterruptedException {
-    TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_PAUSE_MILLIS));
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
   }
 
-  private void liveOnce(BooleanSupplier isStopped) throws InterruptedException {
-    Duration ttl =
-        Duration.ofSeconds(random.nextInt(SHORTEST_TTL_SECONDS, LONGEST_TTL_SECONDS + 1));
+  private void runOneLease(BooleanSupplier isStopped) throws InterruptedException {
+    Duration ttl = Duration.ofSeconds(random.nextInt(MIN_TTL_SECONDS, MAX_TTL_SECONDS + 1));
     long invokedNanos = System.nanoTime();
     Optional<LeaseGrantResponse> granted =
-        recorder.callAside("grant", () -> client.lease().grant(ttl));
+        recorder.callUnrecorded("grant", () -> client.lease().grant(ttl));
     if (granted.isEmpty()) {
       return;
     }
@@ -85,7 +88,7 @@ final class LeaseHolder implements AutoCloseable {
     }
     if (random.nextBoolean()) {
       lease.revoked();
-      var _ = recorder.callAside("revoke", () -> client.lease().revoke(id));
+      var _ = recorder.callUnrecorded("revoke", () -> client.lease().revoke(id));
     }
   }
 
@@ -105,18 +108,18 @@ final class LeaseHolder implements AutoCloseable {
             name,
             new Request.Put(key, value),
             () -> client.kv().put(Put.of(key, value).lease(lease)),
-            answer -> Done.write(answer.getHeader().getRevision()));
+            response -> Done.write(response.getHeader().getRevision()));
   }
 
   /// Sends a keep-alive to one member. Returns whether the lease may still exist.
   private boolean keepAlive(LeaseRecord lease, long id) {
     long invokedNanos = System.nanoTime();
-    Answer answer = new Answer();
+    KeepAliveObserver keepAliveObserver = new KeepAliveObserver();
     LeaseGrpc.newStub(members.get(random.nextInt(members.size())))
-        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
-        .leaseKeepAlive(answer)
+        .withDeadlineAfter(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .leaseKeepAlive(keepAliveObserver)
         .onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-    Optional<LeaseKeepAliveResponse> renewed = answer.future.join();
+    Optional<LeaseKeepAliveResponse> renewed = keepAliveObserver.future.join();
     long returnedNanos = System.nanoTime();
     if (renewed.isEmpty()) {
       recorder.count("keep-alive", "unknown");
@@ -143,7 +146,7 @@ final class LeaseHolder implements AutoCloseable {
   }
 
   /// Captures the first response of a stream, or empty if the stream fails.
-  private static final class Answer implements StreamObserver<LeaseKeepAliveResponse> {
+  private static final class KeepAliveObserver implements StreamObserver<LeaseKeepAliveResponse> {
     final CompletableFuture<Optional<LeaseKeepAliveResponse>> future = new CompletableFuture<>();
 
     @Override

@@ -8,9 +8,9 @@ import io.kvorum.client.Delete;
 import io.kvorum.client.Get;
 import io.kvorum.client.KeepAlive;
 import io.kvorum.client.KeyRange;
-import io.kvorum.client.coordination.Hold;
+import io.kvorum.client.coordination.LockHandle;
 import io.kvorum.client.coordination.Session;
-import io.kvorum.e2e.nemesis.LockReferee.Taken;
+import io.kvorum.e2e.nemesis.LockChecker.HeldLock;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
@@ -33,41 +33,42 @@ interface LockClient {
   Duration TTL = Duration.ofSeconds(5);
 
   /// Waits for the lock. Returns empty on failure, in which case the caller should retry.
-  Optional<Taken> take() throws InterruptedException;
+  Optional<HeldLock> acquire() throws InterruptedException;
 
   /// Acquires the lock with the Java client's recipe. Starts a new session when the previous one
   /// has expired.
-  final class WithSession implements LockClient {
+  final class SessionBased implements LockClient {
     private final String name;
     private final Client client;
     private @Nullable Session session; // null before the first session
 
-    WithSession(String name, Client client) {
+    SessionBased(String name, Client client) {
       this.name = name;
       this.client = client;
     }
 
     @Override
-    public Optional<Taken> take() throws InterruptedException {
+    public Optional<HeldLock> acquire() throws InterruptedException {
       try {
         Session current = session;
         if (current == null || !current.isAlive()) {
           current = Session.open(client, TTL).join();
           session = current;
         }
-        Hold hold = await(current.lock(NAME));
-        return Optional.of(new Taken(name, hold.token(), hold::isHeld, hold::close));
+        LockHandle lockHandle = await(current.lock(NAME));
+        return Optional.of(
+            new HeldLock(name, lockHandle.fencingToken(), lockHandle::isHeld, lockHandle::close));
       } catch (CompletionException | ExecutionException _) {
         return Optional.empty();
       }
     }
 
-    private static Hold await(CompletableFuture<Hold> turn)
+    private static LockHandle await(CompletableFuture<LockHandle> pending)
         throws InterruptedException, ExecutionException {
       try {
-        return turn.get();
+        return pending.get();
       } catch (InterruptedException e) {
-        turn.cancel(false); // leaves the queue
+        pending.cancel(false); // leaves the queue
         throw e;
       }
     }
@@ -75,8 +76,8 @@ interface LockClient {
 
   /// Acquires the lock through the `v3lockpb.Lock` service of any member. A failed call is retried
   /// with the same lease as long as that lease is alive.
-  final class WithService implements LockClient {
-    private static final int ANSWER_SECONDS = 20;
+  final class ServiceBased implements LockClient {
+    private static final int RPC_TIMEOUT_SECONDS = 20;
 
     private final String name;
     private final Client client;
@@ -84,7 +85,8 @@ interface LockClient {
     private final SplittableRandom random;
     private @Nullable KeepAlive lease; // null if a new one is needed
 
-    WithService(String name, Client client, List<ManagedChannel> members, SplittableRandom random) {
+    ServiceBased(
+        String name, Client client, List<ManagedChannel> members, SplittableRandom random) {
       this.name = name;
       this.client = client;
       this.members = members;
@@ -92,7 +94,7 @@ interface LockClient {
     }
 
     @Override
-    public Optional<Taken> take() {
+    public Optional<HeldLock> acquire() {
       try {
         KeepAlive current = lease;
         if (current == null || !isAlive(current)) {
@@ -101,7 +103,7 @@ interface LockClient {
         }
         LockResponse held =
             LockGrpc.newBlockingStub(members.get(random.nextInt(members.size())))
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .lock(
                     LockRequest.newBuilder()
                         .setName(ByteString.copyFromUtf8(NAME))
@@ -113,7 +115,8 @@ interface LockClient {
         KeepAlive own = current;
         return pair.map(
             found ->
-                new Taken(name, found.getCreateRevision(), () -> isAlive(own), () -> leave(key)));
+                new HeldLock(
+                    name, found.getCreateRevision(), () -> isAlive(own), () -> unlock(key)));
       } catch (StatusRuntimeException | CompletionException _) {
         return Optional.empty();
       }
@@ -124,7 +127,7 @@ interface LockClient {
     }
 
     /// Deletes the key. If the outcome is unknown, also abandons the lease.
-    private void leave(KeyRange key) {
+    private void unlock(KeyRange key) {
       try {
         var _ = client.kv().delete(Delete.of(key)).join();
       } catch (CompletionException _) {

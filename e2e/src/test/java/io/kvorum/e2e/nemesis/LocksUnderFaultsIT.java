@@ -6,7 +6,7 @@ import io.grpc.ManagedChannel;
 import io.kvorum.client.Client;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.cluster.Cluster;
-import io.kvorum.e2e.nemesis.LockReferee.Taken;
+import io.kvorum.e2e.nemesis.LockChecker.HeldLock;
 import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.e2e.proxy.TcpProxy.Direction;
 import java.net.InetAddress;
@@ -47,7 +47,7 @@ class LocksUnderFaultsIT {
   private static final int SERVICE_SHARE = 5;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Set<FaultKind> KINDS =
       EnumSet.of(
           FaultKind.KILL_ONE,
@@ -61,7 +61,7 @@ class LocksUnderFaultsIT {
           FaultKind.MOVE_LEADER);
 
   private final SplittableRandom random = new SplittableRandom(SEED);
-  private final LockReferee referee = new LockReferee();
+  private final LockChecker checker = new LockChecker();
   private final AtomicInteger failures = new AtomicInteger();
   private final List<Thread> threads = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
@@ -70,7 +70,7 @@ class LocksUnderFaultsIT {
   @TempDir private Path directory;
 
   @Test
-  void oneLock_wantedByFifty_passesInOrderWhateverFails() throws Exception {
+  void lock_contendedByFiftyUnderFaults_isAcquiredInOrder() throws Exception {
     try (Cluster cluster = Cluster.builder(directory).proxied().start()) {
       List<TcpProxy> proxies = new ArrayList<>();
       for (String endpoint : cluster.endpoints()) {
@@ -80,7 +80,7 @@ class LocksUnderFaultsIT {
       try {
         run(cluster, proxies);
       } finally {
-        end();
+        stopContenders();
         proxies.forEach(TcpProxy::close);
       }
     }
@@ -89,29 +89,29 @@ class LocksUnderFaultsIT {
   private void run(Cluster cluster, List<TcpProxy> proxies) throws Exception {
     startContenders(proxies.stream().map(proxy -> "127.0.0.1:" + proxy.port()).toList());
     SplittableRandom cuts = random.split();
-    Thread cutting = start("cuts", () -> cutAgainAndAgain(proxies, cuts));
-    Map<FaultKind, Integer> faults = causeFaults(cluster);
+    Thread cutting = start("cuts", () -> cutRepeatedly(proxies, cuts));
+    Map<FaultKind, Integer> faults = injectFaults(cluster);
     cutting.interrupt();
     cutting.join();
     proxies.forEach(TcpProxy::heal);
 
-    List<String> violations = new ArrayList<>(awaitEverybody(referee.turns()));
-    violations.addAll(referee.violations());
+    List<String> violations = new ArrayList<>(awaitAllAcquired(checker.acquisitions()));
+    violations.addAll(checker.violations());
     record(faults.values().stream().mapToInt(Integer::intValue).sum(), violations);
     assertThat(violations).as("seed 0x%x", SEED).isEmpty();
   }
 
-  private Map<FaultKind, Integer> causeFaults(Cluster cluster) throws Exception {
-    Access access = new Access(cluster.endpoints(), Optional.empty());
-    try (Leadership leadership = new Leadership(access);
-        Membership membership = new Membership(access)) {
+  private Map<FaultKind, Integer> injectFaults(Cluster cluster) throws Exception {
+    ClusterConnector clusterConnector = new ClusterConnector(cluster.endpoints(), Optional.empty());
+    try (LeaderMonitor leaderMonitor = new LeaderMonitor(clusterConnector);
+        MembershipAdmin membershipAdmin = new MembershipAdmin(clusterConnector)) {
       Nemesis nemesis =
           new Nemesis(
               cluster,
-              new Faults(cluster, leadership, membership, random.split()),
+              new ClusterFaultInjector(cluster, leaderMonitor, membershipAdmin, random.split()),
               KINDS,
               new ArrayDeque<>(),
-              this::turns,
+              this::totalAcquisitions,
               random.split());
       nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS));
       assertThat(nemesis.violations()).isEmpty();
@@ -119,39 +119,39 @@ class LocksUnderFaultsIT {
     }
   }
 
-  private long turns() {
-    return referee.turns().values().stream().mapToInt(Integer::intValue).sum();
+  private long totalAcquisitions() {
+    return checker.acquisitions().values().stream().mapToInt(Integer::intValue).sum();
   }
 
   private void startContenders(List<String> endpoints) {
-    Access access = new Access(endpoints, Optional.empty());
-    channels.addAll(access.channels());
+    ClusterConnector clusterConnector = new ClusterConnector(endpoints, Optional.empty());
+    channels.addAll(clusterConnector.channels());
     for (int i = 0; i < CONTENDERS; i++) {
-      List<String> turned = new ArrayList<>(endpoints);
-      Collections.rotate(turned, i);
-      Client client = access.client(turned, CALL_TIMEOUT);
+      List<String> rotated = new ArrayList<>(endpoints);
+      Collections.rotate(rotated, i);
+      Client client = clusterConnector.client(rotated, CALL_TIMEOUT);
       clients.add(client);
       String name = "client " + i;
       SplittableRandom own = random.split();
       LockClient contender =
           i % SERVICE_SHARE == 0
-              ? new LockClient.WithService(name, client, channels, own.split())
-              : new LockClient.WithSession(name, client);
+              ? new LockClient.ServiceBased(name, client, channels, own.split())
+              : new LockClient.SessionBased(name, client);
       threads.add(start(name, () -> contend(contender, own)));
     }
   }
 
-  private interface Work {
+  private interface Task {
     void run() throws InterruptedException;
   }
 
-  private static Thread start(String name, Work work) {
+  private static Thread start(String name, Task task) {
     return Thread.ofVirtual()
         .name(name)
         .start(
             () -> {
               try {
-                work.run();
+                task.run();
               } catch (InterruptedException _) {
                 Thread.currentThread().interrupt(); // the test is over
               }
@@ -160,23 +160,23 @@ class LocksUnderFaultsIT {
 
   private void contend(LockClient client, SplittableRandom pauses) throws InterruptedException {
     while (!Thread.currentThread().isInterrupted()) {
-      long begunNanos = System.nanoTime();
-      Optional<Taken> lock = client.take();
+      long startNanos = System.nanoTime();
+      Optional<HeldLock> lock = client.acquire();
       if (lock.isEmpty()) {
         failures.incrementAndGet();
         TimeUnit.MILLISECONDS.sleep(100);
         continue;
       }
-      if (referee.taken(lock.get(), System.nanoTime() - begunNanos)) {
+      if (checker.onAcquired(lock.get(), System.nanoTime() - startNanos)) {
         TimeUnit.MILLISECONDS.sleep(pauses.nextInt(3));
-        referee.given(lock.get());
+        checker.onReleasing(lock.get());
       }
       lock.get().release().run();
     }
   }
 
   /// Cuts connections between clients and members.
-  private static void cutAgainAndAgain(List<TcpProxy> proxies, SplittableRandom random)
+  private static void cutRepeatedly(List<TcpProxy> proxies, SplittableRandom random)
       throws InterruptedException {
     while (true) {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(1_500));
@@ -196,15 +196,15 @@ class LocksUnderFaultsIT {
   }
 
   /// Waits until every client has acquired the lock once more, and returns those that have not.
-  private List<String> awaitEverybody(Map<String, Integer> before) throws InterruptedException {
+  private List<String> awaitAllAcquired(Map<String, Integer> before) throws InterruptedException {
     List<String> waiting = new ArrayList<>();
     for (int i = 0; i < CONTENDERS; i++) {
       waiting.add("client " + i);
     }
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     while (!waiting.isEmpty() && System.nanoTime() < deadlineNanos) {
       TimeUnit.MILLISECONDS.sleep(50);
-      Map<String, Integer> now = referee.turns();
+      Map<String, Integer> now = checker.acquisitions();
       waiting.removeIf(name -> now.getOrDefault(name, 0) > before.getOrDefault(name, 0));
     }
     return waiting.stream().map(name -> name + " waits for ever").toList();
@@ -217,10 +217,10 @@ class LocksUnderFaultsIT {
                 LocalDate.now(ZoneOffset.UTC),
                 SEED,
                 SECONDS,
-                turns(),
+                totalAcquisitions(),
                 failures.get(),
                 faults,
-                referee.longestWaitNanos() / 1e9,
+                checker.maxWaitNanos() / 1e9,
                 violations.isEmpty() ? "none" : violations.size());
     System.out.print("locks: " + row);
     String ledger = System.getProperty("kvorum.ledger", "");
@@ -229,7 +229,7 @@ class LocksUnderFaultsIT {
     }
   }
 
-  private void end() throws InterruptedException {
+  private void stopContenders() throws InterruptedException {
     threads.forEach(Thread::interrupt);
     for (Thread thread : threads) {
       thread.join();

@@ -21,38 +21,38 @@ import java.util.function.LongSupplier;
 /// usually long enough for the cluster to accept writes again. Every kind of fault occurs once
 /// before any is repeated.
 final class Nemesis {
-  private static final int SHORTEST_CALM_MILLIS = 200;
-  private static final int LONGEST_CALM_MILLIS = 2_500;
-  private static final int SHORTEST_FAULT_MILLIS = 300;
-  private static final int LONGEST_FAULT_MILLIS = 4_000;
+  private static final int MIN_QUIET_MILLIS = 200;
+  private static final int MAX_QUIET_MILLIS = 2_500;
+  private static final int MIN_FAULT_MILLIS = 300;
+  private static final int MAX_FAULT_MILLIS = 4_000;
   private static final int RECOVERED_WRITES = 20;
-  private static final int LONGEST_RECOVERY_MILLIS = 20_000;
+  private static final int MAX_RECOVERY_MILLIS = 20_000;
 
   private final Cluster cluster;
-  private final Faults faults;
+  private final ClusterFaultInjector faults;
   private final Collection<FaultKind> kinds;
   private final LongSupplier acknowledgedWrites;
   private final SplittableRandom random;
-  private final Deque<FaultKind> deck;
+  private final Deque<FaultKind> upcoming;
   private final Map<FaultKind, Integer> counts = new EnumMap<>(FaultKind.class);
   private final List<String> violations = new ArrayList<>();
 
   /// Creates the nemesis.
   ///
   /// @param kinds the kinds of faults supported on this machine
-  /// @param deck the kinds to inject next; the following run continues with the remainder
+  /// @param upcoming the kinds to inject next; the following run continues with the remainder
   /// @param acknowledgedWrites returns the number of writes acknowledged so far
   Nemesis(
       Cluster cluster,
-      Faults faults,
+      ClusterFaultInjector faults,
       Collection<FaultKind> kinds,
-      Deque<FaultKind> deck,
+      Deque<FaultKind> upcoming,
       LongSupplier acknowledgedWrites,
       SplittableRandom random) {
     this.cluster = cluster;
     this.faults = faults;
     this.kinds = kinds;
-    this.deck = deck;
+    this.upcoming = upcoming;
     this.acknowledgedWrites = acknowledgedWrites;
     this.random = random;
   }
@@ -60,59 +60,59 @@ final class Nemesis {
   /// Injects faults until `endNanos` and returns once all are healed. All members have been
   /// restarted by then, but may not be healthy yet.
   void run(long endNanos) throws IOException, InterruptedException {
-    pause(SHORTEST_CALM_MILLIS, LONGEST_CALM_MILLIS);
+    pause(MIN_QUIET_MILLIS, MAX_QUIET_MILLIS);
     while (System.nanoTime() < endNanos) {
       List<Fault> present = new ArrayList<>();
-      present.add(begin(draw()));
+      present.add(inject(nextKind()));
       if (random.nextInt(3) == 0) {
-        pause(0, SHORTEST_FAULT_MILLIS);
-        FaultKind other = draw();
+        pause(0, MIN_FAULT_MILLIS);
+        FaultKind other = nextKind();
         if (other.area() != present.getFirst().kind().area()) {
-          present.add(begin(other));
+          present.add(inject(other));
         } else {
-          deck.addLast(other);
+          upcoming.addLast(other);
         }
       }
-      pause(SHORTEST_FAULT_MILLIS, LONGEST_FAULT_MILLIS);
+      pause(MIN_FAULT_MILLIS, MAX_FAULT_MILLIS);
       if (random.nextBoolean()) {
         Collections.reverse(present);
       }
       for (Fault fault : present) {
-        fault.end();
+        fault.heal();
       }
       startAll(present);
       if (random.nextInt(4) > 0) {
         awaitRecovery();
       }
-      pause(SHORTEST_CALM_MILLIS, LONGEST_CALM_MILLIS);
+      pause(MIN_QUIET_MILLIS, MAX_QUIET_MILLIS);
     }
     startAll(List.of());
   }
 
-  private Fault begin(FaultKind kind) throws IOException, InterruptedException {
+  private Fault inject(FaultKind kind) throws IOException, InterruptedException {
     counts.merge(kind, 1, Integer::sum);
-    return faults.begin(kind);
+    return faults.inject(kind);
   }
 
-  private FaultKind draw() {
-    if (deck.isEmpty()) {
+  private FaultKind nextKind() {
+    if (upcoming.isEmpty()) {
       List<FaultKind> shuffled = new ArrayList<>(kinds);
       Collections.shuffle(shuffled, new Random(random.nextLong()));
-      deck.addAll(shuffled);
+      upcoming.addAll(shuffled);
     }
-    return deck.removeFirst();
+    return upcoming.removeFirst();
   }
 
   /// Starts the members that are down. A member may have exited only if one of these faults
   /// explains it.
-  private void startAll(List<Fault> ended) throws IOException, InterruptedException {
-    faults.bringBack().ifPresent(violations::add);
-    Set<ClusterMember> excused = new HashSet<>();
-    ended.stream()
-        .filter(fault -> fault.kind().mayEndMember())
-        .forEach(fault -> excused.addAll(fault.victims()));
+  private void startAll(List<Fault> healed) throws IOException, InterruptedException {
+    faults.rejoinReplaced().ifPresent(violations::add);
+    Set<ClusterMember> allowedToExit = new HashSet<>();
+    healed.stream()
+        .filter(fault -> fault.kind().canCauseExit())
+        .forEach(fault -> allowedToExit.addAll(fault.victims()));
     for (ClusterMember member : cluster.members()) {
-      if (member.process().hasExitedUnexpectedly() && !excused.contains(member)) {
+      if (member.process().hasExitedUnexpectedly() && !allowedToExit.contains(member)) {
         violations.add(member.name() + " has ended by itself, see " + member.logFile());
       }
       member.start();
@@ -122,14 +122,14 @@ final class Nemesis {
   private void awaitRecovery() throws InterruptedException {
     long enough = acknowledgedWrites.getAsLong() + RECOVERED_WRITES;
     for (int waited = 0;
-        waited < LONGEST_RECOVERY_MILLIS && acknowledgedWrites.getAsLong() < enough;
-        waited += SHORTEST_CALM_MILLIS) {
-      TimeUnit.MILLISECONDS.sleep(SHORTEST_CALM_MILLIS);
+        waited < MAX_RECOVERY_MILLIS && acknowledgedWrites.getAsLong() < enough;
+        waited += MIN_QUIET_MILLIS) {
+      TimeUnit.MILLISECONDS.sleep(MIN_QUIET_MILLIS);
     }
   }
 
-  private void pause(int shortestMillis, int longestMillis) throws InterruptedException {
-    TimeUnit.MILLISECONDS.sleep(random.nextInt(shortestMillis, longestMillis));
+  private void pause(int minMillis, int maxMillis) throws InterruptedException {
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(minMillis, maxMillis));
   }
 
   /// Returns the number of faults of each kind.

@@ -18,8 +18,8 @@ import java.util.Optional;
 
 /// The command `e2e/nemesis`. It makes one run after the other until one finds a violation.
 final class NemesisCommand {
-  private static final int FAILED = 1;
-  private static final int MISUSED = 2;
+  private static final int EXIT_FAILURE = 1;
+  private static final int EXIT_USAGE = 2;
   private static final String TLS = "tls";
   private static final List<String> OPTIONS =
       List.of("seed", "base", "runs", "seconds", "members", "server", "ledger", "commit");
@@ -31,28 +31,28 @@ final class NemesisCommand {
   }
 
   /// Exits with status 0 if no run found a violation.
-  public static void main(String[] words) throws IOException, InterruptedException {
+  public static void main(String[] args) throws IOException, InterruptedException {
     try {
-      boolean isClean = new NemesisCommand(parse(words)).run();
-      System.exit(isClean ? 0 : FAILED);
+      boolean isClean = new NemesisCommand(parse(args)).run();
+      System.exit(isClean ? 0 : EXIT_FAILURE);
     } catch (IllegalArgumentException misuse) {
       System.err.println("nemesis: " + misuse.getMessage());
-      System.exit(MISUSED);
+      System.exit(EXIT_USAGE);
     }
   }
 
-  private static Map<String, String> parse(String[] words) {
+  private static Map<String, String> parse(String[] args) {
     Map<String, String> options = new HashMap<>();
-    Iterator<String> rest = List.of(words).iterator();
+    Iterator<String> rest = List.of(args).iterator();
     while (rest.hasNext()) {
-      String word = rest.next();
-      String name = word.startsWith("--") ? word.substring(2) : "";
+      String arg = rest.next();
+      String name = arg.startsWith("--") ? arg.substring(2) : "";
       if (name.equals(TLS)) {
         options.put(TLS, "");
       } else if (OPTIONS.contains(name) && rest.hasNext()) {
         options.put(name, rest.next());
       } else {
-        throw new IllegalArgumentException("cannot read " + word);
+        throw new IllegalArgumentException("cannot read " + arg);
       }
     }
     return options;
@@ -66,12 +66,12 @@ final class NemesisCommand {
     ServerKind kind = ServerKind.valueOf(option("server", ServerKind.KVORUM.name()));
     Optional<Path> ledger = Optional.ofNullable(options.get("ledger")).map(Path::of);
     Path parent = Path.of(System.getProperty("java.io.tmpdir"));
-    Deque<FaultKind> deck = new ArrayDeque<>();
+    Deque<FaultKind> upcoming = new ArrayDeque<>();
     for (int i = 0; i < runs; i++) {
       NemesisRun.Settings settings =
           new NemesisRun.Settings(kind, members, seed + i, duration, options.containsKey(TLS));
-      Report report = NemesisRun.run(settings, parent, deck);
-      System.out.print(report.text());
+      Report report = NemesisRun.run(settings, parent, upcoming);
+      System.out.print(report.summary());
       if (ledger.isPresent()) {
         String today = LocalDate.now(ZoneOffset.UTC).toString();
         Files.writeString(
@@ -87,7 +87,7 @@ final class NemesisCommand {
     return true;
   }
 
-  private String option(String name, String otherwise) {
-    return options.getOrDefault(name, otherwise);
+  private String option(String name, String defaultValue) {
+    return options.getOrDefault(name, defaultValue);
   }
 }

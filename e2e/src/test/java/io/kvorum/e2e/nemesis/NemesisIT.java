@@ -31,37 +31,37 @@ class NemesisIT {
   private final Path directory = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Test
-  void clustersUnderFaults_keepAllTheirPromises() throws Exception {
-    assertKept(run(ServerKind.KVORUM, RUNS, SECONDS));
+  void clustersUnderFaults_violateNoGuarantees() throws Exception {
+    assertNoViolations(run(ServerKind.KVORUM, RUNS, SECONDS));
   }
 
   /// The checks must not report violations for a correct server.
   @Test
   @Tag("soak")
-  void etcdUnderFaults_isFoundToKeepItsPromises() throws Exception {
+  void etcdUnderFaults_passesAllChecks() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
 
-    assertKept(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20)));
+    assertNoViolations(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20)));
   }
 
   /// Alternates between three-member and five-member runs.
   private List<Report> run(ServerKind kind, int runs, int seconds) throws Exception {
     List<Report> reports = new ArrayList<>();
-    Deque<FaultKind> deck = new ArrayDeque<>();
+    Deque<FaultKind> upcoming = new ArrayDeque<>();
     for (int i = 0; i < runs; i++) {
       long seed = Seeds.forThisRun() + i;
       int members = i % 2 == 0 ? 3 : 5;
       Duration duration = Duration.ofSeconds(seconds);
       Report report =
           NemesisRun.run(
-              new NemesisRun.Settings(kind, members, seed, duration, false), directory, deck);
-      System.out.print(report.text());
+              new NemesisRun.Settings(kind, members, seed, duration, false), directory, upcoming);
+      System.out.print(report.summary());
       reports.add(report);
     }
     return reports;
   }
 
-  private static void assertKept(List<Report> reports) {
+  private static void assertNoViolations(List<Report> reports) {
     Set<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
     for (Report report : reports) {
       String name = "seed 0x%x".formatted(report.settings().seed());

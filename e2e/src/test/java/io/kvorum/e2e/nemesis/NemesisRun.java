@@ -39,7 +39,7 @@ final class NemesisRun {
   /// With a small value, a member that was down for a while needs a snapshot.
   private static final int[] CATCH_UP_ENTRIES = {20, 200, 5_000};
 
-  /// [Settlement] checks that leases eventually expire, so [LeaseCheck] gets no limit.
+  /// [ConvergenceCheck] checks that leases eventually expire, so [LeaseCheck] gets no limit.
   private static final long NO_LIMIT_NANOS = Duration.ofDays(1).toNanos();
 
   /// The settings of a run.
@@ -50,14 +50,15 @@ final class NemesisRun {
 
   private final Settings settings;
   private final Path directory;
-  private final Deque<FaultKind> deck;
+  private final Deque<FaultKind> upcoming;
   private final boolean hasDisks;
   private final SplittableRandom random;
 
-  private NemesisRun(Settings settings, Path directory, Deque<FaultKind> deck, boolean hasDisks) {
+  private NemesisRun(
+      Settings settings, Path directory, Deque<FaultKind> upcoming, boolean hasDisks) {
     this.settings = settings;
     this.directory = directory;
-    this.deck = deck;
+    this.upcoming = upcoming;
     this.hasDisks = hasDisks;
     this.random = new SplittableRandom(settings.seed());
   }
@@ -65,11 +66,12 @@ final class NemesisRun {
   /// Executes a run in a new directory under `parent`. The directory is kept if there are
   /// violations.
   ///
-  /// @param deck the kinds of faults to inject next, carried over from run to run
-  static Report run(Settings settings, Path parent, Deque<FaultKind> deck)
+  /// @param upcoming the kinds of faults to inject next, carried over from run to run
+  static Report run(Settings settings, Path parent, Deque<FaultKind> upcoming)
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent, "nemesis-");
-    Report report = new NemesisRun(settings, directory, deck, Tmpfs.isAvailable(directory)).run();
+    Report report =
+        new NemesisRun(settings, directory, upcoming, Tmpfs.isAvailable(directory)).run();
     if (report.violations().isEmpty()) {
       Directories.delete(directory);
     }
@@ -135,38 +137,43 @@ final class NemesisRun {
             ? Optional.of(authority.get().issueTo(directory.resolve("user"), "user"))
             : Optional.empty();
     try (Cluster cluster = builder.start()) {
-      return run(cluster, new Access(cluster.endpoints(), user));
+      return run(cluster, new ClusterConnector(cluster.endpoints(), user));
     }
   }
 
-  private Report run(Cluster cluster, Access access) throws IOException, InterruptedException {
-    try (Leadership leadership = new Leadership(access);
-        Membership membership = new Membership(access);
-        Load load = new Load(settings.kind(), access, random.split())) {
+  private Report run(Cluster cluster, ClusterConnector clusterConnector)
+      throws IOException, InterruptedException {
+    try (LeaderMonitor leaderMonitor = new LeaderMonitor(clusterConnector);
+        MembershipAdmin membershipAdmin = new MembershipAdmin(clusterConnector);
+        NemesisWorkload nemesisWorkload =
+            new NemesisWorkload(settings.kind(), clusterConnector, random.split())) {
       Set<FaultKind> kinds = available();
-      Faults faults = new Faults(cluster, leadership, membership, random.split());
+      ClusterFaultInjector faults =
+          new ClusterFaultInjector(cluster, leaderMonitor, membershipAdmin, random.split());
       Nemesis nemesis =
-          new Nemesis(cluster, faults, kinds, deck, load.recorder()::writes, random.split());
+          new Nemesis(
+              cluster, faults, kinds, upcoming, nemesisWorkload.recorder()::writes, random.split());
       long startNanos = System.nanoTime();
       nemesis.run(startNanos + settings.duration().toNanos());
-      load.stop();
+      nemesisWorkload.stop();
       long endNanos = System.nanoTime();
-      Settlement settlement = new Settlement(cluster, access, load);
-      settlement.await();
-      load.endWatches();
-      List<String> violations = judge(load, settlement.revision());
-      violations.addAll(settlement.violations());
+      ConvergenceCheck convergenceCheck =
+          new ConvergenceCheck(cluster, clusterConnector, nemesisWorkload);
+      convergenceCheck.await();
+      nemesisWorkload.closeWatches();
+      List<String> violations = findViolations(nemesisWorkload, convergenceCheck.revision());
+      violations.addAll(convergenceCheck.violations());
       violations.addAll(nemesis.violations());
       return new Report(
           settings,
           directory,
-          load.recorder().counts(),
+          nemesisWorkload.recorder().counts(),
           kinds,
           nemesis.counts(),
           faults.lost(),
-          leadership.terms(),
+          leaderMonitor.terms(),
           snapshots(cluster),
-          Unavailability.between(startNanos, endNanos, load.recorder().writesNanos()),
+          Unavailability.between(startNanos, endNanos, nemesisWorkload.recorder().writesNanos()),
           violations);
     }
   }
@@ -182,14 +189,15 @@ final class NemesisRun {
     return installed;
   }
 
-  private List<String> judge(Load load, long lastRevision) {
-    Archive archive = load.archive();
-    CommittedHistory committed = archive.committed();
-    List<LeaseRecord> leases = load.leases();
+  private List<String> findViolations(NemesisWorkload nemesisWorkload, long lastRevision) {
+    ChangeArchive changeArchive = nemesisWorkload.archive();
+    CommittedHistory committed = changeArchive.committed();
+    List<LeaseRecord> leases = nemesisWorkload.leases();
     List<String> violations = new ArrayList<>();
-    violations.addAll(HistoryCheck.violations(load.recorder().operations(), committed, leases));
-    violations.addAll(WatchCheck.violations(archive.record(), committed, lastRevision));
-    violations.addAll(load.watchers().violations(committed, lastRevision));
+    violations.addAll(
+        HistoryCheck.violations(nemesisWorkload.recorder().operations(), committed, leases));
+    violations.addAll(WatchCheck.violations(changeArchive.record(), committed, lastRevision));
+    violations.addAll(nemesisWorkload.watchers().violations(committed, lastRevision));
     for (LeaseRecord lease : leases) {
       violations.addAll(
           switch (settings.kind()) {

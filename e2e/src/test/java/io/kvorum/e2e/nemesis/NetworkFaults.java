@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 /// Injects faults into the peer network. Healing one heals all, so only one can be active at a
 /// time.
 final class NetworkFaults {
-  private static final int LONGEST_DELAY_MILLIS = 150;
-  private static final int LONGEST_UNBROKEN_MILLIS = 400;
+  private static final int MAX_DELAY_MILLIS = 150;
+  private static final int MAX_RESET_INTERVAL_MILLIS = 400;
 
   private final PeerNetwork network;
   private final int members;
@@ -27,28 +27,28 @@ final class NetworkFaults {
     this.random = random;
   }
 
-  Fault.Ending isolate(int member) {
+  Fault.Healer isolate(int member) {
     for (int other : others(member)) {
       cutBothWays(new Route(member, other));
     }
-    return healing();
+    return healer();
   }
 
-  Fault.Ending split() {
+  Fault.Healer split() {
     List<Integer> shuffled = shuffled();
     int minority = (members - 1) / 2;
-    cutApart(shuffled.subList(0, minority), shuffled.subList(minority, members));
-    return healing();
+    partition(shuffled.subList(0, minority), shuffled.subList(minority, members));
+    return healer();
   }
 
-  Fault.Ending bridge() {
+  Fault.Healer bridge() {
     List<Integer> shuffled = shuffled();
     int half = (members - 1) / 2;
-    cutApart(shuffled.subList(1, 1 + half), shuffled.subList(1 + half, members));
-    return healing();
+    partition(shuffled.subList(1, 1 + half), shuffled.subList(1 + half, members));
+    return healer();
   }
 
-  Fault.Ending oneWay() {
+  Fault.Healer oneWay() {
     int member = random.nextInt(members);
     List<Integer> others = others(member);
     switch (random.nextInt(3)) {
@@ -56,20 +56,20 @@ final class NetworkFaults {
       case 1 -> others.forEach(other -> network.cut(new Route(other, member)));
       default -> network.cut(new Route(others.get(random.nextInt(others.size())), member));
     }
-    return healing();
+    return healer();
   }
 
-  Fault.Ending slowDown() {
+  Fault.Healer slowDown() {
     for (int from = 0; from < members; from++) {
       for (int to : others(from)) {
-        Duration delay = Duration.ofMillis(random.nextInt(LONGEST_DELAY_MILLIS));
+        Duration delay = Duration.ofMillis(random.nextInt(MAX_DELAY_MILLIS));
         network.delay(new Route(from, to), delay);
       }
     }
-    return healing();
+    return healer();
   }
 
-  Fault.Ending resetAgainAndAgain() {
+  Fault.Healer resetRepeatedly() {
     SplittableRandom pauses = random.split();
     Thread resetting =
         Thread.ofVirtual()
@@ -79,7 +79,7 @@ final class NetworkFaults {
                   try {
                     while (true) {
                       network.resetAll();
-                      TimeUnit.MILLISECONDS.sleep(pauses.nextInt(LONGEST_UNBROKEN_MILLIS));
+                      TimeUnit.MILLISECONDS.sleep(pauses.nextInt(MAX_RESET_INTERVAL_MILLIS));
                     }
                   } catch (InterruptedException _) {
                     Thread.currentThread().interrupt(); // the fault was healed
@@ -90,7 +90,7 @@ final class NetworkFaults {
 
   /// Heals the fault. Held messages either arrive late or are lost because all connections are
   /// reset first.
-  private Fault.Ending healing() {
+  private Fault.Healer healer() {
     boolean isLost = random.nextBoolean();
     return () -> {
       if (isLost) {
@@ -100,7 +100,7 @@ final class NetworkFaults {
     };
   }
 
-  private void cutApart(List<Integer> one, List<Integer> other) {
+  private void partition(List<Integer> one, List<Integer> other) {
     one.forEach(from -> other.forEach(to -> cutBothWays(new Route(from, to))));
   }
 

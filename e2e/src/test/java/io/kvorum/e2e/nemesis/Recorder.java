@@ -27,21 +27,24 @@ final class Recorder {
 
   /// Makes a call and records it in the history. Returns the response, if any.
   ///
-  /// @param done converts the response to an outcome
+  /// @param toOutcome converts the response to an outcome
   <A> Optional<A> call(
-      String client, Request request, Supplier<CompletableFuture<A>> call, Function<A, Done> done) {
+      String client,
+      Request request,
+      Supplier<CompletableFuture<A>> call,
+      Function<A, Done> toOutcome) {
     long invokedNanos = System.nanoTime();
     try {
-      A answer = call.get().join();
+      A response = call.get().join();
       long returnedNanos = System.nanoTime();
-      Done outcome = done.apply(answer);
+      Done outcome = toOutcome.apply(response);
       add(new Operation(client, invokedNanos, returnedNanos, request, outcome));
       if (request instanceof Request.Write && outcome.succeeded()) {
         writesNanos.add(returnedNanos);
         writes.increment();
       }
       count(kind(request), "done");
-      return Optional.of(answer);
+      return Optional.of(response);
     } catch (CompletionException e) {
       ClientException.Outcome outcome = outcomeOf(e);
       add(new Operation(client, invokedNanos, System.nanoTime(), request, recorded(outcome)));
@@ -51,11 +54,11 @@ final class Recorder {
   }
 
   /// Makes a call that does not directly modify a key, and only counts its outcome.
-  <A> Optional<A> callAside(String kind, Supplier<CompletableFuture<A>> call) {
+  <A> Optional<A> callUnrecorded(String kind, Supplier<CompletableFuture<A>> call) {
     try {
-      A answer = call.get().join();
+      A response = call.get().join();
       count(kind, "done");
-      return Optional.of(answer);
+      return Optional.of(response);
     } catch (CompletionException e) {
       count(kind, name(outcomeOf(e)));
       return Optional.empty();

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /// @param calls the number of calls by kind and outcome
 /// @param available the kinds of faults that were supported
 /// @param lost the data lost to power failures
-/// @param ledTerms the number of terms in which a leader was observed
+/// @param termsWithLeader the number of terms in which a leader was observed
 record Report(
     Settings settings,
     Path directory,
@@ -24,11 +24,11 @@ record Report(
     Set<FaultKind> available,
     Map<FaultKind, Integer> faults,
     PowerFailure.Loss lost,
-    int ledTerms,
+    int termsWithLeader,
     long snapshots,
     Unavailability unavailability,
     List<String> violations) {
-  private static final int SHOWN = 20;
+  private static final int MAX_SHOWN_VIOLATIONS = 20;
 
   Report {
     calls = new TreeMap<>(calls);
@@ -51,7 +51,7 @@ record Report(
   }
 
   /// Returns a human-readable summary.
-  String text() {
+  String summary() {
     return """
         %s%s, %d members, seed 0x%x, %d s
           calls: %s
@@ -68,22 +68,24 @@ record Report(
             settings.members(),
             settings.seed(),
             settings.duration().toSeconds(),
-            listed(calls),
-            listed(faults),
+            formatCounts(calls),
+            formatCounts(faults),
             lost.sectors(),
             lost.truncatedBytes(),
-            ledTerms,
+            termsWithLeader,
             snapshots,
             seconds(unavailability.total()),
             seconds(unavailability.longest()),
-            violations.isEmpty() ? "none" : violations.size() + ", see " + directory + shown());
+            violations.isEmpty()
+                ? "none"
+                : violations.size() + ", see " + directory + formatViolations());
   }
 
   private String encryption() {
     return settings.isEncrypted() ? " with TLS" : "";
   }
 
-  private static String listed(Map<?, ? extends Number> numbers) {
+  private static String formatCounts(Map<?, ? extends Number> numbers) {
     return numbers.entrySet().stream()
         .map(entry -> entry.getKey() + " " + entry.getValue())
         .collect(Collectors.joining(", "));
@@ -93,9 +95,9 @@ record Report(
     return "%.1f s".formatted(duration.toMillis() / 1e3);
   }
 
-  private String shown() {
+  private String formatViolations() {
     return violations.stream()
-        .limit(SHOWN)
+        .limit(MAX_SHOWN_VIOLATIONS)
         .map(violation -> "\n    " + violation.replace("\0", "\\0"))
         .collect(Collectors.joining());
   }
@@ -113,7 +115,7 @@ record Report(
             settings.duration().toSeconds(),
             acknowledgedWrites(),
             faultCount(),
-            ledTerms,
+            termsWithLeader,
             snapshots,
             seconds(unavailability.total()),
             violations.isEmpty() ? "none" : Integer.toString(violations.size()));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class UnavailabilityTest {
   @Test
-  void gapsOfASecondAndMore_count_thoseAtBothEndsToo() {
+  void gapsOfAtLeastOneSecond_count_includingAtBothEnds() {
     List<Long> writes =
         Stream.of(1_500, 1_600, 2_599, 4_599)
             .map(Duration::ofMillis)
@@ -21,7 +21,7 @@ class UnavailabilityTest {
   }
 
   @Test
-  void noWriteAtAll_isOneGap() {
+  void noWrites_isOneGap() {
     assertThat(Unavailability.between(0, Duration.ofSeconds(9).toNanos(), List.of()))
         .isEqualTo(new Unavailability(Duration.ofSeconds(9), Duration.ofSeconds(9)));
   }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the proxy against an echo server.
 class TcpProxyIT {
-  private static final int SOON_MILLIS = 200;
-  private static final int LATE_MILLIS = 20_000;
+  private static final int SHORT_TIMEOUT_MILLIS = 200;
+  private static final int LONG_TIMEOUT_MILLIS = 20_000;
 
   private final ServerSocket echo = unbound();
   private final TcpProxy proxy = start();
@@ -49,7 +49,7 @@ class TcpProxyIT {
   }
 
   @Test
-  void endOfOneDirection_isPassedOn_andTheAnswerStillComes() throws Exception {
+  void halfClose_isPropagated_andResponseStillArrives() throws Exception {
     try (Socket client = connect()) {
       client.getOutputStream().write("bye".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
@@ -59,18 +59,18 @@ class TcpProxyIT {
   }
 
   @Test
-  void blockedDirection_holdsWhatIsSent_untilItHeals() throws Exception {
+  void blockedDirection_holdsData_untilHealed() throws Exception {
     for (Direction direction : Direction.values()) {
       try (Socket client = connect()) {
         proxy.block(direction);
         client.getOutputStream().write(1);
-        client.setSoTimeout(SOON_MILLIS);
+        client.setSoTimeout(SHORT_TIMEOUT_MILLIS);
         assertThatThrownBy(() -> client.getInputStream().read())
             .as("%s", direction)
             .isInstanceOf(SocketTimeoutException.class);
 
         proxy.heal();
-        client.setSoTimeout(LATE_MILLIS);
+        client.setSoTimeout(LONG_TIMEOUT_MILLIS);
 
         assertThat(client.getInputStream().read()).as("%s", direction).isEqualTo(1);
       }
@@ -82,11 +82,11 @@ class TcpProxyIT {
     proxy.delay(Direction.FORWARD, Duration.ofMillis(150));
     proxy.delay(Direction.BACKWARD, Duration.ofMillis(150));
     try (Socket client = connect()) {
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       client.getOutputStream().write(1);
 
       assertThat(client.getInputStream().read()).isEqualTo(1);
-      assertThat(System.nanoTime() - begun).isGreaterThanOrEqualTo(300_000_000L);
+      assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(300_000_000L);
     }
   }
 
@@ -128,7 +128,7 @@ class TcpProxyIT {
   }
 
   @Test
-  void nobodyBehindIt_connectionIsBroken() throws Exception {
+  void noBackend_connectionIsReset() throws Exception {
     echo.close();
 
     try (Socket client = connect()) {
@@ -155,7 +155,7 @@ class TcpProxyIT {
 
   private Socket connect() throws IOException {
     Socket client = new Socket(InetAddress.getLoopbackAddress(), proxy.port());
-    client.setSoTimeout(LATE_MILLIS);
+    client.setSoTimeout(LONG_TIMEOUT_MILLIS);
     return client;
   }
 
@@ -171,14 +171,14 @@ class TcpProxyIT {
     while (!echo.isClosed()) {
       try {
         Socket client = echo.accept();
-        Thread.ofVirtual().start(() -> sendBack(client));
+        Thread.ofVirtual().start(() -> echoBytes(client));
       } catch (IOException e) {
         return;
       }
     }
   }
 
-  private static void sendBack(Socket client) {
+  private static void echoBytes(Socket client) {
     try (client) {
       client.getInputStream().transferTo(client.getOutputStream());
     } catch (IOException e) {

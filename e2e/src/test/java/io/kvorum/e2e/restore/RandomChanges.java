@@ -54,27 +54,27 @@ final class RandomChanges {
   }
 
   /// Applies this many changes, a few of which are no-ops.
-  void make(int changes) throws Exception {
+  void apply(int changes) throws Exception {
     addUsers();
     for (int i = 1; i <= LEASES; i++) {
       grant(i);
     }
-    Deque<Future<TxnResponse>> waiting = new ArrayDeque<>();
+    Deque<Future<TxnResponse>> pending = new ArrayDeque<>();
     for (int i = 1; i <= changes; i++) {
-      waiting.add(begin(TxnRequest.newBuilder().addAllSuccess(operations(2)).build()));
-      if (waiting.size() == IN_FLIGHT) {
-        waiting.remove().get();
+      pending.add(send(TxnRequest.newBuilder().addAllSuccess(operations(2)).build()));
+      if (pending.size() == IN_FLIGHT) {
+        pending.remove().get();
       }
       if (i % (changes / 4) == 0) {
-        long head = settle(waiting);
-        compact(head - random.nextLong(Math.min(head / 2, 2000)));
+        long currentRevision = awaitAll(pending);
+        compact(currentRevision - random.nextLong(Math.min(currentRevision / 2, 2000)));
         revoke(firstLease++);
       }
     }
-    settle(waiting);
+    awaitAll(pending);
   }
 
-  private Future<TxnResponse> begin(TxnRequest request) {
+  private Future<TxnResponse> send(TxnRequest request) {
     CompletableFuture<TxnResponse> answer = new CompletableFuture<>();
     KVGrpc.newStub(channel)
         .txn(
@@ -96,12 +96,12 @@ final class RandomChanges {
     return answer;
   }
 
-  private static long settle(Deque<Future<TxnResponse>> waiting) throws Exception {
-    long head = 1;
-    while (!waiting.isEmpty()) {
-      head = Math.max(head, waiting.remove().get().getHeader().getRevision());
+  private static long awaitAll(Deque<Future<TxnResponse>> pending) throws Exception {
+    long currentRevision = 1;
+    while (!pending.isEmpty()) {
+      currentRevision = Math.max(currentRevision, pending.remove().get().getHeader().getRevision());
     }
-    return head;
+    return currentRevision;
   }
 
   /// Returns operations on distinct keys, as etcd requires.

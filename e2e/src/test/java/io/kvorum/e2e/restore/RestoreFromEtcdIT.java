@@ -63,7 +63,8 @@ class RestoreFromEtcdIT {
   private final long seed = Seeds.forThisRun();
 
   @Test
-  void currentEtcd_restoredIntoThreeMembers_answersAlike(@TempDir Path directory) throws Exception {
+  void currentEtcd_restoredIntoThreeMembers_responsesMatch(@TempDir Path directory)
+      throws Exception {
     var etcd = EtcdBinaries.find("etcd");
     assumeTrue(etcd.isPresent(), EtcdBinaries.SKIP_REASON);
     compare(etcd.get(), directory, Integer.getInteger("kvorum.changes", 5_000));
@@ -71,7 +72,7 @@ class RestoreFromEtcdIT {
 
   @Test
   @Tag("soak")
-  void oldEtcd_restoredIntoThreeMembers_answersAlike(@TempDir Path directory) throws Exception {
+  void oldEtcd_restoredIntoThreeMembers_responsesMatch(@TempDir Path directory) throws Exception {
     Path etcd = Path.of("/usr/bin/etcd");
     assumeTrue(Files.isExecutable(etcd), "needs an old etcd: install Debian's etcd-server");
     compare(etcd, directory, Integer.getInteger("kvorum.changes", 5_000));
@@ -89,7 +90,7 @@ class RestoreFromEtcdIT {
       opened.add(source);
       Channel original = channel(source, opened);
       RandomChanges random = new RandomChanges(original, seed);
-      random.make(changes);
+      random.apply(changes);
       Processes.run(
           List.of(
               etcdctl.get().toString(),
@@ -121,9 +122,9 @@ class RestoreFromEtcdIT {
     command.addAll(List.of(file.toString(), "--data-dir=" + data));
     for (int i = 0; i < KILLS; i++) {
       Process restore = new ProcessBuilder(command).inheritIO().start();
-      boolean hasEnded = restore.waitFor(random.nextInt(2_000), TimeUnit.MILLISECONDS);
+      boolean hasExited = restore.waitFor(random.nextInt(2_000), TimeUnit.MILLISECONDS);
       restore.destroyForcibly().waitFor();
-      if (hasEnded || Files.exists(data.resolve("member"))) {
+      if (hasExited || Files.exists(data.resolve("member"))) {
         Directories.delete(data);
       } else if (Files.exists(data.resolve("restoring"))) {
         int port = Ports.free();
@@ -174,10 +175,11 @@ class RestoreFromEtcdIT {
   }
 
   private void assertSameKeys(Channel original, List<Channel> restored, RandomChanges random) {
-    long head = range(original, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
+    long currentRevision =
+        range(original, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
     for (Channel member : restored) {
       assertThat(range(member, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision())
-          .isEqualTo(head);
+          .isEqualTo(currentRevision);
     }
     assertThat(restored.stream().map(RestoreFromEtcdIT::hash).distinct()).hasSize(1);
     SplittableRandom choice = new SplittableRandom(seed + 1);
@@ -185,7 +187,7 @@ class RestoreFromEtcdIT {
       RangeRequest.Builder request =
           RangeRequest.newBuilder()
               .setKey(random.anyKey())
-              .setRevision(choice.nextLong(Math.max(1, random.compacted()), head + 1));
+              .setRevision(choice.nextLong(Math.max(1, random.compacted()), currentRevision + 1));
       switch (choice.nextInt(4)) {
         case 0 -> {}
         case 1 -> request.setRangeEnd(random.anyKey()).setLimit(choice.nextInt(50));
@@ -211,7 +213,8 @@ class RestoreFromEtcdIT {
 
   /// Returns all events from a revision on, with their previous key-values.
   private static List<Event> events(Channel server, long from) throws Exception {
-    long head = range(server, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
+    long currentRevision =
+        range(server, RangeRequest.newBuilder().setKey(ALL)).getHeader().getRevision();
     List<Event> events = new ArrayList<>();
     CompletableFuture<List<Event>> all = new CompletableFuture<>();
     StreamObserver<WatchRequest> watch =
@@ -224,7 +227,7 @@ class RestoreFromEtcdIT {
                     if (response.getCanceled()) {
                       all.completeExceptionally(new AssertionError(response.toString()));
                     } else if (!events.isEmpty()
-                        && events.getLast().getKv().getModRevision() == head) {
+                        && events.getLast().getKv().getModRevision() == currentRevision) {
                       all.complete(List.copyOf(events));
                     }
                   }

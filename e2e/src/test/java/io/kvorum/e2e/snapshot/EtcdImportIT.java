@@ -81,7 +81,7 @@ class EtcdImportIT {
     }
   }
 
-  private void assertRefused() {
+  private void assertStartFails() {
     assertThatThrownBy(() -> ServerProcess.kvorum(directory).close())
         .hasMessageContaining("belongs to etcd")
         .hasMessageContaining("kvorum snapshot restore");
@@ -134,7 +134,7 @@ class EtcdImportIT {
   }
 
   @Test
-  void interruptedImport_startedAgain_isCompleted() throws Exception {
+  void interruptedImport_restarted_completes() throws Exception {
     restore();
     Path importing = Files.createDirectory(data().resolve("member/importing"));
     Files.move(data().resolve("member/snap"), importing.resolve("snap"));
@@ -171,21 +171,21 @@ class EtcdImportIT {
   }
 
   @Test
-  void restoredAndThenUsedByEtcd_started_isRefused() throws Exception {
+  void restoredAndThenUsedByEtcd_started_isRejected() throws Exception {
     restore();
     try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), directory)) {
       put(etcd, "newer");
       etcd.kill();
     }
 
-    assertRefused();
+    assertStartFails();
   }
 
   @Test
-  void databaseWithoutALog_started_isRefused() throws IOException {
+  void databaseWithoutLog_started_isRejected() throws IOException {
     Path snap = Files.createDirectories(data().resolve("member/snap"));
     Files.copy(Path.of(backup()), snap.resolve("db"));
 
-    assertRefused();
+    assertStartFails();
   }
 }

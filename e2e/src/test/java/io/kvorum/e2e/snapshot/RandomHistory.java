@@ -56,7 +56,7 @@ final class RandomHistory implements AutoCloseable {
   private KVGrpc.KVBlockingStub keys;
   private LeaseGrpc.LeaseBlockingStub leases;
   private AuthGrpc.AuthBlockingStub users;
-  private long head = 1;
+  private long currentRevision = 1;
   private long compacted = 1;
 
   RandomHistory(ServerProcess server, long seed) {
@@ -72,20 +72,20 @@ final class RandomHistory implements AutoCloseable {
   }
 
   /// A request whose response must be the same on every server.
-  sealed interface Question {
-    record Range(RangeRequest request) implements Question {}
+  sealed interface Query {
+    record Range(RangeRequest request) implements Query {}
 
-    record Lease(LeaseTimeToLiveRequest request) implements Question {}
+    record Lease(LeaseTimeToLiveRequest request) implements Query {}
 
-    record User(String name) implements Question {}
+    record User(String name) implements Query {}
 
-    record Role(String name) implements Question {}
+    record Role(String name) implements Query {}
 
-    record Access() implements Question {}
+    record AuthStatus() implements Query {}
   }
 
-  long head() {
-    return head;
+  long currentRevision() {
+    return currentRevision;
   }
 
   /// Applies at least this many changes, then enables auth.
@@ -97,12 +97,12 @@ final class RandomHistory implements AutoCloseable {
     int untilCompaction = changes / COMPACTIONS;
     while (made < changes) {
       int count = random.nextInt(1, 12);
-      head = keys.txn(txn(count)).getHeader().getRevision();
+      currentRevision = keys.txn(txn(count)).getHeader().getRevision();
       made += count;
       untilCompaction -= count;
       if (random.nextInt(400) == 0) {
         int lease = random.nextInt(1, LEASES + 1);
-        head =
+        currentRevision =
             leases
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build())
                 .getHeader()
@@ -111,7 +111,7 @@ final class RandomHistory implements AutoCloseable {
       }
       if (untilCompaction <= 0) {
         untilCompaction = changes / COMPACTIONS;
-        compacted = random.nextLong(compacted + 1, head + 1);
+        compacted = random.nextLong(compacted + 1, currentRevision + 1);
         var _ = keys.compact(CompactionRequest.newBuilder().setRevision(compacted).build());
       }
     }
@@ -171,7 +171,7 @@ final class RandomHistory implements AutoCloseable {
       addUser(name, name);
     }
     var _ = users.authEnable(AuthEnableRequest.getDefaultInstance());
-    logIn();
+    authenticate();
   }
 
   private void addUser(String name, String role) {
@@ -183,7 +183,7 @@ final class RandomHistory implements AutoCloseable {
   }
 
   /// Sends all later requests as `root`.
-  void logIn() {
+  void authenticate() {
     String token =
         users
             .authenticate(
@@ -200,51 +200,51 @@ final class RandomHistory implements AutoCloseable {
     return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  Question question(int number) {
-    SplittableRandom dice = new SplittableRandom(seed + number);
-    return switch (dice.nextInt(20)) {
+  Query query(int number) {
+    SplittableRandom rng = new SplittableRandom(seed + number);
+    return switch (rng.nextInt(20)) {
       case 0 ->
-          new Question.Lease(
+          new Query.Lease(
               LeaseTimeToLiveRequest.newBuilder()
-                  .setID(dice.nextInt(1, LEASES + 2))
+                  .setID(rng.nextInt(1, LEASES + 2))
                   .setKeys(true)
                   .build());
-      case 1 -> new Question.User("user-" + dice.nextInt(ROLES + 1));
-      case 2 -> new Question.Role("user-" + dice.nextInt(ROLES + 1));
-      case 3 -> new Question.Access();
-      default -> new Question.Range(range(dice));
+      case 1 -> new Query.User("user-" + rng.nextInt(ROLES + 1));
+      case 2 -> new Query.Role("user-" + rng.nextInt(ROLES + 1));
+      case 3 -> new Query.AuthStatus();
+      default -> new Query.Range(range(rng));
     };
   }
 
   /// Returns a range at a retained revision or just outside the retained ones.
-  private RangeRequest range(SplittableRandom dice) {
-    int first = dice.nextInt(KEYS);
+  private RangeRequest range(SplittableRandom rng) {
+    int first = rng.nextInt(KEYS);
     RangeRequest.Builder range =
         RangeRequest.newBuilder()
             .setKey(key(first))
-            .setRevision(dice.nextLong(compacted - 1, head + 1))
-            .setLimit(dice.nextInt(3) == 0 ? dice.nextInt(1, 10) : 0)
-            .setCountOnly(dice.nextInt(10) == 0);
-    if (dice.nextBoolean()) {
-      range.setRangeEnd(key(first + dice.nextInt(1, 50)));
+            .setRevision(rng.nextLong(compacted - 1, currentRevision + 1))
+            .setLimit(rng.nextInt(3) == 0 ? rng.nextInt(1, 10) : 0)
+            .setCountOnly(rng.nextInt(10) == 0);
+    if (rng.nextBoolean()) {
+      range.setRangeEnd(key(first + rng.nextInt(1, 50)));
     }
     return range.build();
   }
 
   /// Returns the server's response without server-specific fields.
-  String answer(Question question) {
+  String execute(Query query) {
     try {
       return text(
-          switch (question) {
-            case Question.Range(var request) -> keys.range(request).toBuilder().clearHeader();
-            case Question.Lease(var request) -> sorted(leases.leaseTimeToLive(request));
-            case Question.User(var name) ->
+          switch (query) {
+            case Query.Range(var request) -> keys.range(request).toBuilder().clearHeader();
+            case Query.Lease(var request) -> sorted(leases.leaseTimeToLive(request));
+            case Query.User(var name) ->
                 users.userGet(AuthUserGetRequest.newBuilder().setName(name).build()).toBuilder()
                     .clearHeader();
-            case Question.Role(var name) ->
+            case Query.Role(var name) ->
                 users.roleGet(AuthRoleGetRequest.newBuilder().setRole(name).build()).toBuilder()
                     .clearHeader();
-            case Question.Access() ->
+            case Query.AuthStatus() ->
                 users.authStatus(AuthStatusRequest.getDefaultInstance()).toBuilder().clearHeader();
           });
     } catch (StatusRuntimeException refused) {
@@ -253,14 +253,14 @@ final class RandomHistory implements AutoCloseable {
   }
 
   /// etcd lists a lease's keys in arbitrary order.
-  private static Message.Builder sorted(LeaseTimeToLiveResponse answer) {
-    List<ByteString> attached = new ArrayList<>(answer.getKeysList());
+  private static Message.Builder sorted(LeaseTimeToLiveResponse response) {
+    List<ByteString> attached = new ArrayList<>(response.getKeysList());
     attached.sort(ByteString.unsignedLexicographicalComparator());
-    return answer.toBuilder().clearHeader().clearTTL().clearKeys().addAllKeys(attached);
+    return response.toBuilder().clearHeader().clearTTL().clearKeys().addAllKeys(attached);
   }
 
-  private static String text(Message.Builder answer) {
-    return answer.build().toString();
+  private static String text(Message.Builder response) {
+    return response.build().toString();
   }
 
   @Override

@@ -38,7 +38,7 @@ class SnapshotFilesIT {
   @TempDir private Path directory;
 
   @Test
-  void kvorumWithHistory_savedAndRestoredIntoBoth_answersTheSame() throws Exception {
+  void kvorumWithHistory_savedAndRestoredIntoBoth_responsesMatch() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     long seed = Seeds.forThisRun();
     Path file = directory.resolve("backup.db");
@@ -52,7 +52,7 @@ class SnapshotFilesIT {
       assertThat(run("etcdctl", "--endpoints=" + kvorum.endpoint(), user, "snapshot", "save", file))
           .contains("Snapshot saved at " + file, "Server version 3.7.0");
       assertThat(run("etcdutl", "snapshot", "status", file, "-w", "json"))
-          .contains("\"revision\":" + source.head() + ",", "\"version\":\"3.7.0\"");
+          .contains("\"revision\":" + source.currentRevision() + ",", "\"version\":\"3.7.0\"");
       run("etcdutl", "snapshot", "restore", file, "--data-dir", ofEtcd.resolve("default.etcd"));
       List<String> restore = ServerKind.restore();
       restore.addAll(List.of(file.toString(), "--data-dir=" + ofKvorum.resolve("default.etcd")));
@@ -62,13 +62,13 @@ class SnapshotFilesIT {
           RandomHistory first = new RandomHistory(etcd, seed);
           ServerProcess another = ServerProcess.kvorum(ofKvorum);
           RandomHistory second = new RandomHistory(another, seed)) {
-        first.logIn();
-        second.logIn();
+        first.authenticate();
+        second.authenticate();
         for (int i = 0; i < REQUESTS; i++) {
-          RandomHistory.Question question = source.question(i);
-          assertThat(List.of(first.answer(question), second.answer(question)))
-              .as("seed %d, %s", seed, question)
-              .containsOnly(source.answer(question));
+          RandomHistory.Query query = source.query(i);
+          assertThat(List.of(first.execute(query), second.execute(query)))
+              .as("seed %d, %s", seed, query)
+              .containsOnly(source.execute(query));
         }
       }
     }

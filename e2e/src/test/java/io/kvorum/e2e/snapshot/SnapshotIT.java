@@ -70,7 +70,7 @@ class SnapshotIT {
   }
 
   @Test
-  void followerKilled_logDroppedMeanwhile_startsAndCatchesUpBySnapshot() throws Exception {
+  void followerKilled_logCompactedMeanwhile_catchesUpFromSnapshot() throws Exception {
     follower.kill();
     long last = writeWithout(cluster, follower, WRITES, 100);
 
@@ -145,7 +145,7 @@ class SnapshotIT {
 
   @Test
   @Tag("slow")
-  void followerPaused_historyCompactedMeanwhile_theWatchIsCancelledAsCompacted() throws Exception {
+  void followerPaused_historyCompactedMeanwhile_watchIsCanceledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
     long written = writeWithout(cluster, follower, MANY_WRITES, 100);
@@ -166,7 +166,7 @@ class SnapshotIT {
 
   @Test
   @Tag("slow")
-  void receiverKilled_duringTheTransfer_startsAgainAndCatchesUp() throws Exception {
+  void receiverKilled_duringTransfer_restartsAndCatchesUp() throws Exception {
     long last = loadWithoutFollower();
     for (int round = 0; round < 3; round++) {
       follower.start();

@@ -17,13 +17,13 @@ public final class CallAccount {
 
   private final ConnectionAccount connection;
   private volatile ClientId client;
-  private volatile boolean hasEnded;
+  private volatile boolean isFinished;
 
   @GuardedBy("this")
   private long chargedBytes;
 
   @GuardedBy("this")
-  private int references = 1;
+  private int refCount = 1;
 
   CallAccount(ConnectionAccount connection) {
     this.connection = connection;
@@ -33,8 +33,8 @@ public final class CallAccount {
   /// Returns the current call's account, or an unlimited account for work that did not originate
   /// from the network.
   public static CallAccount current() {
-    CallAccount ofCall = KEY.get();
-    return ofCall == null ? ClientBudget.unlimitedConnection().openCall() : ofCall;
+    CallAccount account = KEY.get();
+    return account == null ? ClientBudget.unlimitedConnection().openCall() : account;
   }
 
   public ConnectionAccount connection() {
@@ -47,9 +47,9 @@ public final class CallAccount {
 
   /// Attributes this call, and its connection from now on, to the owner of a token.
   ///
-  /// @param owner verifies the token and returns the user name, or empty if the token is invalid
-  public void authenticate(String token, Supplier<Optional<String>> owner) {
-    connection.authenticate(token, owner);
+  /// @param verifier verifies the token and returns the user name, or empty if the token is invalid
+  public void authenticate(String token, Supplier<Optional<String>> verifier) {
+    connection.authenticate(token, verifier);
     client = connection.client();
   }
 
@@ -70,7 +70,7 @@ public final class CallAccount {
       return;
     }
     synchronized (this) {
-      if (references == 0) {
+      if (refCount == 0) {
         return;
       }
       chargedBytes += bytes;
@@ -80,13 +80,13 @@ public final class CallAccount {
 
   /// Holds the charge until the matching [#release].
   public synchronized void retain() {
-    references++;
+    refCount++;
   }
 
   public void release() {
     long refundBytes;
     synchronized (this) {
-      if (--references > 0) {
+      if (--refCount > 0) {
         return;
       }
       refundBytes = chargedBytes;
@@ -96,15 +96,15 @@ public final class CallAccount {
   }
 
   /// Returns whether the client has stopped waiting for a response.
-  public boolean hasEnded() {
-    return hasEnded;
+  public boolean isFinished() {
+    return isFinished;
   }
 
   /// Marks the call as finished. Called on the connection's event loop; idempotent.
-  public void end() {
-    if (!hasEnded) {
-      hasEnded = true;
-      connection.callEnded();
+  public void finish() {
+    if (!isFinished) {
+      isFinished = true;
+      connection.onCallFinished();
       release();
     }
   }

@@ -103,12 +103,12 @@ public final class ClientBudget {
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account =
           new ConnectionAccount(this, new ClientId(tenant, ++slots.lastId), share, disconnect);
-      join(share, account);
+      attach(share, account);
       if (slots.open > maxConnections) {
         evicted.add(freeSlotFor(account));
       }
     }
-    evicted.forEach(Eviction::carryOut);
+    evicted.forEach(Eviction::execute);
     return account;
   }
 
@@ -118,35 +118,35 @@ public final class ClientBudget {
       if (account.isClosed()) {
         return;
       }
-      leave(account);
+      detach(account);
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account.moveTo(tenant, share);
-      join(share, account);
+      attach(share, account);
       if (slots.authenticated > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
         evicted.add(freeSlotFor(account));
       }
     }
-    evicted.forEach(Eviction::carryOut);
+    evicted.forEach(Eviction::execute);
   }
 
   void close(ConnectionAccount account) {
     synchronized (lock) {
       if (!account.isClosed()) {
-        leave(account);
+        detach(account);
         account.markClosed();
       }
     }
   }
 
   @GuardedBy("lock")
-  private void join(Share share, ConnectionAccount account) {
+  private void attach(Share share, ConnectionAccount account) {
     share.connections.add(account);
     slots.open++;
     slots.authenticated += share.isAnonymous ? 0 : 1;
   }
 
   @GuardedBy("lock")
-  private void leave(ConnectionAccount account) {
+  private void detach(ConnectionAccount account) {
     Share share = account.share();
     share.connections.remove(account);
     slots.open--;
@@ -155,19 +155,19 @@ public final class ClientBudget {
 
   /// Anonymous and authenticated connections only evict connections of the same kind.
   @GuardedBy("lock")
-  private Eviction freeSlotFor(ConnectionAccount newcomer) {
-    Share own = newcomer.share();
+  private Eviction freeSlotFor(ConnectionAccount newConnection) {
+    Share own = newConnection.share();
     ToLongFunction<Share> others = share -> share.connections.size() - (share.equals(own) ? 1 : 0);
     return evict(
         heaviest(own.isAnonymous, others).stream()
             .flatMap(share -> share.connections.stream())
-            .filter(account -> !account.equals(newcomer))
-            .min(Comparator.comparingLong(ConnectionAccount::value))
-            .orElse(newcomer),
+            .filter(account -> !account.equals(newConnection))
+            .min(Comparator.comparingLong(ConnectionAccount::retentionPriority))
+            .orElse(newConnection),
         "too many connections");
   }
 
-  void post(Share share, long bytes, boolean isClosing) {
+  void addUsage(Share share, long bytes, boolean isClosing) {
     share.bytes.addAndGet(bytes);
     usedBytes.addAndGet(bytes);
     if (isClosing) {
@@ -185,17 +185,17 @@ public final class ClientBudget {
     if (ownBytes <= MIN_SHARE_BYTES) {
       return true;
     }
-    if (isOverdrawn()) {
+    if (isOvercommitted()) {
       rejections.incrementAndGet();
       return false;
     }
     synchronized (lock) {
       Share share = account.share();
-      long mostBytes = payer(share, each -> each.bytes.get()).bytes.get();
+      long heaviestBytes = selectVictim(share, each -> each.bytes.get()).bytes.get();
       long largestBytes = share.largest().map(ConnectionAccount::chargedBytes).orElse(0L);
       boolean isOverShare =
-          share.isAnonymous == anonymousPay(share, each -> each.bytes.get())
-              && share.bytes.get() + bytes >= mostBytes / 2
+          share.isAnonymous == shouldShedAnonymous(share, each -> each.bytes.get())
+              && share.bytes.get() + bytes >= heaviestBytes / 2
               && ownBytes >= largestBytes / 2;
       if (isOverShare) {
         rejections.incrementAndGet();
@@ -214,44 +214,44 @@ public final class ClientBudget {
       while (usedBytes.get() - closingBytes.get() > limitBytes
           && !cause.isClosed()
           && !isWithinReserve(cause.share())) {
-        Share payer = payer(cause.share(), Share::openBytes);
+        Share payer = selectVictim(cause.share(), Share::openBytes);
         evicted.add(evict(payer.largest().orElse(cause), "out of memory"));
       }
-      if (isOverdrawn()
+      if (isOvercommitted()
           && !cause.isClosed()
           && !isWithinReserve(cause.share())
           && cause.chargedBytes() > MIN_SHARE_BYTES / 8
           && (cause.share().bytes.get() > limitBytes / 2
-              || payer(cause.share(), share -> share.bytes.get()).equals(cause.share()))) {
+              || selectVictim(cause.share(), share -> share.bytes.get()).equals(cause.share()))) {
         evicted.add(evict(cause, "out of memory"));
       }
     }
-    evicted.forEach(Eviction::carryOut);
+    evicted.forEach(Eviction::execute);
   }
 
   /// An evicted connection frees its memory asynchronously. To keep allocations from outrunning
   /// that, nothing large is admitted past this threshold, and heavy tenants are evicted as they
   /// allocate.
-  private boolean isOverdrawn() {
+  private boolean isOvercommitted() {
     return usedBytes.get() > limitBytes + limitBytes / 4;
   }
 
-  /// Returns the tenant to reclaim memory from on behalf of `claimant`.
+  /// Returns the tenant to reclaim memory from on behalf of `requester`.
   @GuardedBy("lock")
-  private Share payer(Share claimant, ToLongFunction<Share> bytes) {
-    return heaviest(anonymousPay(claimant, bytes), bytes).orElse(claimant);
+  private Share selectVictim(Share requester, ToLongFunction<Share> bytes) {
+    return heaviest(shouldShedAnonymous(requester, bytes), bytes).orElse(requester);
   }
 
   @GuardedBy("lock")
-  private boolean anonymousPay(Share claimant, ToLongFunction<Share> bytes) {
-    return claimant.isAnonymous || anonymousExceedReserve(bytes);
+  private boolean shouldShedAnonymous(Share requester, ToLongFunction<Share> bytes) {
+    return requester.isAnonymous || anonymousExceedReserve(bytes);
   }
 
   /// If authenticated users have exhausted the limit, the anonymous reserve is granted on top of it
   /// and reclaimed from them on their next allocation.
   @GuardedBy("lock")
-  private boolean isWithinReserve(Share claimant) {
-    return claimant.isAnonymous && !anonymousExceedReserve(share -> share.bytes.get());
+  private boolean isWithinReserve(Share requester) {
+    return requester.isAnonymous && !anonymousExceedReserve(share -> share.bytes.get());
   }
 
   @GuardedBy("lock")
@@ -276,7 +276,7 @@ public final class ClientBudget {
 
   /// An eviction whose side effects must run outside the lock.
   private record Eviction(ConnectionAccount victim, long bytes, String reason) {
-    void carryOut() {
+    void execute() {
       victim.disconnect();
       log.atWarn()
           .addKeyValue("client", victim.client().tenant())

@@ -54,29 +54,30 @@ public final class ConnectionAccount {
     return client;
   }
 
-  /// Opens an account for a call. The caller must [finish][CallAccount#end] it.
+  /// Opens an account for a call. The caller must [finish][CallAccount#finish] it.
   public CallAccount openCall() {
     hasCalled = true;
     openCalls.incrementAndGet();
     return new CallAccount(this);
   }
 
-  void callEnded() {
+  void onCallFinished() {
     openCalls.decrementAndGet();
   }
 
   /// Moves this connection and its usage to the share of a user or certificate name.
   public void authenticate(String name) {
-    if (!(client.tenant() instanceof Tenant.Authenticated(String known) && known.equals(name))) {
+    if (!(client.tenant() instanceof Tenant.Authenticated(String current)
+        && current.equals(name))) {
       budget.move(this, new Tenant.Authenticated(name));
     }
   }
 
-  /// Like [#authenticate(String)], but for a token. Verification can be expensive, so `owner` is
+  /// Like [#authenticate(String)], but for a token. Verification can be expensive, so `verifier` is
   /// skipped for the connection's most recent token.
-  void authenticate(String token, Supplier<Optional<String>> owner) {
+  void authenticate(String token, Supplier<Optional<String>> verifier) {
     if (!token.equals(lastToken)) {
-      owner
+      verifier
           .get()
           .ifPresent(
               name -> {
@@ -108,7 +109,7 @@ public final class ConnectionAccount {
     synchronized (this) {
       long before = usage.chargedBytes();
       usage.heapBytes += bytes;
-      post(before);
+      reportUsage(before);
     }
     reclaimAfter(bytes);
   }
@@ -119,7 +120,7 @@ public final class ConnectionAccount {
       long before = usage.chargedBytes();
       usage.bufferBytes += bytes;
       usage.freedBufferBytes += Math.max(0, -bytes);
-      post(before);
+      reportUsage(before);
     }
     reclaimAfter(bytes);
   }
@@ -128,14 +129,14 @@ public final class ConnectionAccount {
   public synchronized void prepay(long bytes) {
     long before = usage.chargedBytes();
     usage.prepaidBytes += bytes;
-    post(before);
+    reportUsage(before);
   }
 
   @GuardedBy("this")
-  private void post(long chargedBefore) {
-    long change = usage.chargedBytes() - chargedBefore;
-    if (change != 0) {
-      budget.post(share, change, isClosed);
+  private void reportUsage(long chargedBefore) {
+    long delta = usage.chargedBytes() - chargedBefore;
+    if (delta != 0) {
+      budget.addUsage(share, delta, isClosed);
     }
   }
 
@@ -169,11 +170,11 @@ public final class ConnectionAccount {
     return tasks.get();
   }
 
-  void taskQueued() {
+  void onTaskQueued() {
     tasks.incrementAndGet();
   }
 
-  void taskFinished() {
+  void onTaskFinished() {
     tasks.decrementAndGet();
   }
 
@@ -189,16 +190,16 @@ public final class ConnectionAccount {
   }
 
   synchronized void markClosed() {
-    budget.post(share, -usage.chargedBytes(), false);
+    budget.addUsage(share, -usage.chargedBytes(), false);
     isClosed = true;
-    budget.post(share, usage.chargedBytes(), true);
+    budget.addUsage(share, usage.chargedBytes(), true);
   }
 
   synchronized void moveTo(Tenant tenant, ClientBudget.Share target) {
-    budget.post(share, -usage.chargedBytes(), false);
+    budget.addUsage(share, -usage.chargedBytes(), false);
     share = target;
     client = new ClientId(tenant, client.connectionId());
-    budget.post(share, usage.chargedBytes(), false);
+    budget.addUsage(share, usage.chargedBytes(), false);
   }
 
   synchronized ClientBudget.Share share() {
@@ -211,7 +212,7 @@ public final class ConnectionAccount {
 
   /// The eviction order, lowest first: connections that never made a call, then idle ones (oldest
   /// first), then busy ones (newest first).
-  long value() {
+  long retentionPriority() {
     long id = client.connectionId();
     if (openCalls.get() > 0) {
       return Long.MAX_VALUE - id;

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 ///
 /// Thread-safe.
 public final class FairExecutor implements Executor {
-  private final Executor threads;
+  private final Executor delegate;
   private final LongSupplier nanoClock;
   private final Object lock = new Object();
 
@@ -22,9 +22,9 @@ public final class FairExecutor implements Executor {
 
   private record Task(CallAccount call, Runnable body) {}
 
-  /// @param threads a fixed-size pool; the caller is responsible for shutting it down
-  public FairExecutor(ExecutorService threads, LongSupplier nanoClock) {
-    this.threads = threads;
+  /// @param delegate a fixed-size pool; the caller is responsible for shutting it down
+  public FairExecutor(ExecutorService delegate, LongSupplier nanoClock) {
+    this.delegate = delegate;
     this.nanoClock = nanoClock;
   }
 
@@ -45,11 +45,11 @@ public final class FairExecutor implements Executor {
 
   private void execute(CallAccount call, Runnable task) {
     call.retain();
-    call.connection().taskQueued();
+    call.connection().onTaskQueued();
     synchronized (lock) {
       queue.add(call.client(), new Task(call, task));
     }
-    threads.execute(this::runNext);
+    delegate.execute(this::runNext);
   }
 
   private void runNext() {
@@ -66,7 +66,7 @@ public final class FairExecutor implements Executor {
       synchronized (lock) {
         queue.complete(next, elapsedNanos);
       }
-      call.connection().taskFinished();
+      call.connection().onTaskFinished();
       call.release();
     }
   }

@@ -34,7 +34,7 @@ public final class FairLimiter {
     void reject();
   }
 
-  private record Waiter(CallAccount call, long cost, Operation operation, long sinceNanos) {}
+  private record Waiter(CallAccount call, long cost, Operation operation, long enqueuedNanos) {}
 
   /// @param capacity operations are admitted while the in-flight cost is below this, so even the
   ///   most expensive one eventually runs
@@ -60,19 +60,19 @@ public final class FairLimiter {
 
   /// Releases the capacity of a completed operation and starts queued ones that now fit.
   public void release(long cost) {
-    for (Turn turn = nextTurn(cost); turn != null; turn = nextTurn(0)) {
-      if (turn.isAdmitted()) {
-        turn.waiter().operation().start();
+    for (Decision decision = dequeue(cost); decision != null; decision = dequeue(0)) {
+      if (decision.isAdmitted()) {
+        decision.waiter().operation().start();
       } else {
-        turn.waiter().operation().reject();
+        decision.waiter().operation().reject();
       }
-      turn.waiter().call().release();
+      decision.waiter().call().release();
     }
   }
 
-  private record Turn(Waiter waiter, boolean isAdmitted) {}
+  private record Decision(Waiter waiter, boolean isAdmitted) {}
 
-  private @Nullable Turn nextTurn(long releasedCost) {
+  private @Nullable Decision dequeue(long releasedCost) {
     synchronized (lock) {
       inFlight -= releasedCost;
       if (inFlight >= capacity || queue.isEmpty()) {
@@ -81,11 +81,12 @@ public final class FairLimiter {
       FairQueue<Waiter>.Entry next = queue.take();
       Waiter waiter = next.item();
       boolean isAdmitted =
-          !waiter.call().hasEnded() && nanoClock.getAsLong() - waiter.sinceNanos() < maxWaitNanos;
+          !waiter.call().isFinished()
+              && nanoClock.getAsLong() - waiter.enqueuedNanos() < maxWaitNanos;
       long cost = isAdmitted ? waiter.cost() : 0;
       inFlight += cost;
       queue.complete(next, cost);
-      return new Turn(waiter, isAdmitted);
+      return new Decision(waiter, isAdmitted);
     }
   }
 }

@@ -49,7 +49,7 @@ public final class FairQueue<T> {
     Flow connection = root.activate(client.tenant()).activate(client.connectionId());
     Entry entry = new Entry(connection, item);
     connection.entries.add(entry);
-    connection.count(1, 0);
+    connection.adjustCounts(1, 0);
     return entry;
   }
 
@@ -69,20 +69,20 @@ public final class FairQueue<T> {
 
   /// Returns the last entry of the client with the longest backlog. The queue must not be empty.
   public Entry lastOfLongestBacklog() {
-    return root.longest().longest().entries.getLast();
+    return root.mostBacklogged().mostBacklogged().entries.getLast();
   }
 
   /// Removes and returns the next entry. The caller must [#complete] it.
   public Entry take() {
     Entry next = peek();
     next.connection.entries.remove(next);
-    next.connection.count(-1, 1);
+    next.connection.adjustCounts(-1, 1);
     return next;
   }
 
   /// Charges the cost of a dequeued entry. Any unit works as long as all entries use the same one.
   public void complete(Entry entry, long cost) {
-    entry.connection.count(0, -1);
+    entry.connection.adjustCounts(0, -1);
     entry.connection.charge(cost);
     resetIfIdle();
   }
@@ -92,7 +92,7 @@ public final class FairQueue<T> {
     if (!entry.connection.entries.remove(entry)) {
       return false;
     }
-    entry.connection.count(-1, 0);
+    entry.connection.adjustCounts(-1, 0);
     resetIfIdle();
     return true;
   }
@@ -158,14 +158,14 @@ public final class FairQueue<T> {
       return child;
     }
 
-    Flow longest() {
+    Flow mostBacklogged() {
       return Collections.max(byService, Comparator.comparingInt(child -> child.waiting));
     }
 
-    void count(int moreWaiting, int moreRunning) {
+    void adjustCounts(int waitingDelta, int runningDelta) {
       for (Flow flow = this; flow != null; flow = flow.parent) {
-        flow.waiting += moreWaiting;
-        flow.running += moreRunning;
+        flow.waiting += waitingDelta;
+        flow.running += runningDelta;
       }
     }
 

@@ -28,13 +28,13 @@ import java.util.function.LongSupplier;
 /// bytes granted to each client. While any are waiting, the budget preempts clients that have
 /// stopped reading or are starving others.
 ///
-/// Thread-safe. [Holder] callbacks run outside the lock, on the thread that triggered them.
+/// Thread-safe. [Callback] callbacks run outside the lock, on the thread that triggered them.
 public final class ReadBudget {
   /// The maximum number of over-budget responses that can be streamed concurrently.
   public static final int MAX_STREAMED = 2;
 
   /// A connection is stalled if it reads less than [#MIN_PROGRESS_BYTES] in this period.
-  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long MIN_PROGRESS_BYTES = 256 << 10;
 
@@ -43,10 +43,10 @@ public final class ReadBudget {
   private static final long BYTES_PER_STALL_SECOND = 16 << 20;
 
   /// A reservation held this long is assumed not to be released soon.
-  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SLOW_THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// How long a client can exceed its share while another is waiting for its first reservation.
-  private static final long CROWDING_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long STARVATION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private final Limits limits;
   private final LongSupplier nanoClock;
@@ -82,20 +82,20 @@ public final class ReadBudget {
   ///   longest backlog has its most recent one rejected
   /// @param maxWait the maximum time in the queue. Only relevant to clients without a deadline,
   ///   because a canceled call is dequeued
-  /// @param holdGrace the base time allowed for sending a response of any size
+  /// @param sendTimeout the base time allowed for sending a response of any size
   /// @param minBytesPerSecond the minimum client read rate, which determines how much time larger
-  ///   responses get on top of `holdGrace`
+  ///   responses get on top of `sendTimeout`
   public record Limits(
       long budgetBytes,
       long heapBytes,
       int maxWaiting,
       Duration maxWait,
-      Duration holdGrace,
+      Duration sendTimeout,
       long minBytesPerSecond) {
     private static final int MAX_WAITING = 1_024;
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
-    private static final Duration HOLD_GRACE = Duration.ofSeconds(30);
-    private static final Duration WATCH_HOLD_GRACE = Duration.ofSeconds(5);
+    private static final Duration SEND_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration WATCH_SEND_TIMEOUT = Duration.ofSeconds(5);
     private static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
     public Limits {
@@ -108,19 +108,19 @@ public final class ReadBudget {
     public static Limits ofBytes(long budgetBytes) {
       long heapBytes = Runtime.getRuntime().maxMemory() / 4;
       return new Limits(
-          budgetBytes, heapBytes, MAX_WAITING, MAX_WAIT, HOLD_GRACE, MIN_BYTES_PER_SECOND);
+          budgetBytes, heapBytes, MAX_WAITING, MAX_WAIT, SEND_TIMEOUT, MIN_BYTES_PER_SECOND);
     }
 
     /// Returns the limits for watches, which are never rejected: each call has at most one queue
     /// entry, and its events stay in the store while it waits. Larger responses get no extra time.
-    public static Limits ofWatches(long budgetBytes) {
+    public static Limits forWatches(long budgetBytes) {
       Duration forever = Duration.ofNanos(Long.MAX_VALUE);
       return new Limits(
-          budgetBytes, 0, Integer.MAX_VALUE, forever, WATCH_HOLD_GRACE, Long.MAX_VALUE);
+          budgetBytes, 0, Integer.MAX_VALUE, forever, WATCH_SEND_TIMEOUT, Long.MAX_VALUE);
     }
 
     long maxHoldNanos(long bytes) {
-      return holdGrace.plusSeconds(bytes / minBytesPerSecond).toNanos();
+      return sendTimeout.plusSeconds(bytes / minBytesPerSecond).toNanos();
     }
   }
 
@@ -138,22 +138,22 @@ public final class ReadBudget {
   }
 
   /// The reason a reservation was rejected.
-  public sealed interface Refusal {
+  public sealed interface RejectionCause {
     /// The response exceeds the total limit.
-    record NeverFits(long bytes, long limitBytes) implements Refusal {}
+    record TooLarge(long bytes, long limitBytes) implements RejectionCause {}
 
     /// The queue is full, or the response timed out in it.
-    record Overloaded() implements Refusal {}
+    record Overloaded() implements RejectionCause {}
   }
 
   /// Notified when a reservation is granted, rejected or preempted. Callbacks must not block.
-  public interface Holder {
-    void granted(Reservation reservation);
+  public interface Callback {
+    void onGranted(Reservation reservation);
 
-    void refused(Refusal refusal);
+    void onRejected(RejectionCause rejectionCause);
 
     /// Called when the memory has been held too long, and repeatedly until it is released.
-    void overdue();
+    void onPreempted();
   }
 
   /// Returns whether a response exceeds the budget but can be streamed as it is built.
@@ -166,14 +166,14 @@ public final class ReadBudget {
   ///
   /// A [streamed][#isStreamed] response needs little memory but occupies a thread while the client
   /// reads. Its reservation is sized so that at most [#MAX_STREAMED] run concurrently.
-  public Reservation reserve(CallAccount call, Size size, Holder holder) {
+  public Reservation reserve(CallAccount call, Size size, Callback callback) {
     Invariant.check(size.bytes() > 0, "a reservation of %d bytes", size.bytes());
     long bytes = isStreamed(size) ? limits.budgetBytes() / MAX_STREAMED : size.bytes();
-    Reservation reservation = new Reservation(call, size, bytes, holder);
+    Reservation reservation = new Reservation(call, size, bytes, callback);
     if (bytes > limits.budgetBytes()) {
-      holder.refused(new Refusal.NeverFits(bytes, limits.budgetBytes()));
+      callback.onRejected(new RejectionCause.TooLarge(bytes, limits.budgetBytes()));
     } else if (size.heapBytes() > limits.heapBytes()) {
-      holder.refused(new Refusal.NeverFits(size.heapBytes(), limits.heapBytes()));
+      callback.onRejected(new RejectionCause.TooLarge(size.heapBytes(), limits.heapBytes()));
     } else {
       enqueue(reservation);
     }
@@ -182,45 +182,45 @@ public final class ReadBudget {
 
   private void enqueue(Reservation reservation) {
     List<Reservation> granted;
-    List<Reservation> surplus = List.of();
+    List<Reservation> overflow = List.of();
     synchronized (lock) {
       waiting.put(reservation, queue.add(reservation.client, reservation));
       granted = grantWaiting();
       if (waiting.size() > limits.maxWaiting()) {
-        surplus = List.of(queue.lastOfLongestBacklog().item());
-        surplus.forEach(this::dequeue);
+        overflow = List.of(queue.lastOfLongestBacklog().item());
+        overflow.forEach(this::dequeue);
       }
     }
-    notifyHolders(granted, surplus);
+    notifyCallbacks(granted, overflow);
   }
 
   /// Rejects responses that have timed out in the queue and preempts reservations that must be
   /// released. Called a few times per second.
   public void tick() {
     long now = nanoClock.getAsLong();
-    List<Reservation> late;
+    List<Reservation> timedOut;
     List<Reservation> granted;
     Set<Reservation> overdue = new LinkedHashSet<>();
     synchronized (lock) {
-      late =
+      timedOut =
           waiting.keySet().stream()
               .takeWhile(oldest -> now - oldest.sinceNanos >= limits.maxWait().toNanos())
               .toList();
-      late.forEach(this::dequeue);
+      timedOut.forEach(this::dequeue);
       granted = grantWaiting();
       granted.addAll(backfill(now));
       Set<Tenant> waiters =
           waiting.keySet().stream().map(each -> each.client.tenant()).collect(toSet());
       for (Reservation reservation : held) {
-        if (reservation.blocksByStalling(waiters, now)
+        if (reservation.isStalledAndBlocking(waiters, now)
             || now - reservation.sinceNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
           overdue.add(reservation);
         }
       }
-      crowding(now).ifPresent(overdue::add);
+      selectVictim(now).ifPresent(overdue::add);
     }
-    notifyHolders(granted, late);
-    overdue.forEach(reservation -> reservation.holder.overdue());
+    notifyCallbacks(granted, timedOut);
+    overdue.forEach(reservation -> reservation.callback.onPreempted());
   }
 
   /// Lets responses that fit bypass a queue head that is blocked by slow consumers. This does not
@@ -229,7 +229,7 @@ public final class ReadBudget {
   private List<Reservation> backfill(long now) {
     long slowBytes =
         held.stream()
-            .filter(each -> now - each.sinceNanos >= SLOW_NANOS)
+            .filter(each -> now - each.sinceNanos >= SLOW_THRESHOLD_NANOS)
             .mapToLong(each -> each.bytes)
             .sum();
     if (queue.isEmpty() || queue.peek().item().bytes <= limits.budgetBytes() - slowBytes) {
@@ -252,14 +252,14 @@ public final class ReadBudget {
   /// one of a client that holds several, or more than half of the budget. Reservations are grouped
   /// by tenant, except within the starved client's tenant, where they are grouped by connection.
   @GuardedBy("lock")
-  private Optional<Reservation> crowding(long now) {
+  private Optional<Reservation> selectVictim(long now) {
     if (waiting.isEmpty()) {
       return Optional.empty();
     }
     Set<ClientId> holders = held.stream().map(each -> each.client).collect(toSet());
     Optional<Tenant> starved =
         waiting.keySet().stream()
-            .takeWhile(oldest -> now - oldest.sinceNanos >= CROWDING_NANOS)
+            .takeWhile(oldest -> now - oldest.sinceNanos >= STARVATION_TIMEOUT_NANOS)
             .filter(each -> !holders.contains(each.client))
             .findFirst()
             .map(each -> each.client.tenant());
@@ -272,7 +272,7 @@ public final class ReadBudget {
         .filter(all -> all.size() > 1 || all.getFirst().bytes > limits.budgetBytes() / 2)
         .max(Comparator.comparingLong(all -> all.stream().mapToLong(each -> each.bytes).sum()))
         .map(List::getFirst)
-        .filter(oldest -> now - oldest.sinceNanos >= CROWDING_NANOS);
+        .filter(oldest -> now - oldest.sinceNanos >= STARVATION_TIMEOUT_NANOS);
   }
 
   /// Returns the bytes reserved for responses that are being built or sent.
@@ -339,9 +339,10 @@ public final class ReadBudget {
     reservation.connection.prepay(sign * reservation.bytes);
   }
 
-  private static void notifyHolders(List<Reservation> granted, List<Reservation> refused) {
-    refused.forEach(reservation -> reservation.holder.refused(new Refusal.Overloaded()));
-    granted.forEach(reservation -> reservation.holder.granted(reservation));
+  private static void notifyCallbacks(List<Reservation> granted, List<Reservation> refused) {
+    refused.forEach(
+        reservation -> reservation.callback.onRejected(new RejectionCause.Overloaded()));
+    granted.forEach(reservation -> reservation.callback.onGranted(reservation));
   }
 
   /// A pending or granted reservation for one response. Its state is guarded by `lock`.
@@ -350,21 +351,21 @@ public final class ReadBudget {
     private final ConnectionAccount connection;
     private final Size size;
     private final long bytes;
-    private final Holder holder;
+    private final Callback callback;
     private long sinceNanos = nanoClock.getAsLong(); // when it was queued or granted
     private long progressNanos;
     private long freedBytesAtProgress;
 
-    private Reservation(CallAccount call, Size size, long bytes, Holder holder) {
+    private Reservation(CallAccount call, Size size, long bytes, Callback callback) {
       this.client = call.client();
       this.connection = call.connection();
       this.size = size;
       this.bytes = bytes;
-      this.holder = holder;
+      this.callback = callback;
     }
 
     /// A connection with almost nothing buffered is waiting for the server, not stalled.
-    private boolean blocksByStalling(Set<Tenant> waiters, long now) {
+    private boolean isStalledAndBlocking(Set<Tenant> waiters, long now) {
       if (connection.bufferBytes() < MIN_PROGRESS_BYTES
           || connection.freedBufferBytes() - freedBytesAtProgress >= MIN_PROGRESS_BYTES) {
         recordProgress(now);
@@ -372,7 +373,7 @@ public final class ReadBudget {
       long extraSeconds =
           waiters.equals(Set.of(client.tenant())) ? bytes / BYTES_PER_STALL_SECOND : 0;
       return !waiters.isEmpty()
-          && now - progressNanos >= STALL_NANOS + TimeUnit.SECONDS.toNanos(extraSeconds);
+          && now - progressNanos >= STALL_TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(extraSeconds);
     }
 
     private void recordProgress(long now) {
@@ -391,7 +392,7 @@ public final class ReadBudget {
         }
         granted = grantWaiting();
       }
-      notifyHolders(granted, List.of());
+      notifyCallbacks(granted, List.of());
     }
   }
 }

@@ -41,18 +41,18 @@ import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.auth.Passwords;
+import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.replica.auth.RequiredAccess;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
-import io.kvorum.server.rpc.ConfirmedReads;
 import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.WriteExecutor;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -61,55 +61,57 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /// Serves etcd's Auth API: users, roles and permissions (spec/api.md §3.7). Changes are proposed
-/// through [Writes]. Only password hashes are written to the log, never plaintext passwords.
+/// through [WriteExecutor]. Only password hashes are written to the log, never plaintext passwords.
 public final class AuthService extends AuthGrpc.AuthImplBase {
   /// The permission reported for the `root` role.
-  private static final Permission EVERYTHING =
+  private static final Permission ROOT_PERMISSION =
       Permission.newBuilder()
           .setPermType(Permission.Type.READWRITE)
           .setRangeEnd(ByteString.copyFrom(new byte[1]))
           .build();
 
-  private final Writes writes;
-  private final ConfirmedReads reads;
+  private final WriteExecutor writeExecutor;
+  private final ReadIndexBarrier reads;
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final Authenticator authenticator;
 
   public AuthService(
-      Writes writes,
-      ConfirmedReads reads,
+      WriteExecutor writeExecutor,
+      ReadIndexBarrier reads,
       ResponseHeaders headers,
       AccessControl access,
       EventLoops loops,
-      Passwords passwords,
-      Optional<SignedTokens> signed) {
-    this.writes = writes;
+      PasswordHasher passwordHasher,
+      Optional<JwtTokenProvider> signed) {
+    this.writeExecutor = writeExecutor;
     this.reads = reads;
     this.headers = headers;
     this.access = access;
-    this.authenticator = new Authenticator(writes, access, headers, loops, passwords, signed);
+    this.authenticator =
+        new Authenticator(writeExecutor, access, headers, loops, passwordHasher, signed);
   }
 
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
     Reply<AuthenticateResponse> reply = Reply.to(observer);
-    reads.whenConfirmed(reply, () -> authenticator.logIn(request, reply));
+    reads.runLinearizable(reply, () -> authenticator.authenticate(request, reply));
   }
 
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
     Reply<AuthUserAddResponse> reply = Reply.to(observer);
-    AuthUserAddRequest.Builder logged = request.toBuilder().clearPassword().clearHashedPassword();
+    AuthUserAddRequest.Builder sanitized =
+        request.toBuilder().clearPassword().clearHashedPassword();
     withHash(
         request.getOptions().getNoPassword()
             ? Optional.empty()
             : Optional.of(request.getPassword()),
         reply,
         hash ->
-            change(
-                change -> change.setUserAdd(logged.setHashedPassword(hash)),
+            proposeChange(
+                change -> change.setUserAdd(sanitized.setHashedPassword(hash)),
                 reply,
                 header -> AuthUserAddResponse.newBuilder().setHeader(header).build()));
   }
@@ -120,23 +122,23 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       AuthUserChangePasswordRequest request,
       StreamObserver<AuthUserChangePasswordResponse> observer) {
     Reply<AuthUserChangePasswordResponse> reply = Reply.to(observer);
-    AuthUserChangePasswordRequest.Builder logged =
+    AuthUserChangePasswordRequest.Builder sanitized =
         request.toBuilder().clearPassword().clearHashedPassword();
     withHash(
         Optional.of(request.getPassword()).filter(password -> !password.isEmpty()),
         reply,
         hash ->
-            change(
-                change -> change.setUserChangePassword(logged.setHashedPassword(hash)),
+            proposeChange(
+                change -> change.setUserChangePassword(sanitized.setHashedPassword(hash)),
                 reply,
                 header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build()));
   }
 
-  /// Passes the Base64 hash of the password to `then`, or an empty string if there is no password.
-  /// Hashing is expensive, so the caller is also authorized beforehand.
-  private void withHash(Optional<String> password, Reply<?> reply, Consumer<String> then) {
+  /// Passes the Base64 hash of the password to `callback`, or an empty string if there is no
+  /// password. Hashing is expensive, so the caller is also authorized beforehand.
+  private void withHash(Optional<String> password, Reply<?> reply, Consumer<String> callback) {
     if (password.isEmpty()) {
-      then.accept("");
+      callback.accept("");
       return;
     }
     read(
@@ -146,12 +148,12 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             authenticator.hash(
                 password.get(),
                 reply,
-                hash -> then.accept(Base64.getEncoder().encodeToString(hash.toByteArray()))));
+                hash -> callback.accept(Base64.getEncoder().encodeToString(hash.toByteArray()))));
   }
 
   @Override
   public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setEnable(request),
         Reply.to(observer),
         header -> AuthEnableResponse.newBuilder().setHeader(header).build());
@@ -160,7 +162,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void authDisable(
       AuthDisableRequest request, StreamObserver<AuthDisableResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setDisable(request),
         Reply.to(observer),
         header -> AuthDisableResponse.newBuilder().setHeader(header).build());
@@ -169,7 +171,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void userDelete(
       AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setUserDelete(request),
         Reply.to(observer),
         header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
@@ -178,7 +180,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void userGrantRole(
       AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setUserGrantRole(request),
         Reply.to(observer),
         header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
@@ -187,7 +189,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void userRevokeRole(
       AuthUserRevokeRoleRequest request, StreamObserver<AuthUserRevokeRoleResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setUserRevokeRole(request),
         Reply.to(observer),
         header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
@@ -195,7 +197,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setRoleAdd(request),
         Reply.to(observer),
         header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
@@ -204,7 +206,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void roleDelete(
       AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setRoleDelete(request),
         Reply.to(observer),
         header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
@@ -214,7 +216,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void roleGrantPermission(
       AuthRoleGrantPermissionRequest request,
       StreamObserver<AuthRoleGrantPermissionResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setRoleGrantPermission(request),
         Reply.to(observer),
         header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
@@ -224,17 +226,17 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void roleRevokePermission(
       AuthRoleRevokePermissionRequest request,
       StreamObserver<AuthRoleRevokePermissionResponse> observer) {
-    change(
+    proposeChange(
         change -> change.setRoleRevokePermission(request),
         Reply.to(observer),
         header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
   }
 
-  private <A> void change(
+  private <A> void proposeChange(
       UnaryOperator<AuthChange.Builder> change,
       Reply<A> reply,
       Function<ResponseHeader, A> response) {
-    writes.propose(
+    writeExecutor.propose(
         LogCommand.newBuilder().setAuthChange(change.apply(AuthChange.newBuilder())),
         0,
         reply,
@@ -250,7 +252,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         state ->
             reply.send(
                 AuthStatusResponse.newBuilder()
-                    .setHeader(headerNow())
+                    .setHeader(currentHeader())
                     .setEnabled(state.isEnabled())
                     .setAuthRevision(state.revision())
                     .build()));
@@ -264,7 +266,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         reply,
         state -> {
           AuthUserListResponse.Builder response =
-              AuthUserListResponse.newBuilder().setHeader(headerNow());
+              AuthUserListResponse.newBuilder().setHeader(currentHeader());
           state.users().forEach(user -> response.addUsersBytes(user.getName()));
           reply.send(response.build());
         });
@@ -274,7 +276,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
     Reply<AuthUserGetResponse> reply = Reply.to(observer);
     read(
-        new RequiredAccess.ShowUser(request.getName()),
+        new RequiredAccess.ReadUser(request.getName()),
         reply,
         state ->
             state
@@ -284,10 +286,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                     roles ->
                         reply.send(
                             AuthUserGetResponse.newBuilder()
-                                .setHeader(headerNow())
+                                .setHeader(currentHeader())
                                 .addAllRoles(roles)
                                 .build()),
-                    () -> reply.fail(GrpcErrors.statusOf(AuthRefusal.USER_NOT_FOUND))));
+                    () -> reply.fail(GrpcErrors.statusOf(AuthError.USER_NOT_FOUND))));
   }
 
   @Override
@@ -298,7 +300,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         reply,
         state -> {
           AuthRoleListResponse.Builder response =
-              AuthRoleListResponse.newBuilder().setHeader(headerNow());
+              AuthRoleListResponse.newBuilder().setHeader(currentHeader());
           state.roles().forEach(role -> response.addRolesBytes(role.getName()));
           reply.send(response.build());
         });
@@ -309,37 +311,37 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     Reply<AuthRoleGetResponse> reply = Reply.to(observer);
     boolean isRoot = request.getRole().equals(AuthState.ROOT);
     read(
-        new RequiredAccess.ShowRole(request.getRole()),
+        new RequiredAccess.ReadRole(request.getRole()),
         reply,
         state ->
             state
                 .role(request.getRole())
-                .map(role -> isRoot ? List.of(EVERYTHING) : role.getKeyPermissionList())
+                .map(role -> isRoot ? List.of(ROOT_PERMISSION) : role.getKeyPermissionList())
                 .ifPresentOrElse(
                     permissions ->
                         reply.send(
                             AuthRoleGetResponse.newBuilder()
-                                .setHeader(headerNow())
+                                .setHeader(currentHeader())
                                 .addAllPerm(permissions)
                                 .build()),
-                    () -> reply.fail(GrpcErrors.statusOf(AuthRefusal.ROLE_NOT_FOUND))));
+                    () -> reply.fail(GrpcErrors.statusOf(AuthError.ROLE_NOT_FOUND))));
   }
 
-  private ResponseHeader headerNow() {
-    return headers.at(access.head());
+  private ResponseHeader currentHeader() {
+    return headers.at(access.currentRevision());
   }
 
-  /// Performs a linearizable read of the auth state and passes it to `answer` if the caller is
+  /// Performs a linearizable read of the auth state and passes it to `action` if the caller is
   /// authorized.
-  private void read(RequiredAccess required, Reply<?> reply, Consumer<AuthState> answer) {
-    reads.whenConfirmed(
+  private void read(RequiredAccess required, Reply<?> reply, Consumer<AuthState> action) {
+    reads.runLinearizable(
         reply,
         () -> {
           AuthState state = access.state();
           access
-              .refusal(state, required)
+              .authorize(state, required)
               .ifPresentOrElse(
-                  why -> reply.fail(GrpcErrors.statusOf(why)), () -> answer.accept(state));
+                  reason -> reply.fail(GrpcErrors.statusOf(reason)), () -> action.accept(state));
         });
   }
 }

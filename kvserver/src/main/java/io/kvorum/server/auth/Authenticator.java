@@ -7,12 +7,12 @@ import io.kvorum.proto.auth.User;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.auth.Passwords;
-import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.auth.PasswordHasher;
+import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.Login;
 import io.kvorum.server.net.EventLoops;
@@ -20,8 +20,8 @@ import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.Writes;
-import io.kvorum.server.rpc.Writes.Outcome;
+import io.kvorum.server.rpc.WriteExecutor;
+import io.kvorum.server.rpc.WriteExecutor.Outcome;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,78 +39,78 @@ final class Authenticator {
   private static final Status CANNOT_SIGN =
       Status.UNKNOWN.withDescription("auth: token signing attempted with verify-only key");
 
-  private final Writes writes;
+  private final WriteExecutor writeExecutor;
   private final AccessControl access;
   private final ResponseHeaders headers;
   private final EventLoops loops;
-  private final Passwords passwords;
-  private final Optional<SignedTokens> signed;
+  private final PasswordHasher passwordHasher;
+  private final Optional<JwtTokenProvider> jwtProvider;
   private final SecureRandom random = new SecureRandom();
 
-  /// @param signed the JWT provider; if empty, simple tokens are issued through the log
+  /// @param jwtProvider the JWT provider; if empty, simple tokens are issued through the log
   Authenticator(
-      Writes writes,
+      WriteExecutor writeExecutor,
       AccessControl access,
       ResponseHeaders headers,
       EventLoops loops,
-      Passwords passwords,
-      Optional<SignedTokens> signed) {
-    this.writes = writes;
+      PasswordHasher passwordHasher,
+      Optional<JwtTokenProvider> jwtProvider) {
+    this.writeExecutor = writeExecutor;
     this.access = access;
     this.headers = headers;
     this.loops = loops;
-    this.passwords = passwords;
-    this.signed = signed;
+    this.passwordHasher = passwordHasher;
+    this.jwtProvider = jwtProvider;
   }
 
-  /// Hashes a new password and passes the result to `then`, on the current call's event loop and in
-  /// its context.
-  void hash(String password, Reply<?> reply, Consumer<ByteString> then) {
-    if (Passwords.isTooLong(password)) {
+  /// Hashes a new password and passes the result to `callback`, on the current call's event loop
+  /// and in its context.
+  void hash(String password, Reply<?> reply, Consumer<ByteString> callback) {
+    if (PasswordHasher.isTooLong(password)) {
       reply.fail(PASSWORD_TOO_LONG);
     } else {
-      continueWith(passwords.hash(password, reply::isCancelled), reply, then);
+      continueWith(passwordHasher.hash(password, reply::isCancelled), reply, callback);
     }
   }
 
-  private <T> void continueWith(CompletableFuture<T> future, Reply<?> reply, Consumer<T> then) {
-    Executor ofCall = Context.current().fixedContextExecutor(loops.current());
+  private <T> void continueWith(CompletableFuture<T> future, Reply<?> reply, Consumer<T> callback) {
+    Executor callExecutor = Context.current().fixedContextExecutor(loops.current());
     var unused =
         future.whenCompleteAsync(
             (result, failure) -> {
               if (failure != null) {
                 reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
               } else if (!reply.isCancelled()) {
-                then.accept(result);
+                callback.accept(result);
               }
             },
-            ofCall);
+            callExecutor);
   }
 
   /// Responds with a token if the password is correct. This member must already have applied all
   /// auth changes that were committed when the call arrived.
-  void logIn(AuthenticateRequest request, Reply<AuthenticateResponse> reply) {
+  void authenticate(AuthenticateRequest request, Reply<AuthenticateResponse> reply) {
     AuthState state = access.state();
     Optional<User> user = state.user(request.getName());
     if (!state.isEnabled()) {
-      reply.fail(GrpcErrors.statusOf(AuthRefusal.NOT_ENABLED));
+      reply.fail(GrpcErrors.statusOf(AuthError.NOT_ENABLED));
     } else if (user.isPresent() && user.get().getOptions().getNoPassword()) {
-      reply.fail(GrpcErrors.statusOf(AuthRefusal.NO_PASSWORD));
+      reply.fail(GrpcErrors.statusOf(AuthError.NO_PASSWORD));
     } else {
       continueWith(
-          passwords.matches(
+          passwordHasher.matches(
               request.getPassword(),
               user.map(User::getPassword).orElse(ByteString.EMPTY),
               reply::isCancelled),
           reply,
-          isRight -> {
-            if (isRight) {
-              issue(request, state.revision(), reply);
+          matches -> {
+            if (matches) {
+              issueToken(request, state.revision(), reply);
             } else {
               log.atWarn()
                   .addKeyValue("user", request.getName())
                   .log("rejected authentication attempt");
-              reply.fail(GrpcErrors.statusOf(AuthRefusal.LOGIN_FAILED));
+              reply.fail(GrpcErrors.statusOf(AuthError.AUTH_FAILED));
             }
           });
     }
@@ -118,47 +118,48 @@ final class Authenticator {
 
   /// Issues a token. If the auth revision has changed since the password was verified, verifies it
   /// again.
-  private void issue(
+  private void issueToken(
       AuthenticateRequest request, long authRevision, Reply<AuthenticateResponse> reply) {
-    if (signed.isEmpty()) {
-      issueThroughLog(request, authRevision, reply);
+    if (jwtProvider.isEmpty()) {
+      issueSimpleToken(request, authRevision, reply);
     } else if (access.state().revision() != authRevision) {
-      logIn(request, reply);
+      authenticate(request, reply);
     } else {
-      signed
+      jwtProvider
           .get()
-          .issue(new Requester.User(request.getName(), authRevision))
+          .issue(new Principal.User(request.getName(), authRevision))
           .ifPresentOrElse(
-              token -> reply.send(response(token, access.head())), () -> reply.fail(CANNOT_SIGN));
+              token -> reply.send(response(token, access.currentRevision())),
+              () -> reply.fail(CANNOT_SIGN));
     }
   }
 
-  private void issueThroughLog(
+  private void issueSimpleToken(
       AuthenticateRequest request, long authRevision, Reply<AuthenticateResponse> reply) {
-    String secret = SimpleTokens.newSecret(random);
+    String secret = SimpleTokenProvider.newSecret(random);
     Context call = Context.current();
-    writes.submitForMember(
+    writeExecutor.submitInternal(
         LogCommand.newBuilder()
             .setLogin(
                 Login.newBuilder()
                     .setName(request.getName())
                     .setAuthRevision(authRevision)
-                    .setSecretHash(SimpleTokens.hashOf(secret))),
+                    .setSecretHash(SimpleTokenProvider.hashOf(secret))),
         outcome -> {
           switch (outcome) {
-            case Outcome.Known(ApplyResult.Applied applied) -> {
-              String rest = ((AuthenticateResponse) applied.response()).getToken();
-              reply.send(response(secret + rest, applied.revision()));
+            case Outcome.Completed(ApplyResult.Applied applied) -> {
+              String suffix = ((AuthenticateResponse) applied.response()).getToken();
+              reply.send(response(secret + suffix, applied.revision()));
             }
-            case Outcome.Known(ApplyResult.Rejected(Rejection.Auth(var why)))
-                when why == AuthRefusal.OLD_REVISION -> {
+            case Outcome.Completed(ApplyResult.Rejected(Rejection.Auth(var reason)))
+                when reason == AuthError.OLD_REVISION -> {
               if (!reply.isCancelled()) {
-                call.run(() -> logIn(request, reply));
+                call.run(() -> authenticate(request, reply));
               }
             }
-            case Outcome.Known(ApplyResult.Rejected(var rejection)) ->
+            case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
                 reply.fail(GrpcErrors.statusOf(rejection));
-            case Outcome.Unanswered(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
+            case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
           }
         });
   }

@@ -1,17 +1,17 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.backup.EtcdImport;
+import io.kvorum.backup.EtcdImporter;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.data.DataDirectory;
-import io.kvorum.replica.data.DataFailure;
+import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.Foundation;
-import io.kvorum.replica.data.MemberFiles;
+import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
-import io.kvorum.replica.membership.ReachedVersion;
+import io.kvorum.replica.membership.RemoteClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
@@ -32,22 +32,24 @@ public final class Bootstrapper {
 
   /// Opens the files of a member. A data directory restored by etcdutl is converted first.
   ///
-  /// @throws DataFailure if the files are unusable, or if a new member cannot join its cluster
-  public static MemberFiles open(MemberConfig config, LogOptions logOptions) throws DataFailure {
+  /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
+  ///   cluster
+  public static MemberStorage open(MemberConfig config, LogOptions logOptions)
+      throws DataDirectoryException {
     MemberConfig.Identity identity = config.identity();
     ApiVersion version = ApiVersion.of(config.reportedVersion()).orElseThrow();
     Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
     Optional<Path> wal =
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
-    EtcdImport.convertIfPresent(identity.dataDirectory(), wal, logOptions);
-    return MemberFiles.open(
+    EtcdImporter.convertIfPresent(identity.dataDirectory(), wal, logOptions);
+    return MemberStorage.open(
         DataDirectory.open(identity.dataDirectory(), wal, () -> bootstrap(config, version)),
-        new MemberFiles.Options(
+        new MemberStorage.Options(
             version,
             config.storage().engineMemoryBytes(),
             logOptions,
             identity.mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
-                ? Optional.of(MemberIds.texts(identity.advertised().peerUrls()))
+                ? Optional.of(MemberIds.sortedUrls(identity.advertised().peerUrls()))
                 : Optional.empty()));
   }
 
@@ -55,32 +57,33 @@ public final class Bootstrapper {
   /// peers.
   ///
   /// @param version the API version that this member supports
-  /// @throws DataFailure with etcd's message, if the configuration or the peers do not allow
-  ///   bootstrapping
-  private static Foundation bootstrap(MemberConfig config, ApiVersion version) throws DataFailure {
-    TlsConfig tls = config.encryption().members();
+  /// @throws DataDirectoryException with etcd's message, if the configuration or the peers do not
+  ///   allow bootstrapping
+  private static Foundation bootstrap(MemberConfig config, ApiVersion version)
+      throws DataDirectoryException {
+    TlsConfig tls = config.encryption().peers();
     if (config.identity().discovery() instanceof Discovery.Join join) {
-      return admitted(config.identity(), join, version, tls);
+      return joinCluster(config.identity(), join, version, tls);
     }
-    MemberConfig.Identity named = named(config.identity());
+    MemberConfig.Identity named = resolveDns(config.identity());
     return switch (named.cluster().state()) {
-      case NEW -> founder(met(named), tls);
-      case EXISTING -> joiner(named, version, tls);
+      case NEW -> forNewCluster(resolveDiscovery(named), tls);
+      case EXISTING -> forExistingCluster(named, version, tls);
     };
   }
 
   /// Adds this member to a running cluster and returns its bootstrap state.
-  private static Foundation admitted(
+  private static Foundation joinCluster(
       MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
-      throws DataFailure {
-    JoinRequest.Admitted cluster;
+      throws DataDirectoryException {
+    ClusterJoiner.JoinResult cluster;
     try {
-      cluster = JoinRequest.seek(identity, join, tls);
-    } catch (DiscoveryFailure e) {
-      throw new DataFailure(e);
+      cluster = ClusterJoiner.joinCluster(identity, join, tls);
+    } catch (DiscoveryException e) {
+      throw new DataDirectoryException(e);
     }
-    refuseIncompatible(RemoteCluster.of(cluster.members(), tls), version);
-    if (new RemoteCluster.Known(cluster.clusterId(), cluster.members())
+    checkCompatible(RemoteClusterClient.of(cluster.members(), tls), version);
+    if (new RemoteClusterClient.ClusterInfo(cluster.clusterId(), cluster.members())
         .hasStarted(cluster.self())) {
       throw alreadyStarted(cluster.self());
     }
@@ -89,93 +92,100 @@ public final class Bootstrapper {
   }
 
   /// Returns the identity with its member list resolved from the configuration or DNS.
-  private static MemberConfig.Identity named(MemberConfig.Identity identity) throws DataFailure {
+  private static MemberConfig.Identity resolveDns(MemberConfig.Identity identity)
+      throws DataDirectoryException {
     if (identity.discovery() instanceof Discovery.Dns dns) {
       try {
-        return checked(identity.in(DnsDiscovery.find(identity, dns)));
-      } catch (DiscoveryFailure e) {
-        throw new DataFailure(e);
+        return verify(identity.withCluster(DnsDiscovery.discover(identity, dns)));
+      } catch (DiscoveryException e) {
+        throw new DataDirectoryException(e);
       }
     }
-    return checked(identity);
+    return verify(identity);
   }
 
   /// Returns the identity with its initial members resolved through the discovery service, if one
   /// is configured.
-  private static MemberConfig.Identity met(MemberConfig.Identity identity) throws DataFailure {
+  private static MemberConfig.Identity resolveDiscovery(MemberConfig.Identity identity)
+      throws DataDirectoryException {
     if (!(identity.discovery() instanceof Discovery.Registry registry)) {
       return identity;
     }
     try {
-      return checked(identity.in(Registry.join(identity, registry)));
-    } catch (DiscoveryFailure e) {
+      return verify(identity.withCluster(V3Discovery.join(identity, registry)));
+    } catch (DiscoveryException e) {
       log.atWarn()
           .addKeyValue("discovery-token", registry.token())
           .addKeyValue("error", e.getMessage())
           .log("failed to bootstrap; discovery token was already used");
       log.atWarn().log("do not reuse discovery token; generate a new one to bootstrap a cluster");
-      throw new DataFailure("failed to join discovery cluster (" + e.getMessage() + ")", e);
+      throw new DataDirectoryException(
+          "failed to join discovery cluster (" + e.getMessage() + ")", e);
     }
   }
 
-  private static MemberConfig.Identity checked(MemberConfig.Identity identity) throws DataFailure {
-    Optional<String> refusal =
-        identity.cluster().refusal(identity.name(), identity.advertised().peerUrls());
-    if (refusal.isPresent()) {
-      throw new DataFailure(refusal.get());
+  private static MemberConfig.Identity verify(MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    Optional<String> error =
+        identity.cluster().verifyBootstrap(identity.name(), identity.advertised().peerUrls());
+    if (error.isPresent()) {
+      throw new DataDirectoryException(error.get());
     }
     return identity;
   }
 
-  private static Foundation founder(MemberConfig.Identity identity, TlsConfig tls)
-      throws DataFailure {
-    Foundation foundation =
+  private static Foundation forNewCluster(MemberConfig.Identity identity, TlsConfig tls)
+      throws DataDirectoryException {
+    Foundation bootstrap =
         Foundation.ofFounder(
             identity.name(), identity.cluster().members(), identity.cluster().token());
-    if (RemoteCluster.reachedFrom(identity.name(), identity.cluster(), tls)
-        .hasStarted(foundation.self())) {
-      throw alreadyStarted(foundation.self());
+    if (RemoteClusterClient.forPeersOf(identity.name(), identity.cluster(), tls)
+        .hasStarted(bootstrap.self())) {
+      throw alreadyStarted(bootstrap.self());
     }
-    return foundation;
+    return bootstrap;
   }
 
-  private static Foundation joiner(
-      MemberConfig.Identity identity, ApiVersion version, TlsConfig tls) throws DataFailure {
-    RemoteCluster remote = RemoteCluster.reachedFrom(identity.name(), identity.cluster(), tls);
-    RemoteCluster.Known known =
+  private static Foundation forExistingCluster(
+      MemberConfig.Identity identity, ApiVersion version, TlsConfig tls)
+      throws DataDirectoryException {
+    RemoteClusterClient remote =
+        RemoteClusterClient.forPeersOf(identity.name(), identity.cluster(), tls);
+    RemoteClusterClient.ClusterInfo info =
         remote
-            .ask()
+            .fetchClusterInfo()
             .orElseThrow(
                 () ->
-                    new DataFailure(
+                    new DataDirectoryException(
                         "cannot fetch cluster info from peer urls: could not retrieve cluster"
                             + " information from the given URLs"));
-    Optional<String> mismatch = mismatch(identity.cluster().members(), known.members());
+    Optional<String> mismatch = mismatch(identity.cluster().members(), info.members());
     if (mismatch.isPresent()) {
-      throw new DataFailure("error validating peerURLs " + mismatch.get());
+      throw new DataDirectoryException("error validating peerURLs " + mismatch.get());
     }
-    refuseIncompatible(remote, version);
-    MemberId self = Foundation.idOf(identity.name(), identity.cluster().members(), known.members());
-    if (known.hasStarted(self)) {
+    checkCompatible(remote, version);
+    MemberId self = Foundation.idOf(identity.name(), identity.cluster().members(), info.members());
+    if (info.hasStarted(self)) {
       throw alreadyStarted(self);
     }
-    return new Foundation(known.clusterId(), self, known.members(), Foundation.Kind.JOINER);
+    return new Foundation(info.clusterId(), self, info.members(), Foundation.Kind.JOINER);
   }
 
-  private static void refuseIncompatible(RemoteCluster remote, ApiVersion version)
-      throws DataFailure {
-    Optional<ReachedVersion> reached = remote.reached();
-    if (reached.isPresent() && !reached.get().admits(version, FeatureLevel.newest())) {
-      throw new DataFailure(
+  private static void checkCompatible(RemoteClusterClient remote, ApiVersion version)
+      throws DataDirectoryException {
+    Optional<RemoteClusterVersion> clusterVersion = remote.fetchVersion();
+    if (clusterVersion.isPresent()
+        && !clusterVersion.get().isCompatibleWith(version, FeatureLevel.latest())) {
+      throw new DataDirectoryException(
           "incompatible with current running cluster: it has reached %s, this member supports %s"
-              .formatted(reached.get(), version));
+              .formatted(clusterVersion.get(), version));
     }
   }
 
   /// Returns the error for a member that is bootstrapped twice. A member that lost its data has
   /// also lost its votes (raft-M12).
-  private static DataFailure alreadyStarted(MemberId self) {
-    return new DataFailure(
+  private static DataDirectoryException alreadyStarted(MemberId self) {
+    return new DataDirectoryException(
         "member "
             + self
             + " has already been bootstrapped; if its data is lost, remove it from the cluster and"
@@ -186,21 +196,21 @@ public final class Bootstrapper {
   /// members match.
   private static Optional<String> mismatch(
       Map<String, List<ListenUrl>> initial, List<Member> running) {
-    String about = "{" + RemoteCluster.describe(running) + "}: ";
+    String prefix = "{" + RemoteClusterClient.describe(running) + "}: ";
     if (initial.size() != running.size()) {
-      return Optional.of(about + "member count is unequal");
+      return Optional.of(prefix + "member count is unequal");
     }
-    List<List<String>> told = initial.values().stream().map(MemberIds::texts).toList();
+    List<List<String>> configured = initial.values().stream().map(MemberIds::sortedUrls).toList();
     return running.stream()
-        .filter(member -> !told.contains(member.getPeerUrlsList().stream().sorted().toList()))
+        .filter(member -> !configured.contains(member.getPeerUrlsList().stream().sorted().toList()))
         .findFirst()
         .map(
-            stranger ->
-                about
+            unmatched ->
+                prefix
                     + "PeerURLs: no match found for existing member ("
-                    + Long.toHexString(stranger.getId())
+                    + Long.toHexString(unmatched.getId())
                     + ", "
-                    + stranger.getPeerUrlsList()
+                    + unmatched.getPeerUrlsList()
                     + ")");
   }
 }

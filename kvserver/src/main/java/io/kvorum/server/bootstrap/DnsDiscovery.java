@@ -31,81 +31,82 @@ final class DnsDiscovery {
   private static final Logger log = LoggerFactory.getLogger(DnsDiscovery.class);
 
   private final String self;
-  private final Records records;
-  private final Map<InetSocketAddress, ListenUrl> own = new HashMap<>();
+  private final SrvResolver resolver;
+  private final Map<InetSocketAddress, ListenUrl> localUrls = new HashMap<>();
   private final NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
-  private final List<String> problems = new ArrayList<>();
-  private int others;
+  private final List<String> errors = new ArrayList<>();
+  private int nextNumber;
 
   /// Looks up SRV records by fully qualified name.
-  interface Records {
-    NavigableSet<SrvRecord> of(String name) throws NamingException;
+  interface SrvResolver {
+    NavigableSet<SrvRecord> lookUp(String name) throws NamingException;
   }
 
-  private DnsDiscovery(Identity identity, Records records) throws DiscoveryFailure {
+  private DnsDiscovery(Identity identity, SrvResolver resolver) throws DiscoveryException {
     this.self = identity.name();
-    this.records = records;
+    this.resolver = resolver;
     for (ListenUrl url : identity.advertised().peerUrls()) {
       InetSocketAddress address = new InetSocketAddress(url.host(), url.port());
       if (address.isUnresolved()) {
-        throw new DiscoveryFailure(
+        throw new DiscoveryException(
             "error setting up initial cluster: cannot resolve " + url + " of this member");
       }
-      own.put(address, url);
+      localUrls.put(address, url);
     }
   }
 
   /// Returns the cluster described by the domain's SRV records.
   ///
-  /// @throws DiscoveryFailure if they list no members or do not include this one
-  public static InitialCluster find(Identity identity, Discovery.Dns dns) throws DiscoveryFailure {
+  /// @throws DiscoveryException if they list no members or do not include this one
+  public static InitialCluster discover(Identity identity, Discovery.Dns dns)
+      throws DiscoveryException {
     StartupWait wait = StartupWait.begin("the DNS SRV records of " + dns.domain());
     try (wait) {
-      return find(identity, dns, SrvRecord::lookUp);
+      return discover(identity, dns, SrvRecord::lookUp);
     }
   }
 
-  static InitialCluster find(Identity identity, Discovery.Dns dns, Records records)
-      throws DiscoveryFailure {
-    DnsDiscovery discovery = new DnsDiscovery(identity, records);
-    discovery.take(Scheme.HTTPS, "_etcd-server-ssl", dns);
-    discovery.take(Scheme.HTTP, "_etcd-server", dns);
-    return identity.cluster().withMembers(discovery.found());
+  static InitialCluster discover(Identity identity, Discovery.Dns dns, SrvResolver resolver)
+      throws DiscoveryException {
+    DnsDiscovery discovery = new DnsDiscovery(identity, resolver);
+    discovery.collect(Scheme.HTTPS, "_etcd-server-ssl", dns);
+    discovery.collect(Scheme.HTTP, "_etcd-server", dns);
+    return identity.cluster().withMembers(discovery.validatedMembers());
   }
 
-  private void take(Scheme scheme, String service, Discovery.Dns dns) {
+  private void collect(Scheme scheme, String service, Discovery.Dns dns) {
     String label = dns.suffix().isEmpty() ? service : service + "-" + dns.suffix();
     String name = label + "._tcp." + dns.domain();
     try {
-      for (SrvRecord record : records.of(name)) {
-        take(scheme, label, record);
+      for (SrvRecord record : resolver.lookUp(name)) {
+        collect(scheme, label, record);
       }
     } catch (NamingException e) {
-      problems.add(
+      errors.add(
           "error querying DNS SRV records for " + label + ": " + name + ": " + ErrorMessages.of(e));
     }
   }
 
-  private void take(Scheme scheme, String label, SrvRecord record) {
+  private void collect(Scheme scheme, String label, SrvRecord record) {
     ListenUrl url = urlOf(scheme, record);
     InetSocketAddress address = new InetSocketAddress(record.host(), record.port());
     if (address.isUnresolved()) {
-      problems.add("cannot resolve " + url);
+      errors.add("cannot resolve " + url);
       return;
     }
-    ListenUrl mine = own.get(address);
-    if (mine == null) {
+    ListenUrl localUrl = localUrls.get(address);
+    if (localUrl == null) {
       members.put(nextName(), List.of(url));
-    } else if (mine.scheme() == scheme) {
+    } else if (localUrl.scheme() == scheme) {
       members.computeIfAbsent(self, key -> new ArrayList<>()).add(url);
     } else {
-      problems.add(
+      errors.add(
           "bootstrap at "
               + url
               + " from DNS for "
               + label
               + " has scheme mismatch with expected peer "
-              + mine);
+              + localUrl);
     }
   }
 
@@ -115,18 +116,18 @@ final class DnsDiscovery {
   }
 
   private String nextName() {
-    String name = Integer.toString(others++);
-    return name.equals(self) ? Integer.toString(others++) : name;
+    String name = Integer.toString(nextNumber++);
+    return name.equals(self) ? Integer.toString(nextNumber++) : name;
   }
 
-  private NavigableMap<String, List<ListenUrl>> found() throws DiscoveryFailure {
-    for (String problem : problems) {
-      log.atWarn().addKeyValue("error", problem).log("failed to resolve during SRV discovery");
+  private NavigableMap<String, List<ListenUrl>> validatedMembers() throws DiscoveryException {
+    for (String error : errors) {
+      log.atWarn().addKeyValue("error", error).log("failed to resolve during SRV discovery");
     }
     if (members.isEmpty()) {
-      throw new DiscoveryFailure(
+      throw new DiscoveryException(
           "error setting up initial cluster: "
-              + (problems.isEmpty() ? "there are no SRV records" : String.join("; ", problems)));
+              + (errors.isEmpty() ? "there are no SRV records" : String.join("; ", errors)));
     }
     members.forEach(
         (name, urls) ->
@@ -134,11 +135,11 @@ final class DnsDiscovery {
                 .addKeyValue("node", name + "=" + urls)
                 .log("got bootstrap from DNS for etcd-server"));
     if (!members.containsKey(self)) {
-      throw new DiscoveryFailure(
+      throw new DiscoveryException(
           "error setting up initial cluster: cannot find local etcd member \""
               + self
               + "\" in SRV records"
-              + (problems.isEmpty() ? "" : ": " + String.join("; ", problems)));
+              + (errors.isEmpty() ? "" : ": " + String.join("; ", errors)));
     }
     return members;
   }

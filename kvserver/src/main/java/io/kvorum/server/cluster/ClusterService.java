@@ -13,16 +13,16 @@ import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.proto.etcd.MemberRemoveResponse;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
 import io.kvorum.proto.etcd.MemberUpdateResponse;
-import io.kvorum.replica.command.MembershipRefusal;
-import io.kvorum.replica.membership.Reconfiguration;
+import io.kvorum.replica.command.MembershipError;
+import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAddresses;
 import io.kvorum.replica.proto.command.MemberChange;
-import io.kvorum.server.rpc.ConfirmedReads;
 import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.WriteExecutor;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -32,9 +32,9 @@ import java.util.function.Supplier;
 /// change completes once this member has applied it, and the response lists the resulting members.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Supplier<List<Member>> members;
-  private final Reconfiguration reconfiguration;
-  private final Writes writes;
-  private final ConfirmedReads reads;
+  private final ReconfigurationValidator validator;
+  private final WriteExecutor writeExecutor;
+  private final ReadIndexBarrier reads;
   private final ResponseHeaders headers;
   private final LongSupplier unixSeconds;
 
@@ -42,14 +42,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /// @param unixSeconds supplies the current time, used to derive new member IDs
   public ClusterService(
       Supplier<List<Member>> members,
-      Reconfiguration reconfiguration,
-      Writes writes,
-      ConfirmedReads reads,
+      ReconfigurationValidator validator,
+      WriteExecutor writeExecutor,
+      ReadIndexBarrier reads,
       ResponseHeaders headers,
       LongSupplier unixSeconds) {
     this.members = members;
-    this.reconfiguration = reconfiguration;
-    this.writes = writes;
+    this.validator = validator;
+    this.writeExecutor = writeExecutor;
     this.reads = reads;
     this.headers = headers;
     this.unixSeconds = unixSeconds;
@@ -58,13 +58,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> observer) {
     Reply<MemberAddResponse> reply = Reply.to(observer);
-    Optional<MembershipRefusal> flaw = Reconfiguration.ofUrls(request.getPeerURLsList());
-    if (flaw.isPresent()) {
-      reply.fail(GrpcErrors.statusOf(flaw.get()));
+    Optional<MembershipError> error =
+        ReconfigurationValidator.validateUrls(request.getPeerURLsList());
+    if (error.isPresent()) {
+      reply.fail(GrpcErrors.statusOf(error.get()));
       return;
     }
     MemberChange change =
-        reconfiguration.addition(
+        validator.newAddChange(
             request.getPeerURLsList(), request.getIsLearner(), unixSeconds.getAsLong());
     Member added =
         Member.newBuilder()
@@ -113,9 +114,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public void memberUpdate(
       MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> observer) {
     Reply<MemberUpdateResponse> reply = Reply.to(observer);
-    Optional<MembershipRefusal> flaw = Reconfiguration.ofUrls(request.getPeerURLsList());
-    if (flaw.isPresent()) {
-      reply.fail(GrpcErrors.statusOf(flaw.get()));
+    Optional<MembershipError> error =
+        ReconfigurationValidator.validateUrls(request.getPeerURLsList());
+    if (error.isPresent()) {
+      reply.fail(GrpcErrors.statusOf(error.get()));
       return;
     }
     submit(
@@ -136,7 +138,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
     Reply<MemberListResponse> reply = Reply.to(observer);
     if (request.getLinearizable()) {
-      reads.whenConfirmed(reply, () -> reply.send(memberList()));
+      reads.runLinearizable(reply, () -> reply.send(memberList()));
     } else {
       reply.send(memberList());
     }
@@ -149,16 +151,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .build();
   }
 
-  private <A> void propose(MemberChange change, Reply<A> reply, Supplier<A> answer) {
-    Optional<MembershipRefusal> refusal = reconfiguration.refusal(change);
-    if (refusal.isPresent()) {
-      reply.fail(GrpcErrors.statusOf(refusal.get()));
+  private <A> void propose(MemberChange change, Reply<A> reply, Supplier<A> response) {
+    Optional<MembershipError> rejection = validator.validate(change);
+    if (rejection.isPresent()) {
+      reply.fail(GrpcErrors.statusOf(rejection.get()));
     } else {
-      submit(LogCommand.newBuilder().setMemberChange(change), reply, answer);
+      submit(LogCommand.newBuilder().setMemberChange(change), reply, response);
     }
   }
 
-  private <A> void submit(LogCommand.Builder command, Reply<A> reply, Supplier<A> answer) {
-    writes.proposeThen(command, 0, reply, (applied, header) -> reply.send(answer.get()));
+  private <A> void submit(LogCommand.Builder command, Reply<A> reply, Supplier<A> response) {
+    writeExecutor.proposeThen(command, 0, reply, (applied, header) -> reply.send(response.get()));
   }
 }

@@ -30,7 +30,7 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
     states = Collections.unmodifiableNavigableMap(new TreeMap<>(states));
   }
 
-  public boolean isOn(String name) {
+  public boolean isEnabled(String name) {
     return Boolean.TRUE.equals(states.get(name));
   }
 
@@ -39,7 +39,7 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
     return BETA.contains(name) || name.equals(ALL_BETA) ? "BETA" : "ALPHA";
   }
 
-  public static FeatureGates initial() {
+  public static FeatureGates defaults() {
     NavigableMap<String, Boolean> states = new TreeMap<>();
     ALPHA.forEach(name -> states.put(name, false));
     BETA.forEach(name -> states.put(name, true));

@@ -36,7 +36,7 @@ public record InitialCluster(
   public Optional<InitialCluster> withMembers(String text) {
     try {
       return Optional.of(withMembers(parse(text)));
-    } catch (ListenUrl.BadUrl e) {
+    } catch (ListenUrl.InvalidUrlException e) {
       return Optional.empty();
     }
   }
@@ -47,14 +47,15 @@ public record InitialCluster(
   }
 
   /// Parses a list of members, such as `n1=url,n1=url2,n2=url3`.
-  public static NavigableMap<String, List<ListenUrl>> parse(String text) throws ListenUrl.BadUrl {
+  public static NavigableMap<String, List<ListenUrl>> parse(String text)
+      throws ListenUrl.InvalidUrlException {
     NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
     for (String part : text.split(",", -1)) {
       int equals = part.indexOf('=');
       String name = equals < 0 ? part.strip() : part.substring(0, equals).strip();
       String url = equals < 0 ? "" : part.substring(equals + 1).strip();
       if (url.isEmpty()) {
-        throw new ListenUrl.BadUrl("empty URL given for \"" + name + "\"");
+        throw new ListenUrl.InvalidUrlException("empty URL given for \"" + name + "\"");
       }
       members.computeIfAbsent(name, key -> new ArrayList<>()).add(ListenUrl.of(url));
     }
@@ -65,9 +66,9 @@ public record InitialCluster(
   /// Returns etcd's error message if member `name` cannot bootstrap this cluster with the given
   /// advertised peer URLs. Checked only for a new data directory; after that, the stored membership
   /// takes precedence and these settings are ignored.
-  public Optional<String> refusal(String name, List<ListenUrl> advertisedPeerUrls) {
-    List<ListenUrl> own = members.get(name);
-    if (own == null) {
+  public Optional<String> verifyBootstrap(String name, List<ListenUrl> advertisedPeerUrls) {
+    List<ListenUrl> configured = members.get(name);
+    if (configured == null) {
       return Optional.of(
           "couldn't find local name \"" + name + "\" in the initial cluster configuration");
     }
@@ -76,16 +77,16 @@ public record InitialCluster(
       return duplicate;
     }
     Optional<String> difference =
-        difference(name, new TreeSet<>(own), new TreeSet<>(advertisedPeerUrls));
-    return difference.isPresent() && haveSameAddresses(own, advertisedPeerUrls)
+        difference(name, new TreeSet<>(configured), new TreeSet<>(advertisedPeerUrls));
+    return difference.isPresent() && haveSameAddresses(configured, advertisedPeerUrls)
         ? Optional.empty()
         : difference;
   }
 
   /// Returns whether the URLs resolve to the same addresses, as `localhost` and `127.0.0.1` do.
-  private static boolean haveSameAddresses(List<ListenUrl> some, List<ListenUrl> others) {
+  private static boolean haveSameAddresses(List<ListenUrl> left, List<ListenUrl> others) {
     try {
-      return addresses(some).equals(addresses(others));
+      return addresses(left).equals(addresses(others));
     } catch (UnknownHostException e) {
       return false;
     }
@@ -95,7 +96,7 @@ public record InitialCluster(
     Set<String> addresses = new TreeSet<>();
     for (ListenUrl url : urls) {
       String host =
-          url.scheme().isSocketFile()
+          url.scheme().isUnixSocket()
               ? url.host()
               : InetAddress.getByName(url.host()).getHostAddress();
       addresses.add(url.scheme() + "://" + host + ":" + url.port());
@@ -104,8 +105,9 @@ public record InitialCluster(
   }
 
   private static Optional<String> difference(
-      String name, SortedSet<ListenUrl> own, SortedSet<ListenUrl> advertised) {
-    List<ListenUrl> notAdvertised = own.stream().filter(url -> !advertised.contains(url)).toList();
+      String name, SortedSet<ListenUrl> configured, SortedSet<ListenUrl> advertised) {
+    List<ListenUrl> notAdvertised =
+        configured.stream().filter(url -> !advertised.contains(url)).toList();
     if (!notAdvertised.isEmpty()) {
       return Optional.of(
           "--initial-cluster has "
@@ -113,14 +115,15 @@ public record InitialCluster(
               + " but missing from --initial-advertise-peer-urls="
               + joined("", advertised));
     }
-    List<ListenUrl> notOwn = advertised.stream().filter(url -> !own.contains(url)).toList();
-    return notOwn.isEmpty()
+    List<ListenUrl> notConfigured =
+        advertised.stream().filter(url -> !configured.contains(url)).toList();
+    return notConfigured.isEmpty()
         ? Optional.empty()
         : Optional.of(
             "--initial-advertise-peer-urls has "
-                + joined("", notOwn)
+                + joined("", notConfigured)
                 + " but missing from --initial-cluster="
-                + joined(name, own));
+                + joined(name, configured));
   }
 
   /// Returns an error message if two members share a URL.

@@ -22,8 +22,8 @@ public record MemberConfig(
     Consensus consensus,
     Storage storage,
     Requests requests,
-    Observation observation,
-    DataChecks checks,
+    Observability observability,
+    CorruptionCheckConfig checks,
     FeatureGates gates,
     String reportedVersion) {
   /// Returns the reported version with the patch number zeroed, e.g. `3.7.0` for `3.7.4`.
@@ -32,8 +32,8 @@ public record MemberConfig(
   }
 
   /// The member's identity and bootstrap configuration. `cluster` and `advertised` apply only to a
-  /// new data directory, which is also the only case in which [InitialCluster#refusal] must be
-  /// called.
+  /// new data directory, which is also the only case in which [InitialCluster#verifyBootstrap] must
+  /// be called.
   ///
   /// With discovery, `cluster` is initially incomplete: it has no members for [Dns][Discovery.Dns]
   /// and [Join][Discovery.Join], and only this member for [Registry][Discovery.Registry].
@@ -47,7 +47,7 @@ public record MemberConfig(
       BootstrapMode mode) {
 
     /// Returns a copy with the discovered cluster.
-    public Identity in(InitialCluster discovered) {
+    public Identity withCluster(InitialCluster discovered) {
       return new Identity(
           name, dataDirectory, logDirectory, advertised, discovered, discovery, mode);
     }
@@ -62,33 +62,33 @@ public record MemberConfig(
     record Dns(String domain, String suffix) implements Discovery {}
 
     /// Members register with a discovery service under a shared token.
-    record Registry(String token, AskedCluster service) implements Discovery {}
+    record Registry(String token, ClientConfig service) implements Discovery {}
 
     /// The member adds itself to a running cluster.
-    record Join(AskedCluster cluster) implements Discovery {}
+    record Join(ClientConfig cluster) implements Discovery {}
 
     /// Client settings for connecting to a running cluster.
     ///
-    /// @param authorities a PEM CA bundle; if empty, the JDK's trust store is used
-    /// @param presented the client certificate
-    /// @param trustsAnyServer whether to skip server certificate verification
-    /// @param user the credentials; if empty, the client certificate can identify the user
-    record AskedCluster(
+    /// @param caFile a PEM CA bundle; if empty, the JDK's trust store is used
+    /// @param clientCertificate the client certificate
+    /// @param insecureSkipVerify whether to skip server certificate verification
+    /// @param credentials the credentials; if empty, the client certificate can identify the user
+    record ClientConfig(
         List<String> endpoints,
         Duration requestTimeout,
-        Optional<Path> authorities,
-        Optional<TlsConfig.KeyPair> presented,
-        boolean trustsAnyServer,
-        Optional<KnownUser> user) {
-      public AskedCluster {
+        Optional<Path> caFile,
+        Optional<TlsConfig.KeyPair> clientCertificate,
+        boolean insecureSkipVerify,
+        Optional<UserCredentials> credentials) {
+      public ClientConfig {
         endpoints = List.copyOf(endpoints);
       }
     }
 
     /// Credentials for a running cluster.
-    sealed interface KnownUser {
+    sealed interface UserCredentials {
       /// A user name and password.
-      record WithPassword(String name, String password) implements KnownUser {
+      record WithPassword(String name, String password) implements UserCredentials {
         @Override
         public String toString() {
           return name; // keeps the password out of logs
@@ -96,7 +96,7 @@ public record MemberConfig(
       }
 
       /// A previously issued token, such as a JWT.
-      record WithToken(String token) implements KnownUser {
+      record WithToken(String token) implements UserCredentials {
         @Override
         public String toString() {
           return "<token>";
@@ -115,7 +115,7 @@ public record MemberConfig(
 
   /// How an existing data directory is handled at startup.
   public enum BootstrapMode {
-    ORDINARY,
+    NORMAL,
     /// Removes all other members from the stored membership.
     FORCE_NEW_CLUSTER
   }
@@ -138,38 +138,38 @@ public record MemberConfig(
     }
 
     /// Returns whether any client-facing URL uses TLS.
-    public boolean isEncryptedForClients() {
+    public boolean hasClientTls() {
       return Stream.of(clientUrls, httpUrls, metricsUrls)
           .flatMap(List::stream)
           .anyMatch(url -> url.scheme().isEncrypted());
     }
 
     /// A URL and the traffic it serves, as named in etcd's log message.
-    public record Served(ListenUrl url, String traffic) {}
+    public record ServedUrl(ListenUrl url, String traffic) {}
 
     /// Returns all URLs that serve the client API or the HTTP endpoints.
-    public List<Served> served() {
-      List<Served> served = new ArrayList<>();
-      String onClientUrls = httpUrls.isEmpty() ? "grpc+http" : "grpc";
-      clientUrls.forEach(url -> served.add(new Served(url, onClientUrls)));
-      httpUrls.forEach(url -> served.add(new Served(url, "http")));
-      return List.copyOf(served);
+    public List<ServedUrl> servedUrls() {
+      List<ServedUrl> servedUrls = new ArrayList<>();
+      String clientTraffic = httpUrls.isEmpty() ? "grpc+http" : "grpc";
+      clientUrls.forEach(url -> servedUrls.add(new ServedUrl(url, clientTraffic)));
+      httpUrls.forEach(url -> servedUrls.add(new ServedUrl(url, "http")));
+      return List.copyOf(servedUrls);
     }
   }
 
   /// TLS settings for client and peer connections.
   ///
-  /// @param members applies to both inbound and outbound peer connections
-  public record Encryption(TlsConfig clients, TlsConfig members) {}
+  /// @param peers applies to both inbound and outbound peer connections
+  public record Encryption(TlsConfig clients, TlsConfig peers) {}
 
   /// TLS settings for either the client URLs or the peer URLs.
   ///
-  /// @param presented the server certificate; required to listen on TLS URLs
-  /// @param presentedWhenDialling the client certificate for outbound connections
+  /// @param serverCertificate the server certificate; required to listen on TLS URLs
+  /// @param clientCertificate the client certificate for outbound connections
   /// @param selfSigned present if the certificate is auto-generated (`--auto-tls`)
   public record TlsConfig(
-      Optional<KeyPair> presented,
-      Optional<KeyPair> presentedWhenDialling,
+      Optional<KeyPair> serverCertificate,
+      Optional<KeyPair> clientCertificate,
       Optional<SelfSigned> selfSigned,
       Trust trust,
       Protocols protocols) {
@@ -189,20 +189,20 @@ public record MemberConfig(
 
     /// Certificate verification settings.
     ///
-    /// @param authorities a PEM CA bundle; if empty, the JDK's trust store is used
-    /// @param isDemanded whether a client certificate is required
-    /// @param revoked a certificate revocation list
+    /// @param caFile a PEM CA bundle; if empty, the JDK's trust store is used
+    /// @param requiresClientCert whether a client certificate is required
+    /// @param crlFile a certificate revocation list
     /// @param commonNames if non-empty, the certificate's CN must be one of these
     /// @param hostNames if non-empty, the certificate must be valid for one of these
-    /// @param checksAddresses whether the remote address must match the client certificate's SANs;
-    ///   applies only to peers
+    /// @param verifiesClientSan whether the remote address must match the client certificate's
+    ///   SANs; applies only to peers
     public record Trust(
-        Optional<Path> authorities,
-        boolean isDemanded,
-        Optional<Path> revoked,
+        Optional<Path> caFile,
+        boolean requiresClientCert,
+        Optional<Path> crlFile,
         List<String> commonNames,
         List<String> hostNames,
-        boolean checksAddresses) {
+        boolean verifiesClientSan) {
       public Trust {
         commonNames = List.copyOf(commonNames);
         hostNames = List.copyOf(hostNames);
@@ -223,8 +223,8 @@ public record MemberConfig(
 
     /// Returns whether a certificate or CA is configured. If not, only the JDK's trust store is
     /// available.
-    public boolean isGiven() {
-      return presented.isPresent() || trust.authorities().isPresent();
+    public boolean isConfigured() {
+      return serverCertificate.isPresent() || trust.caFile().isPresent();
     }
   }
 
@@ -234,9 +234,9 @@ public record MemberConfig(
 
   /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
   ///
-  /// @param hasGateway whether the JSON gateway is enabled
+  /// @param isGatewayEnabled whether the JSON gateway is enabled
   public record HttpAccess(
-      List<String> corsOrigins, List<String> hostWhitelist, boolean hasGateway) {
+      List<String> corsOrigins, List<String> hostWhitelist, boolean isGatewayEnabled) {
     public HttpAccess {
       corsOrigins = List.copyOf(corsOrigins);
       hostWhitelist = List.copyOf(hostWhitelist);
@@ -270,8 +270,8 @@ public record MemberConfig(
 
   /// Automatic backup settings.
   ///
-  /// @param kept the number of backups to retain
-  public record Backups(Path directory, Duration interval, int kept) {}
+  /// @param retainCount the number of backups to retain
+  public record Backups(Path directory, Duration interval, int retainCount) {}
 
   /// Whether writes are fsynced.
   public enum Durability {
@@ -300,7 +300,7 @@ public record MemberConfig(
       RequestSizes sizes,
       long maxConcurrentStreams,
       Duration watchProgressInterval,
-      Logins logins,
+      AuthConfig auth,
       long readMemoryBytes,
       long networkMemoryBytes) {
 
@@ -331,18 +331,19 @@ public record MemberConfig(
   ///
   /// @param interval the interval of the leader's full check; zero disables it
   /// @param compactionInterval the interval of the leader's compaction hash check; zero disables it
-  public record DataChecks(AtStart atStart, Duration interval, Duration compactionInterval) {
+  public record CorruptionCheckConfig(
+      InitialCheck initialCheck, Duration interval, Duration compactionInterval) {
     /// Whether a restarting member compares its data with its peers before serving clients.
-    public enum AtStart {
-      COMPARED,
-      TRUSTED
+    public enum InitialCheck {
+      ENABLED,
+      DISABLED
     }
   }
 
   /// Authentication settings.
   ///
-  /// @param acceptsCertificates whether a client certificate's CN is used as the user name
-  public record Logins(TokenKind tokens, int bcryptCost, boolean acceptsCertificates) {}
+  /// @param clientCertAuth whether a client certificate's CN is used as the user name
+  public record AuthConfig(TokenKind tokens, int bcryptCost, boolean clientCertAuth) {}
 
   /// The type of auth token issued to clients (`--auth-token`).
   public sealed interface TokenKind {
@@ -352,7 +353,7 @@ public record MemberConfig(
     /// A JSON Web Token. Without a private key, the member can verify tokens but not issue them.
     ///
     /// @param algorithm the signing algorithm, for example `RS256`
-    record Signed(
+    record Jwt(
         String algorithm, Optional<Path> publicKey, Optional<Path> privateKey, Duration timeToLive)
         implements TokenKind {}
   }
@@ -360,7 +361,7 @@ public record MemberConfig(
   /// Logging, metrics and tracing settings.
   ///
   /// @param traces the trace collector, if tracing is enabled
-  public record Observation(
+  public record Observability(
       MetricsDetail metrics,
       Duration slowRequest,
       Duration slowApply,

@@ -55,12 +55,12 @@ record CallHeaders(Metadata metadata, Optional<Duration> timeout) {
   }
 
   private static Duration duration(String timeout) throws StatusException {
-    Matcher parts = TIMEOUT.matcher(timeout);
-    if (!parts.matches()) {
+    Matcher matcher = TIMEOUT.matcher(timeout);
+    if (!matcher.matches()) {
       throw GatewayErrors.malformed("invalid grpc-timeout: " + timeout);
     }
-    long amount = Long.parseLong(parts.group(1));
-    return switch (parts.group(2)) {
+    long amount = Long.parseLong(matcher.group(1));
+    return switch (matcher.group(2)) {
       case "H" -> Duration.ofHours(amount);
       case "M" -> Duration.ofMinutes(amount);
       case "S" -> Duration.ofSeconds(amount);

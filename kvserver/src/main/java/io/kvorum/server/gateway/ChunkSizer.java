@@ -18,13 +18,13 @@ final class ChunkSizer {
   /// Covers the name of the events array and the closing brackets.
   private static final int MESSAGE_OVERHEAD_BYTES = 32;
 
-  private final AnswerWriter writer;
+  private final ResponseTranscoder transcoder;
   private long uncountedBytes;
   private long jsonBytes;
 
   /// @param encodedBytes the size of the whole message, including its length prefix
   ChunkSizer(Descriptor type, long encodedBytes) {
-    this.writer = new AnswerWriter(type, true);
+    this.transcoder = new ResponseTranscoder(type, true);
     this.uncountedBytes = encodedBytes;
   }
 
@@ -33,7 +33,7 @@ final class ChunkSizer {
     uncountedBytes -= length;
     InputStream in = new ByteArrayInputStream(bytes, from, length);
     while (in.available() > 0) {
-      jsonBytes += writer.convert(in).size();
+      jsonBytes += transcoder.convert(in).size();
     }
   }
 

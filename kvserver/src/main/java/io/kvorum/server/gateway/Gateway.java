@@ -8,10 +8,10 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
-import io.kvorum.server.net.HttpAnswer;
 import io.kvorum.server.net.HttpExchange;
-import io.kvorum.server.net.ListenPoint.GrpcCalls;
+import io.kvorum.server.net.ListenerSpec.GrpcServices;
 import io.kvorum.server.net.RequestHead;
+import io.kvorum.server.net.SimpleHttpResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,22 +21,22 @@ import org.jspecify.annotations.Nullable;
 /// Serves the client API as JSON under `/v3/`, over POST or WebSocket (spec/api.md §6).
 public final class Gateway implements HttpExchange.Handler {
   private static final String ROOT = "/v3/";
-  private static final String OLD_ROOT = "/v3beta/";
-  private static final String NAME_IS_IGNORED =
+  private static final String LEGACY_ROOT = "/v3beta/";
+  private static final String COMMON_NAME_IGNORED =
       "CommonName of client sending a request against gateway will be ignored and not used as"
           + " expected\n";
 
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new TreeMap<>();
   private final List<ServerStreamTracer.Factory> tracers;
-  private final BooleanSupplier certificatesNameUsers;
+  private final BooleanSupplier isCertAuthEnabled;
 
   /// @param calls the gRPC services on this port
-  /// @param certificatesNameUsers whether client certificate CNs are currently used as user names
-  public Gateway(GrpcCalls calls, BooleanSupplier certificatesNameUsers) {
+  /// @param isCertAuthEnabled whether client certificate CNs are currently used as user names
+  public Gateway(GrpcServices calls, BooleanSupplier isCertAuthEnabled) {
     this.tracers = calls.tracers();
-    this.certificatesNameUsers = certificatesNameUsers;
+    this.isCertAuthEnabled = isCertAuthEnabled;
     for (ServerServiceDefinition service : calls.services()) {
-      for (ServerMethodDefinition<?, ?> method : calls.guarded(service).getMethods()) {
+      for (ServerMethodDefinition<?, ?> method : calls.intercept(service).getMethods()) {
         GatewayPaths.of(method.getMethodDescriptor().getFullMethodName())
             .forEach(path -> methods.put(path, method));
       }
@@ -44,8 +44,8 @@ public final class Gateway implements HttpExchange.Handler {
   }
 
   /// Returns whether the gateway handles `path`.
-  public static boolean owns(String path) {
-    return path.startsWith(ROOT) || path.startsWith(OLD_ROOT);
+  public static boolean handles(String path) {
+    return path.startsWith(ROOT) || path.startsWith(LEGACY_ROOT);
   }
 
   @Override
@@ -53,12 +53,12 @@ public final class Gateway implements HttpExchange.Handler {
     RequestHead request = exchange.request();
     @Nullable ServerMethodDefinition<?, ?> method = methods.get(path(request));
     boolean hasCommonName = !exchange.commonName().orElse("").isEmpty();
-    if (hasCommonName && certificatesNameUsers.getAsBoolean()) {
-      exchange.send(HttpAnswer.text(400, NAME_IS_IGNORED));
+    if (hasCommonName && isCertAuthEnabled.getAsBoolean()) {
+      exchange.send(SimpleHttpResponse.text(400, COMMON_NAME_IGNORED));
     } else if (method == null) {
-      refuse(exchange, Status.NOT_FOUND.withDescription("Not Found"));
-    } else if (!request.wantsWebSocket() && !request.method().equals("POST")) {
-      refuse(exchange, Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
+      reject(exchange, Status.NOT_FOUND.withDescription("Not Found"));
+    } else if (!request.isWebSocketUpgrade() && !request.method().equals("POST")) {
+      reject(exchange, Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
     } else {
       start(exchange, method);
     }
@@ -66,11 +66,11 @@ public final class Gateway implements HttpExchange.Handler {
 
   private static String path(RequestHead request) {
     String path = request.path();
-    return path.startsWith(OLD_ROOT) ? ROOT + path.substring(OLD_ROOT.length()) : path;
+    return path.startsWith(LEGACY_ROOT) ? ROOT + path.substring(LEGACY_ROOT.length()) : path;
   }
 
-  private static void refuse(HttpExchange exchange, Status status) {
-    exchange.send(GatewayErrors.answer(status, GatewayErrors.wholeAnswer(status)));
+  private static void reject(HttpExchange exchange, Status status) {
+    exchange.send(GatewayErrors.toResponse(status, GatewayErrors.unaryError(status)));
   }
 
   private <Q, A> void start(HttpExchange exchange, ServerMethodDefinition<Q, A> method) {
@@ -78,22 +78,23 @@ public final class Gateway implements HttpExchange.Handler {
     try {
       headers = CallHeaders.of(exchange.request());
     } catch (StatusException e) {
-      refuse(exchange, e.getStatus());
+      reject(exchange, e.getStatus());
       return;
     }
-    if (exchange.request().wantsWebSocket() && !exchange.openWebSocket(CallHeaders.SUBPROTOCOL)) {
-      refuse(exchange, Status.INVALID_ARGUMENT.withDescription("invalid WebSocket handshake"));
+    if (exchange.request().isWebSocketUpgrade()
+        && !exchange.openWebSocket(CallHeaders.SUBPROTOCOL)) {
+      reject(exchange, Status.INVALID_ARGUMENT.withDescription("invalid WebSocket handshake"));
       return;
     }
     MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
-    List<ServerStreamTracer> own =
+    List<ServerStreamTracer> callTracers =
         tracers.stream()
             .map(
                 tracer ->
                     tracer.newServerStreamTracer(
                         descriptor.getFullMethodName(), headers.metadata()))
             .toList();
-    new GatewayCall<>(method, schemaOf(descriptor), exchange, own, headers.timeout())
+    new GatewayCall<>(method, schemaOf(descriptor), exchange, callTracers, headers.timeout())
         .start(headers.metadata());
   }
 

@@ -33,23 +33,23 @@ import org.slf4j.LoggerFactory;
 /// All other state is confined to the event loop.
 final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   private static final Logger log = LoggerFactory.getLogger(GatewayCall.class);
-  private static final ByteBuffer NO_FIELDS =
+  private static final ByteBuffer EMPTY_OBJECT =
       ByteBuffer.wrap("{}".getBytes(StandardCharsets.US_ASCII)).asReadOnlyBuffer();
-  private static final Status TOO_LATE =
+  private static final Status DEADLINE_EXCEEDED =
       Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-  private static final Status FAILED =
+  private static final Status APPLICATION_ERROR =
       Status.UNKNOWN.withDescription("Application error processing RPC"); // as in grpc-java
 
   private final ServerMethodDefinition<Q, A> method;
   private final Descriptors.MethodDescriptor schema;
   private final HttpExchange exchange;
   private final List<ServerStreamTracer> tracers;
-  private final Answers answers;
+  private final GatewayResponseWriter responses;
   private final Context.CancellableContext context;
-  private final JsonObjects objects = new JsonObjects();
+  private final JsonObjectSplitter splitter = new JsonObjectSplitter();
   private Listener<Q> handler = new Listener<>() {};
-  private int wantedMessages;
-  private volatile boolean isOver;
+  private int demand;
+  private volatile boolean isClosed;
 
   /// @param schema the method's proto descriptor, which determines whether each direction is
   ///   streaming
@@ -64,8 +64,8 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     this.schema = schema;
     this.exchange = exchange;
     this.tracers = tracers;
-    this.answers = new Answers(exchange, schema, () -> tell(Listener::onReady));
-    Context traced = traced(tracers, answers);
+    this.responses = new GatewayResponseWriter(exchange, schema, () -> dispatch(Listener::onReady));
+    Context traced = tracedContext(tracers, responses);
     this.context =
         timeout.isPresent()
             ? traced.withDeadlineAfter(
@@ -74,7 +74,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   }
 
   /// Returns the context after applying each tracer's filter, as grpc-java does.
-  private static Context traced(List<ServerStreamTracer> tracers, CallStream body) {
+  private static Context tracedContext(List<ServerStreamTracer> tracers, CallStream body) {
     Context opening = Context.ROOT.withValue(CallStream.OPENING, body);
     Context before = opening.attach();
     try {
@@ -89,40 +89,40 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   }
 
   void start(Metadata headers) {
-    exchange.answersCall(method.getMethodDescriptor());
-    tell(ignored -> handler = method.getServerCallHandler().startCall(this, headers));
-    tell(Listener::onReady);
-    context.addListener(this::contextEnded, exchange.loop());
+    exchange.markGrpcCall(method.getMethodDescriptor());
+    dispatch(ignored -> handler = method.getServerCallHandler().startCall(this, headers));
+    dispatch(Listener::onReady);
+    context.addListener(this::onContextCancelled, exchange.loop());
     exchange.onCancel(
         () -> {
-          answers.drop();
-          end(Status.CANCELLED, Listener::onCancel);
+          responses.discard();
+          terminate(Status.CANCELLED, Listener::onCancel);
         });
   }
 
-  /// Fails the call if its deadline has expired or the server has reset it (`CallResets`).
-  private void contextEnded(Context ended) {
-    if (ended.cancellationCause() instanceof TimeoutException) {
-      refuse(TOO_LATE);
+  /// Fails the call if its deadline has expired or the server has reset it (`StreamResetTracer`).
+  private void onContextCancelled(Context cancelled) {
+    if (cancelled.cancellationCause() instanceof TimeoutException) {
+      fail(DEADLINE_EXCEEDED);
     }
   }
 
   /// Dispatches an event to the listener unless the call is closed.
-  private void tell(Consumer<Listener<Q>> event) {
-    if (!isOver) {
+  private void dispatch(Consumer<Listener<Q>> event) {
+    if (!isClosed) {
       run(() -> event.accept(handler));
     }
   }
 
   /// Runs a task in the call's context. An unexpected exception fails the call.
-  private void run(Runnable part) {
+  private void run(Runnable task) {
     context.run(
         () -> {
           try {
-            part.run();
+            task.run();
           } catch (RuntimeException | Error e) {
             log.atError().setCause(e).log("gateway call failed");
-            refuse(FAILED);
+            fail(APPLICATION_ERROR);
           }
         });
   }
@@ -133,55 +133,55 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
         .loop()
         .execute(
             () -> {
-              wantedMessages += messages;
-              readOn();
+              demand += messages;
+              readMore();
             });
   }
 
-  private void readOn() {
-    if (wantedMessages > 0) {
-      exchange.body().read(body -> run(() -> take(body)));
+  private void readMore() {
+    if (demand > 0) {
+      exchange.body().read(body -> run(() -> onBody(body)));
     }
   }
 
   /// Parses the next message from the body received so far. If it is incomplete, this is called
   /// again when more data arrives.
-  private void take(ByteBuffer body) {
-    boolean isEnd = exchange.body().hasEnded();
+  private void onBody(ByteBuffer body) {
+    boolean isEnd = exchange.body().isComplete();
     try {
-      OptionalInt end = objects.next(body, isEnd);
+      OptionalInt end = splitter.next(body, isEnd);
       if (end.isPresent()) {
         ByteBuffer object = body.slice(0, end.getAsInt());
         body.position(end.getAsInt());
         receive(object);
       } else if (isEnd && schema.isClientStreaming()) {
-        receiveEnd();
+        halfClose();
       } else if (isEnd) {
-        receive(NO_FIELDS); // a unary request can have an empty body
+        receive(EMPTY_OBJECT); // a unary request can have an empty body
       }
     } catch (StatusException e) {
-      refuse(e.getStatus());
+      fail(e.getStatus());
     }
   }
 
   private void receive(ByteBuffer object) throws StatusException {
     ByteArrayInputStream encoded =
-        RequestReader.read(object, schema.getInputType(), exchange.body().maxBytes());
+        RequestTranscoder.transcode(object, schema.getInputType(), exchange.body().maxBytes());
     int bytes = encoded.available();
     tracers.forEach(tracer -> tracer.inboundWireSize(bytes));
     Q message = method.getMethodDescriptor().parseRequest(encoded);
-    wantedMessages--;
-    tell(listener -> listener.onMessage(message));
+    demand--;
+    dispatch(listener -> listener.onMessage(message));
     if (schema.isClientStreaming()) {
-      readOn();
+      readMore();
     } else {
-      receiveEnd();
+      halfClose();
     }
   }
 
-  private void receiveEnd() {
-    exchange.body().drop();
-    tell(Listener::onHalfClose);
+  private void halfClose() {
+    exchange.body().discard();
+    dispatch(Listener::onHalfClose);
   }
 
   /// No-op: headers are sent with the first message.
@@ -193,34 +193,34 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     try (InputStream encoded = method.getMethodDescriptor().streamResponse(message)) {
       int bytes = encoded.available();
       tracers.forEach(tracer -> tracer.outboundWireSize(bytes));
-      answers.add(encoded);
+      responses.add(encoded);
     } catch (IOException e) { // network memory is exhausted
-      answers.reset();
+      responses.reset();
     }
   }
 
   @Override
   public boolean isReady() {
-    return !isOver && answers.isReady();
+    return !isClosed && responses.isReady();
   }
 
   @Override
   public void close(Status status, Metadata trailers) {
-    answers.end(status, () -> end(status, Listener::onComplete));
+    responses.end(status, () -> terminate(status, Listener::onComplete));
   }
 
   /// Fails the call because of invalid client input or a timeout.
-  private void refuse(Status status) {
-    if (!isOver) {
-      answers.fail(status);
-      end(status, Listener::onCancel);
+  private void fail(Status status) {
+    if (!isClosed) {
+      responses.fail(status);
+      terminate(status, Listener::onCancel);
     }
   }
 
-  private void end(Status status, Consumer<Listener<Q>> event) {
-    if (!isOver) {
-      isOver = true;
-      exchange.body().drop();
+  private void terminate(Status status, Consumer<Listener<Q>> event) {
+    if (!isClosed) {
+      isClosed = true;
+      exchange.body().discard();
       tracers.forEach(tracer -> tracer.streamClosed(status));
       run(() -> event.accept(handler));
       context.cancel(null);
@@ -230,7 +230,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   /// Returns whether the call is closed, so that no response is expected.
   @Override
   public boolean isCancelled() {
-    return isOver;
+    return isClosed;
   }
 
   @Override

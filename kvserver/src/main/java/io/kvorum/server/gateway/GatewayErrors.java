@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.kvorum.server.net.HttpAnswer;
-import io.kvorum.server.net.HttpAnswer.Header;
+import io.kvorum.server.net.SimpleHttpResponse;
+import io.kvorum.server.net.SimpleHttpResponse.Header;
 import java.util.List;
 
 /// Renders gRPC errors as JSON responses (spec/api.md §6).
@@ -13,44 +13,44 @@ final class GatewayErrors {
   private GatewayErrors() {}
 
   /// Returns the error for a malformed request.
-  static StatusException malformed(String why) {
-    return Status.INVALID_ARGUMENT.withDescription(why).asException();
+  static StatusException malformed(String message) {
+    return Status.INVALID_ARGUMENT.withDescription(message).asException();
   }
 
   /// Returns the HTTP response for a call that failed before sending anything.
   ///
   /// @param json the error body, in unary or stream format
-  static HttpAnswer answer(Status status, ByteString json) {
-    HttpAnswer answer = HttpAnswer.json(httpStatus(status.getCode()), json);
+  static SimpleHttpResponse toResponse(Status status, ByteString json) {
+    SimpleHttpResponse response = SimpleHttpResponse.json(httpStatus(status.getCode()), json);
     return status.getCode() == Status.Code.UNAUTHENTICATED
-        ? new HttpAnswer(
-            answer.status(),
-            List.of(HttpAnswer.JSON, new Header("www-authenticate", text(status))),
+        ? new SimpleHttpResponse(
+            response.status(),
+            List.of(SimpleHttpResponse.JSON, new Header("www-authenticate", description(status))),
             json)
-        : answer;
+        : response;
   }
 
   /// Returns the error body for a unary call: `{"code":5,"message":"…"}`.
-  static ByteString wholeAnswer(Status status) {
-    return ByteString.copyFromUtf8(object(status));
+  static ByteString unaryError(Status status) {
+    return ByteString.copyFromUtf8(toJson(status));
   }
 
   /// Returns the error line that terminates a stream: `{"error":{"code":5,"message":"…"}}`.
-  static ByteString lastLine(Status status) {
-    return ByteString.copyFromUtf8("{\"error\":" + object(status) + "}\n");
+  static ByteString streamError(Status status) {
+    return ByteString.copyFromUtf8("{\"error\":" + toJson(status) + "}\n");
   }
 
-  private static String object(Status status) {
+  private static String toJson(Status status) {
     StringBuilder json = new StringBuilder("{\"code\":").append(status.getCode().value());
-    if (!text(status).isEmpty()) {
+    if (!description(status).isEmpty()) {
       json.append(",\"message\":\"");
-      JsonStringEncoder.getInstance().quoteAsString(text(status), json);
+      JsonStringEncoder.getInstance().quoteAsString(description(status), json);
       json.append('"');
     }
     return json.append('}').toString();
   }
 
-  private static String text(Status status) {
+  private static String description(Status status) {
     return status.getDescription() == null ? "" : status.getDescription();
   }
 

@@ -2,8 +2,8 @@
 /// §6, decision 29).
 ///
 /// [Gateway] maps a path to a method and starts a [GatewayCall], which passes through the same
-/// interceptors and looks to the service like any other call. [RequestReader] transcodes the
-/// requests, and [Answers] writes the responses with backpressure.
+/// interceptors and looks to the service like any other call. [RequestTranscoder] transcodes the
+/// requests, and [GatewayResponseWriter] writes the responses with backpressure.
 ///
 /// All per-call state is confined to the connection's event loop.
 @NullMarked

@@ -1,8 +1,8 @@
 package io.kvorum.server.http;
 
-import io.kvorum.server.net.HttpAnswer;
 import io.kvorum.server.net.HttpExchange;
 import io.kvorum.server.net.RequestHead;
+import io.kvorum.server.net.SimpleHttpResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 /// skips the leader check, and `?exclude=NOSPACE` ignores that alarm.
 final class HealthEndpoint implements HttpExchange.Handler {
   private final HealthProbes probes;
-  private final Consumer<Boolean> outcomes;
+  private final Consumer<Boolean> resultListener;
 
-  /// @param outcomes notified of whether each response was healthy
-  HealthEndpoint(HealthProbes probes, Consumer<Boolean> outcomes) {
+  /// @param resultListener notified of whether each response was healthy
+  HealthEndpoint(HealthProbes probes, Consumer<Boolean> resultListener) {
     this.probes = probes;
-    this.outcomes = outcomes;
+    this.resultListener = resultListener;
   }
 
   @Override
@@ -29,35 +29,37 @@ final class HealthEndpoint implements HttpExchange.Handler {
             .filter(type -> !request.parameters("exclude").contains(type))
             .findFirst();
     if (alarm.isPresent()) {
-      answer(exchange, Optional.of("ALARM " + alarm.get()));
+      respond(exchange, Optional.of("ALARM " + alarm.get()));
     } else if (serializable) {
-      probes.readLocally(problem -> answer(exchange, problem.map(HealthEndpoint::rangeError)));
+      probes.checkSerializableRead(
+          error -> respond(exchange, error.map(HealthEndpoint::rangeError)));
     } else if (!probes.hasLeader()) {
-      answer(exchange, Optional.of("RAFT NO LEADER"));
+      respond(exchange, Optional.of("RAFT NO LEADER"));
     } else {
-      probes.readLinearizably(problem -> answer(exchange, problem.map(HealthEndpoint::rangeError)));
+      probes.checkLinearizableRead(
+          error -> respond(exchange, error.map(HealthEndpoint::rangeError)));
     }
   }
 
-  private static String rangeError(String problem) {
-    return "RANGE ERROR:" + problem;
+  private static String rangeError(String error) {
+    return "RANGE ERROR:" + error;
   }
 
-  private void answer(HttpExchange exchange, Optional<String> problem) {
-    outcomes.accept(problem.isEmpty());
+  private void respond(HttpExchange exchange, Optional<String> error) {
+    resultListener.accept(error.isEmpty());
     exchange.send(
-        problem
+        error
             .map(
                 reason ->
-                    HttpAnswer.text(
+                    SimpleHttpResponse.text(
                         503,
                         "{\"health\":\"false\",\"reason\":\"%s\"}\n"
                             .formatted(reason.replace("\\", "\\\\").replace("\"", "\\\""))))
             .orElseGet(() -> plain("{\"health\":\"true\",\"reason\":\"\"}")));
   }
 
-  private static HttpAnswer plain(String body) {
-    HttpAnswer text = HttpAnswer.text(200, body);
-    return new HttpAnswer(200, List.of(text.headers().getFirst()), text.body());
+  private static SimpleHttpResponse plain(String body) {
+    SimpleHttpResponse text = SimpleHttpResponse.text(200, body);
+    return new SimpleHttpResponse(200, List.of(text.headers().getFirst()), text.body());
   }
 }

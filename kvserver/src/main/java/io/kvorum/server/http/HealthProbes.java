@@ -14,15 +14,15 @@ interface HealthProbes {
   boolean isLearner();
 
   /// Returns an error if a disk write has been stalled for longer than the election timeout.
-  Optional<String> diskReadinessProblem();
+  Optional<String> checkDiskReadiness();
 
   /// Returns an error if the disk has been stalled long enough to warrant a restart.
-  Optional<String> diskLivenessProblem();
+  Optional<String> checkDiskLiveness();
 
   /// Performs a serializable read. Reports an error message, or empty on success.
-  void readLocally(Consumer<Optional<String>> outcome);
+  void checkSerializableRead(Consumer<Optional<String>> outcome);
 
   /// Performs a linearizable read. Fails within the request timeout, or immediately if the disk is
   /// stalled.
-  void readLinearizably(Consumer<Optional<String>> outcome);
+  void checkLinearizableRead(Consumer<Optional<String>> outcome);
 }

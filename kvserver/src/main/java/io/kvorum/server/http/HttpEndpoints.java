@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.metrics.ServerMetrics;
-import io.kvorum.server.net.HttpAnswer;
-import io.kvorum.server.net.HttpAnswer.Header;
 import io.kvorum.server.net.HttpExchange;
 import io.kvorum.server.net.RequestHead;
+import io.kvorum.server.net.SimpleHttpResponse;
+import io.kvorum.server.net.SimpleHttpResponse.Header;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,31 +26,33 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   ///
   /// @param versionJson the body of `/version`
   /// @param variablesJson the body of `/debug/vars`
-  public record Facts(
+  public record BodySuppliers(
       Supplier<String> versionJson, Supplier<String> variablesJson, Supplier<String> metricsText) {}
 
   /// Creates the endpoints for a client URL.
   ///
   /// @param gateway empty if the API is served only over gRPC
-  /// @param renderers the executor that renders metrics; must not be an event loop
+  /// @param renderExecutor the executor that renders metrics; must not be an event loop
   public HttpEndpoints(
       MemberConfig.HttpAccess access,
       HealthProbes probes,
       ServerMetrics metrics,
-      Facts facts,
+      BodySuppliers bodies,
       Optional<Gateway> gateway,
-      Executor renderers) {
+      Executor renderExecutor) {
     this(access, new TreeMap<>(), gateway);
-    for (CheckEndpoint checks :
+    for (HealthCheckEndpoint checks :
         List.of(
-            CheckEndpoint.livez(probes, metrics.checksOf("livez")),
-            CheckEndpoint.readyz(probes, metrics.checksOf("readyz")))) {
+            HealthCheckEndpoint.livez(probes, metrics.checkListener("livez")),
+            HealthCheckEndpoint.readyz(probes, metrics.checkListener("readyz")))) {
       checks.paths().forEach(path -> byPath.put(path, checks));
     }
-    byPath.put("/health", new HealthEndpoint(probes, metrics::healthAnswered));
-    byPath.put("/metrics", new MetricsEndpoint(facts.metricsText(), renderers, metrics::scraped));
-    byPath.put("/version", exchange -> exchange.send(json(facts.versionJson().get())));
-    byPath.put("/debug/vars", exchange -> exchange.send(json(facts.variablesJson().get())));
+    byPath.put("/health", new HealthEndpoint(probes, metrics::recordHealthResult));
+    byPath.put(
+        "/metrics",
+        new MetricsEndpoint(bodies.metricsText(), renderExecutor, metrics::recordScrape));
+    byPath.put("/version", exchange -> exchange.send(json(bodies.versionJson().get())));
+    byPath.put("/debug/vars", exchange -> exchange.send(json(bodies.variablesJson().get())));
   }
 
   private HttpEndpoints(
@@ -64,35 +66,35 @@ public final class HttpEndpoints implements HttpExchange.Handler {
 
   /// Returns the endpoints for a metrics URL, which serves only metrics and health
   /// (spec/operations.md §2).
-  public static HttpEndpoints ofMetricsUrl(HttpEndpoints clientUrl) {
-    Map<String, HttpExchange.Handler> some = new TreeMap<>(clientUrl.byPath);
-    some.keySet().removeAll(List.of("/version", "/debug/vars"));
-    return new HttpEndpoints(clientUrl.access, some, Optional.empty());
+  public static HttpEndpoints forMetricsUrl(HttpEndpoints clientUrl) {
+    Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientUrl.byPath);
+    handlers.keySet().removeAll(List.of("/version", "/debug/vars"));
+    return new HttpEndpoints(clientUrl.access, handlers, Optional.empty());
   }
 
   @Override
   public void handle(HttpExchange exchange) {
     RequestHead request = exchange.request();
-    List<Header> crossOrigin = crossOrigin(request);
-    exchange.addHeaders(crossOrigin);
+    List<Header> corsHeaders = corsHeaders(request);
+    exchange.addHeaders(corsHeaders);
     HttpExchange.Handler endpoint = byPath.get(request.path());
     if (!exchange.isEncrypted() && !isAllowedHost(request)) {
       exchange.send(
-          HttpAnswer.text(
+          SimpleHttpResponse.text(
               421, "the host of this request is not in the whitelist (--host-whitelist)\n"));
     } else if (request.method().equals("OPTIONS")) {
-      exchange.send(new HttpAnswer(200, List.of(), ByteString.EMPTY));
-    } else if (crossOrigin.isEmpty()
-        && request.wantsWebSocket()
+      exchange.send(new SimpleHttpResponse(200, List.of(), ByteString.EMPTY));
+    } else if (corsHeaders.isEmpty()
+        && request.isWebSocketUpgrade()
         && request.header("origin").isPresent()) { // browsers ignore CORS headers for WebSockets
-      exchange.send(HttpAnswer.text(403, "this origin may not open WebSockets (--cors)\n"));
-    } else if (gateway.isPresent() && Gateway.owns(request.path())) {
+      exchange.send(SimpleHttpResponse.text(403, "this origin may not open WebSockets (--cors)\n"));
+    } else if (gateway.isPresent() && Gateway.handles(request.path())) {
       gateway.get().handle(exchange);
     } else if (endpoint == null) {
-      exchange.send(HttpAnswer.text(404, "404 page not found\n"));
+      exchange.send(SimpleHttpResponse.text(404, "404 page not found\n"));
     } else if (!request.method().equals("GET")) {
       exchange.addHeaders(List.of(new Header("allow", "GET")));
-      exchange.send(HttpAnswer.text(405, "Method Not Allowed\n"));
+      exchange.send(SimpleHttpResponse.text(405, "Method Not Allowed\n"));
     } else {
       endpoint.handle(exchange);
     }
@@ -107,7 +109,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     return access.hostWhitelist().contains(port > 0 ? host.substring(0, port) : host);
   }
 
-  private List<Header> crossOrigin(RequestHead request) {
+  private List<Header> corsHeaders(RequestHead request) {
     List<String> allowed = access.corsOrigins();
     String origin = request.header("origin").orElse("");
     if (!allowed.contains("*") && !allowed.contains(origin)) {
@@ -119,7 +121,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
         new Header("access-control-allow-headers", "accept, content-type, authorization"));
   }
 
-  private static HttpAnswer json(String body) {
-    return HttpAnswer.json(200, ByteString.copyFromUtf8(body));
+  private static SimpleHttpResponse json(String body) {
+    return SimpleHttpResponse.json(200, ByteString.copyFromUtf8(body));
   }
 }

@@ -6,13 +6,13 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.rocks.StorageFailure;
+import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.server.rpc.GrpcErrors;
-import io.kvorum.server.rpc.MemberStanding;
+import io.kvorum.server.rpc.ServingState;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -21,23 +21,23 @@ import java.util.function.Supplier;
 /// Implements the health probes against the member's local state.
 public record MemberProbes(
     MvccStore store,
-    MemberStanding standing,
-    Supplier<Alarms> raised,
+    ServingState standing,
+    Supplier<Alarms> activeAlarms,
     LinearizableReads reads,
     DiskMonitor disk)
     implements HealthProbes {
-  private static final RangeQuery ONE_KEY =
+  private static final RangeQuery PROBE_QUERY =
       RangeQuery.all(KeyRange.of(ByteString.copyFromUtf8("health"), ByteString.EMPTY))
           .withProjection(Projection.KEYS_ONLY);
 
   @Override
   public List<String> alarms() {
-    return raised.get().all().stream().map(alarm -> alarm.getAlarm().name()).toList();
+    return activeAlarms.get().all().stream().map(alarm -> alarm.getAlarm().name()).toList();
   }
 
   @Override
   public boolean hasLeader() {
-    return standing.knowsLeader();
+    return standing.hasLeader();
   }
 
   @Override
@@ -46,27 +46,27 @@ public record MemberProbes(
   }
 
   @Override
-  public Optional<String> diskReadinessProblem() {
+  public Optional<String> checkDiskReadiness() {
     return disk.readinessProblem();
   }
 
   @Override
-  public Optional<String> diskLivenessProblem() {
+  public Optional<String> checkDiskLiveness() {
     return disk.livenessProblem();
   }
 
   @Override
-  public void readLocally(Consumer<Optional<String>> outcome) {
+  public void checkSerializableRead(Consumer<Optional<String>> outcome) {
     try (ReadTxn txn = store.read()) {
-      txn.range(ONE_KEY, 0);
+      txn.range(PROBE_QUERY, 0);
       outcome.accept(Optional.empty());
-    } catch (StorageFailure | IllegalStateException e) {
+    } catch (StorageException | IllegalStateException e) {
       outcome.accept(Optional.of(String.valueOf(e.getMessage())));
     }
   }
 
   @Override
-  public void readLinearizably(Consumer<Optional<String>> outcome) {
+  public void checkLinearizableRead(Consumer<Optional<String>> outcome) {
     Optional<String> stall = disk.readinessProblem();
     if (stall.isPresent()) {
       outcome.accept(stall); // the read would block past the probe timeout
@@ -77,11 +77,11 @@ public record MemberProbes(
         new LinearizableReads.Callback() {
           @Override
           public void ready() {
-            readLocally(outcome);
+            checkSerializableRead(outcome);
           }
 
           @Override
-          public void failed(ReadFailure failure) {
+          public void onFailure(ReadFailure failure) {
             outcome.accept(Optional.ofNullable(GrpcErrors.statusOf(failure).getDescription()));
           }
         });

@@ -1,9 +1,9 @@
 package io.kvorum.server.http;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.server.net.HttpAnswer;
-import io.kvorum.server.net.HttpAnswer.Header;
 import io.kvorum.server.net.HttpExchange;
+import io.kvorum.server.net.SimpleHttpResponse;
+import io.kvorum.server.net.SimpleHttpResponse.Header;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -21,35 +21,35 @@ import java.util.zip.GZIPOutputStream;
 /// takes milliseconds, so it runs off the event loops. Scrapes that arrive in the meantime are
 /// coalesced into the next rendering, so a flood of them cannot starve other scrapers.
 final class MetricsEndpoint implements HttpExchange.Handler {
-  private static final Header TYPE =
+  private static final Header CONTENT_TYPE =
       new Header("content-type", "text/plain; version=0.0.4; charset=utf-8");
 
-  private final Supplier<String> text;
-  private final Executor renderers;
-  private final IntConsumer statuses;
-  private final BlockingQueue<HttpExchange> waiting = new LinkedBlockingQueue<>();
+  private final Supplier<String> renderer;
+  private final Executor renderExecutor;
+  private final IntConsumer statusListener;
+  private final BlockingQueue<HttpExchange> pendingScrapes = new LinkedBlockingQueue<>();
   private final AtomicBoolean isRendering = new AtomicBoolean();
 
-  /// @param statuses notified of the HTTP status of each response
-  MetricsEndpoint(Supplier<String> text, Executor renderers, IntConsumer statuses) {
-    this.text = text;
-    this.renderers = renderers;
-    this.statuses = statuses;
+  /// @param statusListener notified of the HTTP status of each response
+  MetricsEndpoint(Supplier<String> renderer, Executor renderExecutor, IntConsumer statusListener) {
+    this.renderer = renderer;
+    this.renderExecutor = renderExecutor;
+    this.statusListener = statusListener;
   }
 
   @Override
   public void handle(HttpExchange exchange) {
-    statuses.accept(200);
-    waiting.add(exchange);
+    statusListener.accept(200);
+    pendingScrapes.add(exchange);
     renderIfIdle();
   }
 
   private void renderIfIdle() {
-    if (!waiting.isEmpty() && isRendering.compareAndSet(false, true)) {
-      renderers.execute(
+    if (!pendingScrapes.isEmpty() && isRendering.compareAndSet(false, true)) {
+      renderExecutor.execute(
           () -> {
             try {
-              respondToWaiting();
+              respondToPending();
             } finally {
               isRendering.set(false);
               renderIfIdle();
@@ -58,14 +58,15 @@ final class MetricsEndpoint implements HttpExchange.Handler {
     }
   }
 
-  private void respondToWaiting() {
+  private void respondToPending() {
     List<HttpExchange> scrapes = new ArrayList<>();
-    waiting.drainTo(scrapes);
-    ByteString body = ByteString.copyFromUtf8(text.get());
-    HttpAnswer plain = new HttpAnswer(200, List.of(TYPE), body);
-    HttpAnswer compressed =
+    pendingScrapes.drainTo(scrapes);
+    ByteString body = ByteString.copyFromUtf8(renderer.get());
+    SimpleHttpResponse plain = new SimpleHttpResponse(200, List.of(CONTENT_TYPE), body);
+    SimpleHttpResponse compressed =
         scrapes.stream().anyMatch(MetricsEndpoint::acceptsGzip)
-            ? new HttpAnswer(200, List.of(TYPE, new Header("content-encoding", "gzip")), gzip(body))
+            ? new SimpleHttpResponse(
+                200, List.of(CONTENT_TYPE, new Header("content-encoding", "gzip")), gzip(body))
             : plain;
     for (HttpExchange scrape : scrapes) {
       scrape.send(acceptsGzip(scrape) ? compressed : plain);

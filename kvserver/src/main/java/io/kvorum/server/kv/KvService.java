@@ -21,42 +21,46 @@ import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.kv.LateFilling;
-import io.kvorum.replica.kv.RequestChecks;
-import io.kvorum.replica.kv.RequestChecks.Flaw;
+import io.kvorum.replica.kv.DeferredReadMerger;
+import io.kvorum.replica.kv.RequestValidator;
+import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
-import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.WriteExecutor;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
 /// Serves etcd's KV API (spec/api.md §3.1, §3.2). Each method validates its request, then proposes
-/// writes through [Writes] or delegates reads to [KvReads].
+/// writes through [WriteExecutor] or delegates reads to [KvReadHandler].
 ///
-/// Does not extend the generated base class, which cannot send a [LargeAnswer].
+/// Does not extend the generated base class, which cannot send a [LargeResponse].
 public final class KvService implements BindableService {
-  private static final MethodDescriptor<RangeRequest, Answer<RangeResponse>> RANGE =
-      sentWhileMade(withLargeAnswers(KVGrpc.getRangeMethod()));
-  private static final MethodDescriptor<PutRequest, Answer<PutResponse>> PUT =
-      withLargeAnswers(KVGrpc.getPutMethod());
-  private static final MethodDescriptor<DeleteRangeRequest, Answer<DeleteRangeResponse>>
-      DELETE_RANGE = withLargeAnswers(KVGrpc.getDeleteRangeMethod());
-  private static final MethodDescriptor<TxnRequest, Answer<TxnResponse>> TXN =
-      sentWhileMade(withLargeAnswers(KVGrpc.getTxnMethod()));
+  private static final MethodDescriptor<RangeRequest, ResponsePayload<RangeResponse>> RANGE =
+      asServerStreaming(withLargeResponses(KVGrpc.getRangeMethod()));
+  private static final MethodDescriptor<PutRequest, ResponsePayload<PutResponse>> PUT =
+      withLargeResponses(KVGrpc.getPutMethod());
+  private static final MethodDescriptor<DeleteRangeRequest, ResponsePayload<DeleteRangeResponse>>
+      DELETE_RANGE = withLargeResponses(KVGrpc.getDeleteRangeMethod());
+  private static final MethodDescriptor<TxnRequest, ResponsePayload<TxnResponse>> TXN =
+      asServerStreaming(withLargeResponses(KVGrpc.getTxnMethod()));
 
-  private final RequestChecks checks;
-  private final Writes writes;
-  private final KvReads reads;
-  private final Compactions compactions;
+  private final RequestValidator validator;
+  private final WriteExecutor writeExecutor;
+  private final KvReadHandler reads;
+  private final CompactionHandler compactionHandler;
 
-  /// @param maxTxnOperations see [RequestChecks]
-  public KvService(int maxTxnOperations, Writes writes, KvReads reads, Compactions compactions) {
-    this.checks = new RequestChecks(maxTxnOperations);
-    this.writes = writes;
+  /// @param maxTxnOperations see [RequestValidator]
+  public KvService(
+      int maxTxnOperations,
+      WriteExecutor writeExecutor,
+      KvReadHandler reads,
+      CompactionHandler compactionHandler) {
+    this.validator = new RequestValidator(maxTxnOperations);
+    this.writeExecutor = writeExecutor;
     this.reads = reads;
-    this.compactions = compactions;
+    this.compactionHandler = compactionHandler;
   }
 
   @Override
@@ -83,108 +87,111 @@ public final class KvService implements BindableService {
         .build();
   }
 
-  private static <Q, A> MethodDescriptor<Q, Answer<A>> withLargeAnswers(
+  private static <Q, A> MethodDescriptor<Q, ResponsePayload<A>> withLargeResponses(
       MethodDescriptor<Q, A> method) {
     return method.toBuilder(
-            method.getRequestMarshaller(), new Answer.Marshaller<>(method.getResponseMarshaller()))
+            method.getRequestMarshaller(),
+            new ResponsePayload.Marshaller<>(method.getResponseMarshaller()))
         .build();
   }
 
   /// Registers a unary method as server-streaming. gRPC buffers a unary response until the call
   /// closes, which prevents sending it incrementally. The two method types are identical on the
   /// wire.
-  private static <Q, A> MethodDescriptor<Q, A> sentWhileMade(MethodDescriptor<Q, A> method) {
+  private static <Q, A> MethodDescriptor<Q, A> asServerStreaming(MethodDescriptor<Q, A> method) {
     return method.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING).build();
   }
 
-  private void range(RangeRequest request, StreamObserver<Answer<RangeResponse>> observer) {
-    Reply<Answer<RangeResponse>> reply = Reply.to(observer);
-    if (passes(checks.check(request), reply)) {
+  private void range(
+      RangeRequest request, StreamObserver<ResponsePayload<RangeResponse>> observer) {
+    Reply<ResponsePayload<RangeResponse>> reply = Reply.to(observer);
+    if (checkValid(validator.check(request), reply)) {
       reads.range(request, reply);
     }
   }
 
   private void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
-    Optional<Flaw> flaw = checks.checkStream(request);
-    if (flaw.isPresent()) {
-      observer.onError(GrpcErrors.statusOf(flaw.get()).asRuntimeException());
+    Optional<ValidationError> error = validator.checkStream(request);
+    if (error.isPresent()) {
+      observer.onError(GrpcErrors.statusOf(error.get()).asRuntimeException());
       return;
     }
     reads.rangeStream(request, (ServerCallStreamObserver<RangeStreamResponse>) observer);
   }
 
-  private void put(PutRequest request, StreamObserver<Answer<PutResponse>> observer) {
-    Reply<Answer<PutResponse>> reply = Reply.to(observer);
+  private void put(PutRequest request, StreamObserver<ResponsePayload<PutResponse>> observer) {
+    Reply<ResponsePayload<PutResponse>> reply = Reply.to(observer);
     long cost = StorageQuota.costOf(request);
-    if (writes.haveRoomFor(cost, reply) && passes(checks.check(request), reply)) {
-      writes.proposeThen(
+    if (writeExecutor.checkQuota(cost, reply) && checkValid(validator.check(request), reply)) {
+      writeExecutor.proposeThen(
           LogCommand.newBuilder().setPut(request),
           cost,
           reply,
           (applied, header) -> {
             PutResponse response =
                 ((PutResponse) applied.response()).toBuilder().setHeader(header).build();
-            answer(applied, response, reply, LateFilling::into);
+            respond(applied, response, reply, DeferredReadMerger::mergeInto);
           });
     }
   }
 
   private void deleteRange(
-      DeleteRangeRequest request, StreamObserver<Answer<DeleteRangeResponse>> observer) {
-    Reply<Answer<DeleteRangeResponse>> reply = Reply.to(observer);
-    if (passes(checks.check(request), reply)) {
-      writes.proposeThen(
+      DeleteRangeRequest request, StreamObserver<ResponsePayload<DeleteRangeResponse>> observer) {
+    Reply<ResponsePayload<DeleteRangeResponse>> reply = Reply.to(observer);
+    if (checkValid(validator.check(request), reply)) {
+      writeExecutor.proposeThen(
           LogCommand.newBuilder().setDeleteRange(request),
           0,
           reply,
           (applied, header) -> {
             DeleteRangeResponse response =
                 ((DeleteRangeResponse) applied.response()).toBuilder().setHeader(header).build();
-            answer(applied, response, reply, LateFilling::into);
+            respond(applied, response, reply, DeferredReadMerger::mergeInto);
           });
     }
   }
 
-  private void txn(TxnRequest request, StreamObserver<Answer<TxnResponse>> observer) {
-    Reply<Answer<TxnResponse>> reply = Reply.to(observer);
+  private void txn(TxnRequest request, StreamObserver<ResponsePayload<TxnResponse>> observer) {
+    Reply<ResponsePayload<TxnResponse>> reply = Reply.to(observer);
     long cost = StorageQuota.costOf(request);
-    if (!writes.haveRoomFor(cost, reply) || !passes(checks.check(request), reply)) {
+    if (!writeExecutor.checkQuota(cost, reply) || !checkValid(validator.check(request), reply)) {
       return;
     }
-    if (TxnReads.isReadOnly(request)) {
+    if (ReadOnlyTxnHandler.isReadOnly(request)) {
       reads.txn(request, reply);
       return;
     }
-    writes.proposeThen(
+    writeExecutor.proposeThen(
         LogCommand.newBuilder().setTxn(request),
         cost,
         reply,
         (applied, header) -> {
           TxnResponse response =
               ((TxnResponse) applied.response()).toBuilder().setHeader(header).build();
-          answer(applied, response, reply, LateFilling::into);
+          respond(applied, response, reply, DeferredReadMerger::mergeInto);
         });
   }
 
   /// Responds to a write, first running any deferred reads that the response needs.
-  private <M extends MessageLite> void answer(
+  private <M extends MessageLite> void respond(
       ApplyResult.Applied applied,
       M response,
-      Reply<Answer<M>> reply,
-      BiFunction<LateFilling, M, M> fill) {
-    if (applied.late().isEmpty()) {
-      reply.send(new Answer.Whole<>(response));
+      Reply<ResponsePayload<M>> reply,
+      BiFunction<DeferredReadMerger, M, M> merge) {
+    if (applied.deferredReads().isEmpty()) {
+      reply.send(new ResponsePayload.Materialized<>(response));
     } else {
-      reads.answerLate(applied.late(), reply, filling -> fill.apply(filling, response));
+      reads.respondDeferred(
+          applied.deferredReads(), reply, merger -> merge.apply(merger, response));
     }
   }
 
   private void compact(CompactionRequest request, StreamObserver<CompactionResponse> observer) {
-    compactions.compact(request, Reply.to(observer));
+    compactionHandler.compact(request, Reply.to(observer));
   }
 
-  private static boolean passes(Optional<Flaw> flaw, Reply<?> reply) {
-    flaw.ifPresent(found -> reply.fail(GrpcErrors.statusOf(found)));
-    return flaw.isEmpty();
+  private static boolean checkValid(Optional<ValidationError> error, Reply<?> reply) {
+    error.ifPresent(found -> reply.fail(GrpcErrors.statusOf(found)));
+    return error.isEmpty();
   }
 }

@@ -5,13 +5,13 @@ import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
-import io.kvorum.mvcc.ReadPoint;
 import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
-import io.kvorum.replica.kv.ApiRanges;
+import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.server.admission.ReadBudget.Size;
-import io.kvorum.server.kv.LargeAnswer.Part;
+import io.kvorum.server.kv.LargeResponse.Segment;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
@@ -23,83 +23,82 @@ import java.util.function.Supplier;
 /// order needs no second pass if all of its key-values could be buffered.
 final class PinnedRead implements AutoCloseable {
   /// Responses up to this size are built immediately, without a reservation.
-  static final int SMALL_ANSWER_BYTES = 256 << 10;
+  static final int SMALL_RESPONSE_BYTES = 256 << 10;
 
   private static final int CHUNK_ROWS = 512;
 
   /// The object overhead of a key-value on the heap.
-  static final int PAIR_OVERHEAD_BYTES = 160;
+  static final int KV_OVERHEAD_BYTES = 160;
 
   /// How many of the largest key-values are tracked individually when sizing a sorted range.
-  private static final int MAX_TRACKED_PAIRS = 4_096;
+  private static final int MAX_TRACKED_KVS = 4_096;
 
   /// A range whose response size is known. Until the response is built, it retains only the
   /// buffered key-values.
   ///
   /// @param size an upper bound on the memory needed to build and send the key-values
   /// @param rows an upper bound on the number of key-values
-  /// @param answer builds the response. Above [#SMALL_ANSWER_BYTES], memory must be reserved first
-  record SizedRange(Size size, long rows, Supplier<RangeAnswer> answer) {}
+  /// @param response builds the response. Above [#SMALL_RESPONSE_BYTES], memory must be reserved
+  ///   first
+  record SizedRange(Size size, long rows, Supplier<RangeBody> response) {}
 
   /// The key-values of a response and its trailing fields.
-  record RangeAnswer(Part pairs, boolean more, long count) {}
+  record RangeBody(Segment kvs, boolean more, long count) {}
 
   private final ReadTxn state;
-  private final KeptPairs kept;
-  private final BooleanSupplier gone;
+  private final KeyValueBuffer buffer;
+  private final BooleanSupplier isCanceled;
 
-  /// @param kept buffers the scanned key-values
-  /// @param gone reports whether the call has closed; polled before each chunk
-  PinnedRead(ReadTxn state, KeptPairs kept, BooleanSupplier gone) {
+  /// @param buffer buffers the scanned key-values
+  /// @param isCanceled reports whether the call has closed; polled before each chunk
+  PinnedRead(ReadTxn state, KeyValueBuffer buffer, BooleanSupplier isCanceled) {
     this.state = state;
-    this.kept = kept;
-    this.gone = gone;
+    this.buffer = buffer;
+    this.isCanceled = isCanceled;
   }
 
   ReadTxn state() {
     return state;
   }
 
-  /// Computes the response size for a range. Throws [CallGone] if the call has closed.
-  SizedRange size(ReadPoint point, RangeQuery query) {
+  /// Computes the response size for a range. Throws [CallClosedException] if the call has closed.
+  SizedRange size(ReadView point, RangeQuery query) {
     if (query.projection() == Projection.COUNT_ONLY || query.range().isSingleKey()) {
       return sizeAtMostOne(point, query);
     }
     return query.isInKeyOrder() ? sizeInKeyOrder(point, query) : sizeSorted(point, query);
   }
 
-  private SizedRange sizeAtMostOne(ReadPoint point, RangeQuery query) {
+  private SizedRange sizeAtMostOne(ReadView point, RangeQuery query) {
     RangeResult found = point.range(query);
-    long from = kept.sizeBytes();
-    found.kvs().forEach(kept::add);
-    long to = kept.sizeBytes();
+    long from = buffer.sizeBytes();
+    found.kvs().forEach(buffer::add);
+    long to = buffer.sizeBytes();
     long count = found.count();
-    Supplier<Part> pairs =
+    Supplier<Segment> kvs =
         () ->
-            kept.isWhole()
-                ? new Part.Kept(kept, from, to)
-                : Part.Pairs.of(to - from, () -> point.range(query).kvs());
+            buffer.isComplete()
+                ? new Segment.Buffered(buffer, from, to)
+                : Segment.Scanned.of(to - from, () -> point.range(query).kvs());
     return new SizedRange(
-        new Size(to - from, 0),
-        found.kvs().size(),
-        () -> new RangeAnswer(pairs.get(), false, count));
+        new Size(to - from, 0), found.kvs().size(), () -> new RangeBody(kvs.get(), false, count));
   }
 
-  private SizedRange sizeInKeyOrder(ReadPoint point, RangeQuery query) {
+  private SizedRange sizeInKeyOrder(ReadView point, RangeQuery query) {
     RangeCursor cursor = point.cursor(query);
-    long from = kept.sizeBytes();
+    long from = buffer.sizeBytes();
     long rows = 0;
     while (!cursor.isExhausted()) {
       List<KeyValue> chunk = next(cursor);
       rows += chunk.size();
-      chunk.forEach(kept::add);
+      chunk.forEach(buffer::add);
     }
-    long to = kept.sizeBytes();
+    long to = buffer.sizeBytes();
     boolean more = cursor.more();
     long count;
     if (!more && !query.isFiltered()) {
       count = rows;
-    } else if (to - from > SMALL_ANSWER_BYTES) {
+    } else if (to - from > SMALL_RESPONSE_BYTES) {
       count = cursor.count();
     } else {
       count = point.count(query.range()); // the store caches it for the next page
@@ -107,20 +106,20 @@ final class PinnedRead implements AutoCloseable {
     return new SizedRange(
         new Size(to - from, 0),
         rows,
-        () -> new RangeAnswer(pairs(point, query, from, to), more, count));
+        () -> new RangeBody(kvs(point, query, from, to), more, count));
   }
 
-  private Part pairs(ReadPoint point, RangeQuery query, long from, long to) {
-    if (kept.isWhole()) {
-      return new Part.Kept(kept, from, to);
+  private Segment kvs(ReadView point, RangeQuery query, long from, long to) {
+    if (buffer.isComplete()) {
+      return new Segment.Buffered(buffer, from, to);
     }
-    RangeCursor again = point.cursor(query);
-    return new Part.Pairs(to - from, () -> next(again));
+    RangeCursor secondPass = point.cursor(query);
+    return new Segment.Scanned(to - from, () -> next(secondPass));
   }
 
   /// Sizes a range that is not in key order, and so must be fully materialized before it is sent.
   /// With a limit, assumes the `limit` largest key-values.
-  private SizedRange sizeSorted(ReadPoint point, RangeQuery query) {
+  private SizedRange sizeSorted(ReadView point, RangeQuery query) {
     RangeCursor cursor =
         point.cursor(
             query
@@ -132,12 +131,12 @@ final class PinnedRead implements AutoCloseable {
     long rows = 0;
     long bytes = 0;
     while (!cursor.isExhausted()) {
-      for (KeyValue pair : next(cursor)) {
-        int size = ApiRanges.encodedSize(pair);
+      for (KeyValue kv : next(cursor)) {
+        int size = RangeConverter.encodedSize(kv);
         rows++;
         bytes += size;
         largest.add(size);
-        if (largest.size() > Math.min(limit, MAX_TRACKED_PAIRS)) {
+        if (largest.size() > Math.min(limit, MAX_TRACKED_KVS)) {
           largest.remove();
         }
       }
@@ -147,31 +146,31 @@ final class PinnedRead implements AutoCloseable {
       long untrackedBytes = (limit - largest.size()) * largest.element();
       bytes = Math.min(bytes, largest.stream().mapToLong(size -> size).sum() + untrackedBytes);
     }
-    Size size = new Size(bytes, bytes + rows * PAIR_OVERHEAD_BYTES);
-    return new SizedRange(size, rows, () -> whole(point.range(query)));
+    Size size = new Size(bytes, bytes + rows * KV_OVERHEAD_BYTES);
+    return new SizedRange(size, rows, () -> toBody(point.range(query)));
   }
 
-  /// Throws [CallGone] if the call has closed.
-  void abortIfGone() {
-    if (gone.getAsBoolean()) {
-      throw new CallGone();
+  /// Throws [CallClosedException] if the call has closed.
+  void throwIfCanceled() {
+    if (isCanceled.getAsBoolean()) {
+      throw new CallClosedException();
     }
   }
 
   private List<KeyValue> next(RangeCursor cursor) {
-    abortIfGone();
-    return cursor.next(CHUNK_ROWS, SMALL_ANSWER_BYTES);
+    throwIfCanceled();
+    return cursor.next(CHUNK_ROWS, SMALL_RESPONSE_BYTES);
   }
 
-  private static RangeAnswer whole(RangeResult result) {
-    long bytes = result.kvs().stream().mapToLong(ApiRanges::encodedSize).sum();
-    return new RangeAnswer(Part.Pairs.of(bytes, result::kvs), result.more(), result.count());
+  private static RangeBody toBody(RangeResult result) {
+    long bytes = result.kvs().stream().mapToLong(RangeConverter::encodedSize).sum();
+    return new RangeBody(Segment.Scanned.of(bytes, result::kvs), result.more(), result.count());
   }
 
   /// Discards the buffered key-values and releases the snapshot.
   @Override
   public void close() {
-    kept.close();
+    buffer.close();
     state.close();
   }
 }

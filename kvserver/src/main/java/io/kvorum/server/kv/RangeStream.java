@@ -9,18 +9,18 @@ import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
-import io.kvorum.replica.command.AuthRefusal;
-import io.kvorum.replica.kv.ApiRanges;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.server.rpc.GrpcErrors;
-import io.kvorum.server.rpc.ResponseMemory;
-import io.kvorum.server.rpc.StreamReader;
+import io.kvorum.server.rpc.ResponseMemoryLimiter;
+import io.kvorum.server.rpc.StreamAuthorizer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -46,15 +46,15 @@ final class RangeStream {
   private final RangeQuery query;
   private final ServerCallStreamObserver<RangeStreamResponse> call;
   private final Executor loop;
-  private final RangeStreams streams;
-  private final ChunkSizes sizes;
-  private final StreamReader reader;
-  private final ResponseMemory memory;
+  private final RangeStreamFactory streams;
+  private final ChunkSizer sizer;
+  private final StreamAuthorizer authorizer;
+  private final ResponseMemoryLimiter memory;
 
   private Optional<Position> position = Optional.empty();
   private boolean started;
   private boolean reading;
-  private boolean ended;
+  private boolean done;
 
   /// The scan position, plus the header and count for the final chunk.
   private record Position(RangeCursor cursor, ResponseHeader header, long count) {}
@@ -66,17 +66,17 @@ final class RangeStream {
       RangeRequest request,
       ServerCallStreamObserver<RangeStreamResponse> call,
       Executor loop,
-      RangeStreams streams) {
+      RangeStreamFactory streams) {
     this.request = request;
-    this.query = ApiRanges.query(request);
+    this.query = RangeConverter.toQuery(request);
     this.call = call;
     this.loop = loop;
     this.streams = streams;
-    this.sizes = new ChunkSizes(streams.maxRequestBytes() / 2);
-    this.reader = StreamReader.ofCurrentCall(streams.access());
-    this.memory = new ResponseMemory(streams.budget(), loop, this::readNext, this::fail);
-    call.setOnCancelHandler(this::closed);
-    call.setOnCloseHandler(this::closed);
+    this.sizer = new ChunkSizer(streams.maxRequestBytes() / 2);
+    this.authorizer = StreamAuthorizer.ofCurrentCall(streams.access());
+    this.memory = new ResponseMemoryLimiter(streams.budget(), loop, this::readNext, this::fail);
+    call.setOnCancelHandler(this::onClose);
+    call.setOnCloseHandler(this::onClose);
     call.setOnReadyHandler(this::readNext);
   }
 
@@ -93,23 +93,23 @@ final class RangeStream {
   }
 
   void fail(Status status) {
-    if (!ended) {
-      ended = true;
+    if (!done) {
+      done = true;
       call.onError(status.asRuntimeException());
     }
   }
 
   private void readNext() {
-    if (!started || ended || reading || !call.isReady()) {
+    if (!started || done || reading || !call.isReady()) {
       return;
     }
-    memory.sent();
-    if (!memory.take(2 * sizes.maxChunkBytes())) { // the last value can double the chunk size
+    memory.onDrained();
+    if (!memory.tryAcquire(2 * sizer.maxChunkBytes())) { // the last value can double the chunk size
       return;
     }
     reading = true;
     try {
-      streams.threads().execute(this::read);
+      streams.executor().execute(this::read);
     } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
@@ -123,48 +123,48 @@ final class RangeStream {
     try {
       Chunk chunk = position.isPresent() ? nextChunk(position.get()) : firstChunk();
       loop.execute(() -> send(chunk));
-    } catch (RevisionRefused refused) {
-      loop.execute(() -> fail(GrpcErrors.statusOf(refused)));
-    } catch (StatusRuntimeException refused) {
-      loop.execute(() -> fail(refused.getStatus()));
+    } catch (RevisionOutOfRangeException e) {
+      loop.execute(() -> fail(GrpcErrors.statusOf(e)));
+    } catch (StatusRuntimeException e) {
+      loop.execute(() -> fail(e.getStatus()));
     }
   }
 
   private Chunk firstChunk() {
     try (ReadTxn pinned = streams.access().pin(request)) {
-      ResponseHeader header = streams.headers().at(pinned.head());
-      long revision = request.getRevision() > 0 ? request.getRevision() : pinned.head();
+      ResponseHeader header = streams.headers().at(pinned.currentRevision());
+      long revision = request.getRevision() > 0 ? request.getRevision() : pinned.currentRevision();
       if (query.projection() == Projection.COUNT_ONLY) {
-        return last(RangeReads.response(header, pinned.range(query, revision)));
+        return last(RangeHandler.response(header, pinned.range(query, revision)));
       }
       RangeQuery inKeyOrder = query.sorted(SortTarget.KEY, SortOrder.NONE);
       RangeCursor cursor = pinned.cursor(inKeyOrder, revision);
-      List<KeyValue> pairs = cursor.next(sizes.nextKeys(), sizes.maxChunkBytes());
+      List<KeyValue> kvs = cursor.next(sizer.nextKeys(), sizer.maxChunkBytes());
       if (cursor.isExhausted()) {
-        return last(RangeReads.response(header, pinned.range(query, revision)));
+        return last(RangeHandler.response(header, pinned.range(query, revision)));
       }
       Position start = new Position(cursor, header, cursor.count());
-      return chunk(start, pairs);
+      return chunk(start, kvs);
     }
   }
 
   private Chunk nextChunk(Position at) {
-    Optional<AuthRefusal> refusal = reader.refusalToGoOn(query.range());
-    if (refusal.isPresent()) {
-      throw GrpcErrors.statusOf(refusal.get()).asRuntimeException();
+    Optional<AuthError> rejection = authorizer.reauthorize(query.range());
+    if (rejection.isPresent()) {
+      throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
     }
-    return chunk(at, at.cursor.next(sizes.nextKeys(), sizes.maxChunkBytes()));
+    return chunk(at, at.cursor.next(sizer.nextKeys(), sizer.maxChunkBytes()));
   }
 
-  private Chunk chunk(Position at, List<KeyValue> pairs) {
+  private Chunk chunk(Position at, List<KeyValue> kvs) {
     if (at.cursor.isExhausted()) {
       return last(
-          RangeReads.response(at.header, new RangeResult(pairs, at.cursor.more(), at.count)));
+          RangeHandler.response(at.header, new RangeResult(kvs, at.cursor.more(), at.count)));
     }
     RangeResponse.Builder part = RangeResponse.newBuilder();
-    pairs.forEach(pair -> part.addKvs(ApiRanges.pair(pair)));
+    kvs.forEach(kv -> part.addKvs(RangeConverter.toProto(kv)));
     RangeStreamResponse message = RangeStreamResponse.newBuilder().setRangeResponse(part).build();
-    sizes.chunkWas(message.getSerializedSize());
+    sizer.recordChunkSize(message.getSerializedSize());
     return new Chunk(message, false, Optional.of(at));
   }
 
@@ -177,13 +177,13 @@ final class RangeStream {
 
   private void send(Chunk chunk) {
     reading = false;
-    if (ended) {
+    if (done) {
       return;
     }
     position = chunk.after;
     call.onNext(chunk.message);
     if (chunk.last) {
-      ended = true;
+      done = true;
       call.onCompleted();
     } else {
       readNext();
@@ -191,23 +191,23 @@ final class RangeStream {
   }
 
   /// Called when the last chunk has been sent or the call is canceled.
-  private void closed() {
-    ended = true;
+  private void onClose() {
+    done = true;
     memory.release();
   }
 
   /// Chooses the number of keys per chunk. The first chunk is small so that the client gets data
   /// early, and later ones converge on the target size (spec/api.md §3.1). Not thread-safe.
-  static final class ChunkSizes {
-    private static final int FIRST_KEYS = 10;
+  static final class ChunkSizer {
+    private static final int INITIAL_KEYS = 10;
 
     /// Bounds the heap used by a chunk of tiny keys, where object overhead dominates.
     private static final int MAX_KEYS = 1 << 14;
 
     private final int targetBytes;
-    private int keys = FIRST_KEYS;
+    private int keys = INITIAL_KEYS;
 
-    ChunkSizes(int targetBytes) {
+    ChunkSizer(int targetBytes) {
       this.targetBytes = targetBytes;
     }
 
@@ -222,7 +222,7 @@ final class RangeStream {
     }
 
     /// Adjusts the key count based on the size of the previous chunk.
-    void chunkWas(long bytes) {
+    void recordChunkSize(long bytes) {
       if (bytes < targetBytes) {
         keys = Math.min(2 * keys, MAX_KEYS);
       } else if (bytes > maxChunkBytes()) {

@@ -1,7 +1,7 @@
 /// The KV service. [KvService] validates each request and hands writes to `Writes` and reads to
-/// `KvReads`.
+/// `KvReadHandler`.
 ///
-/// Small reads run on the event loop. `LargeReads` runs all others on a thread pool, within a
+/// Small reads run on the event loop. `ReadExecutor` runs all others on a thread pool, within a
 /// memory budget, and streams responses that exceed it.
 @NullMarked
 package io.kvorum.server.kv;

@@ -8,7 +8,7 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.replica.auth.RequiredAccess;
-import io.kvorum.replica.auth.RequiredAccess.Right;
+import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.server.admission.CallAccount;
@@ -22,111 +22,111 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 
 /// Serves one keep-alive stream, responding to every request in order (spec/api.md §3.4). Up to
-/// [#MAX_OPEN_REQUESTS] requests are in flight at a time, and another is read only after a response
-/// is sent, which applies backpressure to slow consumers. Renewing a lease requires write
-/// permission on all its attached keys.
+/// [#MAX_IN_FLIGHT] requests are in flight at a time, and another is read only after a response is
+/// sent, which applies backpressure to slow consumers. Renewing a lease requires write permission
+/// on all its attached keys.
 ///
 /// Confined to the call's event loop.
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /// Clients renew all their leases together, so renewals must be pipelined.
-  static final int MAX_OPEN_REQUESTS = 256;
+  static final int MAX_IN_FLIGHT = 256;
 
   /// The heap footprint of an in-flight request.
-  private static final int OPEN_REQUEST_BYTES = 512;
+  private static final int REQUEST_FOOTPRINT_BYTES = 512;
 
   private final CallAccount account = CallAccount.current();
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final Lessor lessor;
   private final ResponseHeaders headers;
   private final AccessControl access;
-  private final Executor checks;
+  private final Executor authExecutor;
   private final Executor loop;
-  private final Queue<OpenRequest> openRequests = new ArrayDeque<>();
-  private boolean clientDone;
-  private boolean ended;
+  private final Queue<PendingRequest> pendingRequests = new ArrayDeque<>();
+  private boolean halfClosed;
+  private boolean closed;
 
-  /// @param checks runs authorization for leases with many keys
+  /// @param authExecutor runs authorization for leases with many keys
   KeepAliveStream(
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       Lessor lessor,
       ResponseHeaders headers,
       AccessControl access,
-      Executor checks,
+      Executor authExecutor,
       Executor loop) {
-    this.checks = checks;
+    this.authExecutor = authExecutor;
     this.call = call;
     this.lessor = lessor;
     this.headers = headers;
     this.access = access;
     this.loop = loop;
     call.disableAutoRequest();
-    call.setOnCancelHandler(() -> ended = true);
-    call.setOnReadyHandler(this::sendAnswers);
-    call.request(MAX_OPEN_REQUESTS);
+    call.setOnCancelHandler(() -> closed = true);
+    call.setOnReadyHandler(this::sendResponses);
+    call.request(MAX_IN_FLIGHT);
   }
 
   @Override
   public void onNext(LeaseKeepAliveRequest request) {
-    if (ended) {
+    if (closed) {
       return;
     }
     LeaseId lease = new LeaseId(request.getID());
-    OpenRequest open = new OpenRequest(request.getID(), access.head());
-    openRequests.add(open);
-    account.charge(OPEN_REQUEST_BYTES);
+    PendingRequest pending = new PendingRequest(request.getID(), access.currentRevision());
+    pendingRequests.add(pending);
+    account.charge(REQUEST_FOOTPRINT_BYTES);
     access.authorizeLeases(
-        new RequiredAccess.Leases(Right.WRITE, List.of(lease)),
-        checks,
+        new RequiredAccess.Leases(AccessType.WRITE, List.of(lease)),
+        authExecutor,
         loop,
-        () -> lessor.keepAlive(lease, loop, open),
-        this::end);
+        () -> lessor.keepAlive(lease, loop, pending),
+        this::fail);
   }
 
   @Override
-  public void onError(Throwable gone) {
-    ended = true;
+  public void onError(Throwable error) {
+    closed = true;
   }
 
   @Override
   public void onCompleted() {
-    clientDone = true;
-    sendAnswers();
+    halfClosed = true;
+    sendResponses();
   }
 
   /// Sends responses in request order, until the next one is not available yet or the call is not
   /// ready.
-  private void sendAnswers() {
-    while (!ended && call.isReady() && !openRequests.isEmpty()) {
-      Optional<LeaseKeepAliveResponse> answer = openRequests.peek().answer;
-      if (answer.isEmpty()) {
+  private void sendResponses() {
+    while (!closed && call.isReady() && !pendingRequests.isEmpty()) {
+      Optional<LeaseKeepAliveResponse> response = pendingRequests.peek().response;
+      if (response.isEmpty()) {
         return;
       }
-      openRequests.remove();
-      account.charge(-OPEN_REQUEST_BYTES);
-      call.onNext(answer.get());
+      pendingRequests.remove();
+      account.charge(-REQUEST_FOOTPRINT_BYTES);
+      call.onNext(response.get());
       call.request(1);
     }
-    if (!ended && clientDone && openRequests.isEmpty()) {
-      ended = true;
+    if (!closed && halfClosed && pendingRequests.isEmpty()) {
+      closed = true;
       call.onCompleted();
     }
   }
 
-  private void end(Status status) {
-    if (!ended) {
-      ended = true;
+  private void fail(Status status) {
+    if (!closed) {
+      closed = true;
       call.onError(status.asRuntimeException());
     }
   }
 
-  private final class OpenRequest implements Lessor.Callback<KeepAliveResult> {
+  private final class PendingRequest implements Lessor.Callback<KeepAliveResult> {
     private final long id;
     private final long revision;
-    private Optional<LeaseKeepAliveResponse> answer = Optional.empty();
+    private Optional<LeaseKeepAliveResponse> response = Optional.empty();
 
     /// @param revision the store revision before the renewal. A concurrent revoke has a higher one,
     ///   so the client can tell that the renewal came first
-    OpenRequest(long id, long revision) {
+    PendingRequest(long id, long revision) {
       this.id = id;
       this.revision = revision;
     }
@@ -138,19 +138,19 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             case KeepAliveResult.Renewed(var seconds) -> seconds;
             case KeepAliveResult.NotFound() -> 0;
           };
-      answer =
+      response =
           Optional.of(
               LeaseKeepAliveResponse.newBuilder()
                   .setHeader(headers.at(revision))
                   .setID(id)
                   .setTTL(ttlSeconds)
                   .build());
-      sendAnswers();
+      sendResponses();
     }
 
     @Override
     public void failed(LeaseFailure failure) {
-      end(GrpcErrors.statusOf(failure));
+      fail(GrpcErrors.statusOf(failure));
     }
   }
 }

@@ -20,51 +20,51 @@ import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.replica.auth.RequiredAccess;
-import io.kvorum.replica.auth.RequiredAccess.Right;
+import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.kv.LeaseKeyReads;
+import io.kvorum.server.kv.LeaseKeyReader;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.WriteExecutor;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
-/// Serves etcd's Lease API (spec/api.md §3.4). Grants and revokes are proposed through [Writes];
-/// keep-alives and queries go to the [Lessor].
+/// Serves etcd's Lease API (spec/api.md §3.4). Grants and revokes are proposed through
+/// [WriteExecutor]; keep-alives and queries go to the [Lessor].
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /// The memory per lease in a `LeaseLeases` response, counting both objects and encoded bytes.
   private static final int LISTED_LEASE_BYTES = 96;
 
-  private final Writes writes;
+  private final WriteExecutor writeExecutor;
   private final Lessor lessor;
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final EventLoops loops;
-  private final LeaseGrants grants;
+  private final GrantPolicy grantPolicy;
   private final KeyScans scans;
 
   /// Runs scans of attached keys that are too large for the event loop.
   ///
-  /// @param keepAliveChecks dedicated to authorizing keep-alives
+  /// @param keepAliveAuth dedicated to authorizing keep-alives
   /// @param bulk sorts and authorizes the full lease list
-  public record KeyScans(LeaseKeyReads listings, Executor keepAliveChecks, Executor bulk) {}
+  public record KeyScans(LeaseKeyReader listings, Executor keepAliveAuth, Executor bulk) {}
 
   /// Fills in defaults on grant requests before they are proposed.
   ///
   /// @param minTtlSeconds the minimum TTL; lower values are raised to it
   /// @param random generates the lease ID if the client did not specify one
   /// @param isFull whether the heap-based limit on the number of leases has been reached
-  public record LeaseGrants(long minTtlSeconds, RandomGenerator random, BooleanSupplier isFull) {
-    LeaseGrantRequest complete(LeaseGrantRequest request) {
+  public record GrantPolicy(long minTtlSeconds, RandomGenerator random, BooleanSupplier isFull) {
+    LeaseGrantRequest withDefaults(LeaseGrantRequest request) {
       return request.toBuilder()
           .setTTL(Math.max(request.getTTL(), minTtlSeconds))
           .setID(request.getID() == 0 ? random.nextLong(1, Long.MAX_VALUE) : request.getID())
@@ -73,34 +73,34 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   public LeaseService(
-      Writes writes,
+      WriteExecutor writeExecutor,
       Lessor lessor,
       ResponseHeaders headers,
       AccessControl access,
       EventLoops loops,
-      LeaseGrants grants,
+      GrantPolicy grantPolicy,
       KeyScans scans) {
     this.scans = scans;
-    this.writes = writes;
+    this.writeExecutor = writeExecutor;
     this.lessor = lessor;
     this.headers = headers;
     this.access = access;
     this.loops = loops;
-    this.grants = grants;
+    this.grantPolicy = grantPolicy;
   }
 
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
     Reply<LeaseGrantResponse> reply = Reply.to(observer);
-    if (!writes.haveRoomFor(StorageQuota.costOf(request), reply)) {
+    if (!writeExecutor.checkQuota(StorageQuota.costOf(request), reply)) {
       return;
     }
-    if (grants.isFull().getAsBoolean()) {
+    if (grantPolicy.isFull().getAsBoolean()) {
       reply.fail(GrpcErrors.TOO_MANY_LEASES);
       return;
     }
-    writes.propose(
-        LogCommand.newBuilder().setLeaseGrant(grants.complete(request)),
+    writeExecutor.propose(
+        LogCommand.newBuilder().setLeaseGrant(grantPolicy.withDefaults(request)),
         StorageQuota.costOf(request),
         reply,
         (response, header) ->
@@ -110,7 +110,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseRevoke(
       LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
-    writes.propose(
+    writeExecutor.propose(
         LogCommand.newBuilder().setLeaseRevoke(request),
         0,
         Reply.to(observer),
@@ -128,7 +128,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         lessor,
         headers,
         access,
-        scans.keepAliveChecks(),
+        scans.keepAliveAuth(),
         loops.currentForLiveness());
   }
 
@@ -142,9 +142,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         loops.current(),
         new Lessor.Callback<>() {
           @Override
-          public void answered(TimeToLiveResult answer) {
+          public void answered(TimeToLiveResult result) {
             // The response comes from the leader, which might already have enabled auth.
-            call.run(() -> access.whenCurrent(() -> respond(request, answer, reply), reply::fail));
+            call.run(() -> access.whenCurrent(() -> respond(request, result, reply), reply::fail));
           }
 
           @Override
@@ -155,19 +155,21 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private void respond(
-      LeaseTimeToLiveRequest request, TimeToLiveResult time, Reply<LeaseTimeToLiveResponse> reply) {
-    LeaseTimeToLiveResponse response = response(request.getID(), time);
-    if (request.getKeys() && time instanceof TimeToLiveResult.Alive) {
+      LeaseTimeToLiveRequest request, TimeToLiveResult ttl, Reply<LeaseTimeToLiveResponse> reply) {
+    LeaseTimeToLiveResponse response = response(request.getID(), ttl);
+    if (request.getKeys() && ttl instanceof TimeToLiveResult.Alive) {
       scans.listings().addKeys(response, reply);
     } else {
       reply.send(response);
     }
   }
 
-  private LeaseTimeToLiveResponse response(long id, TimeToLiveResult answer) {
+  private LeaseTimeToLiveResponse response(long id, TimeToLiveResult result) {
     LeaseTimeToLiveResponse.Builder response =
-        LeaseTimeToLiveResponse.newBuilder().setHeader(headers.at(access.head())).setID(id);
-    return switch (answer) {
+        LeaseTimeToLiveResponse.newBuilder()
+            .setHeader(headers.at(access.currentRevision()))
+            .setID(id);
+    return switch (result) {
       case TimeToLiveResult.Alive(var remaining, var granted) ->
           response.setTTL(remaining).setGrantedTTL(granted).build();
       case TimeToLiveResult.NotFound() -> response.setTTL(-1).build();
@@ -183,8 +185,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         loops.current(),
         new Lessor.Callback<>() {
           @Override
-          public void answered(List<ListedLease> answer) {
-            call.run(() -> list(answer, reply));
+          public void answered(List<ListedLease> result) {
+            call.run(() -> list(result, reply));
           }
 
           @Override
@@ -206,15 +208,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     if (!reply.isCancelled()) {
       List<LeaseId> ids = leases.stream().sorted().map(ListedLease::id).toList();
       access
-          .refusal(new RequiredAccess.Leases(Right.READ, ids))
+          .authorize(new RequiredAccess.Leases(AccessType.READ, ids))
           .ifPresentOrElse(
-              why -> reply.fail(GrpcErrors.statusOf(why)), () -> reply.send(response(ids)));
+              reason -> reply.fail(GrpcErrors.statusOf(reason)), () -> reply.send(response(ids)));
     }
   }
 
   private LeaseLeasesResponse response(List<LeaseId> leases) {
     LeaseLeasesResponse.Builder response =
-        LeaseLeasesResponse.newBuilder().setHeader(headers.at(access.head()));
+        LeaseLeasesResponse.newBuilder().setHeader(headers.at(access.currentRevision()));
     for (LeaseId lease : leases) {
       response.addLeases(LeaseStatus.newBuilder().setID(lease.value()));
     }

@@ -3,7 +3,7 @@ package io.kvorum.server.lock;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.client.coordination.Observation;
+import io.kvorum.client.coordination.LeaderObserver;
 import io.kvorum.client.coordination.QueuedKey;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.election.CampaignResponse;
@@ -17,7 +17,7 @@ import io.kvorum.proto.election.ResignRequest;
 import io.kvorum.proto.election.ResignResponse;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeResponse;
-import io.kvorum.server.lock.CallerStores.CallerStore;
+import io.kvorum.server.lock.CallerStoreFactory.CallerStore;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Leader election for clients (etcd API: Election, spec/api.md §3.8).
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
-  private final CallerStores stores;
+  private final CallerStoreFactory stores;
 
-  public ElectionService(CallerStores stores) {
+  public ElectionService(CallerStoreFactory stores) {
     this.stores = stores;
   }
 
@@ -43,18 +43,18 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             new QueuedCall<>(
                     store,
                     reply,
-                    GrpcErrors.NOT_ELECTED,
-                    (own, entered, ignored) ->
+                    GrpcErrors.ELECTION_NOT_LEADER,
+                    (candidate, enqueueHeader, ignored) ->
                         CampaignResponse.newBuilder()
-                            .setHeader(entered)
+                            .setHeader(enqueueHeader)
                             .setLeader(
                                 LeaderKey.newBuilder()
-                                    .setName(own.name())
-                                    .setKey(own.key())
-                                    .setRev(own.createRevision())
+                                    .setName(candidate.name())
+                                    .setKey(candidate.key())
+                                    .setRev(candidate.createRevision())
                                     .setLease(lease))
                             .build())
-                .enter(request.getName(), lease, Optional.of(request.getValue())));
+                .enqueue(request.getName(), lease, Optional.of(request.getValue())));
   }
 
   @Override
@@ -64,7 +64,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       reply.fail(GrpcErrors.LEADER_MISSING);
       return;
     }
-    QueuedKey own = keyOf(request.getLeader());
+    QueuedKey candidate = keyOf(request.getLeader());
     CallerStore store = stores.ofCurrentCall();
     store.withLease(
         request.getLeader().getLease(),
@@ -72,13 +72,14 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         lease ->
             store.call(
                 KVGrpc.getTxnMethod(),
-                own.update(request.getValue(), lease).request(),
+                candidate.updateTxn(request.getValue(), lease).request(),
                 reply,
-                answer -> {
-                  if (answer.getSucceeded()) {
-                    reply.send(ProclaimResponse.newBuilder().setHeader(answer.getHeader()).build());
+                response -> {
+                  if (response.getSucceeded()) {
+                    reply.send(
+                        ProclaimResponse.newBuilder().setHeader(response.getHeader()).build());
                   } else {
-                    reply.fail(GrpcErrors.NOT_ELECTED);
+                    reply.fail(GrpcErrors.ELECTION_NOT_LEADER);
                   }
                 }));
   }
@@ -99,10 +100,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         .ofCurrentCall()
         .call(
             KVGrpc.getTxnMethod(),
-            keyOf(request.getLeader()).removal().request(),
+            keyOf(request.getLeader()).deleteTxn().request(),
             reply,
-            answer ->
-                reply.send(ResignResponse.newBuilder().setHeader(answer.getHeader()).build()));
+            response ->
+                reply.send(ResignResponse.newBuilder().setHeader(response.getHeader()).build()));
   }
 
   @Override
@@ -114,26 +115,29 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             KVGrpc.getRangeMethod(),
             QueuedKey.first(request.getName()).request(),
             reply,
-            found -> {
-              if (found.getKvsCount() == 0) {
-                reply.fail(GrpcErrors.NOBODY_ELECTED);
+            result -> {
+              if (result.getKvsCount() == 0) {
+                reply.fail(GrpcErrors.ELECTION_NO_LEADER);
               } else {
-                reply.send(response(found));
+                reply.send(response(result));
               }
             });
   }
 
-  private static LeaderResponse response(RangeResponse found) {
-    return LeaderResponse.newBuilder().setHeader(found.getHeader()).setKv(found.getKvs(0)).build();
+  private static LeaderResponse response(RangeResponse result) {
+    return LeaderResponse.newBuilder()
+        .setHeader(result.getHeader())
+        .setKv(result.getKvs(0))
+        .build();
   }
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
     CallerStore store = stores.ofCurrentCall();
-    store.chargeWaiting(request.getName());
+    store.chargeWaiter(request.getName());
     new ObserveCall(
             (ServerCallStreamObserver<LeaderResponse>) observer,
-            new Observation(store, request.getName()))
+            new LeaderObserver(store, request.getName()))
         .start();
   }
 
@@ -141,43 +145,45 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   /// Confined to the call's event loop.
   private static final class ObserveCall {
     private final ServerCallStreamObserver<LeaderResponse> call;
-    private final Observation observation;
+    private final LeaderObserver leaderObserver;
     private CompletableFuture<RangeResponse> next = CompletableFuture.completedFuture(null);
-    private boolean isAccepted;
+    private boolean isAuthenticated;
 
-    ObserveCall(ServerCallStreamObserver<LeaderResponse> call, Observation observation) {
+    ObserveCall(ServerCallStreamObserver<LeaderResponse> call, LeaderObserver leaderObserver) {
       this.call = call;
-      this.observation = observation;
+      this.leaderObserver = leaderObserver;
     }
 
     void start() {
       call.setOnCancelHandler(() -> next.cancel(false));
-      call.setOnReadyHandler(this::ask);
-      ask();
+      call.setOnReadyHandler(this::requestNext);
+      requestNext();
     }
 
-    private void ask() {
+    private void requestNext() {
       if (next.isDone() && call.isReady()) {
-        next = observation.next();
-        var unused = next.whenComplete(this::heard);
+        next = leaderObserver.next();
+        var unused = next.whenComplete(this::onResult);
       }
     }
 
-    private void heard(RangeResponse found, @Nullable Throwable failure) {
+    private void onResult(RangeResponse result, @Nullable Throwable failure) {
       if (call.isCancelled()) {
         return;
       }
       if (failure != null) {
         Status status =
-            isAccepted ? CallerStores.statusOfAccepted(failure) : CallerStores.statusOf(failure);
+            isAuthenticated
+                ? CallerStoreFactory.statusAfterAuthentication(failure)
+                : CallerStoreFactory.statusOf(failure);
         call.onError(status.asRuntimeException());
         return;
       }
-      isAccepted = true;
-      if (found.getKvsCount() > 0) {
-        call.onNext(response(found));
+      isAuthenticated = true;
+      if (result.getKvsCount() > 0) {
+        call.onNext(response(result));
       }
-      ask();
+      requestNext();
     }
   }
 }

@@ -9,16 +9,16 @@ import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
 import io.kvorum.proto.lock.UnlockRequest;
 import io.kvorum.proto.lock.UnlockResponse;
-import io.kvorum.server.lock.CallerStores.CallerStore;
+import io.kvorum.server.lock.CallerStoreFactory.CallerStore;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
 /// Named distributed locks (etcd API: Lock, spec/api.md §3.8).
 public final class LockService extends LockGrpc.LockImplBase {
-  private final CallerStores stores;
+  private final CallerStoreFactory stores;
 
-  public LockService(CallerStores stores) {
+  public LockService(CallerStoreFactory stores) {
     this.stores = stores;
   }
 
@@ -34,9 +34,12 @@ public final class LockService extends LockGrpc.LockImplBase {
                     store,
                     reply,
                     GrpcErrors.LOCK_EXPIRED,
-                    (own, ignored, won) ->
-                        LockResponse.newBuilder().setHeader(won).setKey(own.key()).build())
-                .enter(request.getName(), lease, Optional.empty()));
+                    (lockKey, ignored, acquireHeader) ->
+                        LockResponse.newBuilder()
+                            .setHeader(acquireHeader)
+                            .setKey(lockKey.key())
+                            .build())
+                .enqueue(request.getName(), lease, Optional.empty()));
   }
 
   /// Deletes the key regardless of who created it.

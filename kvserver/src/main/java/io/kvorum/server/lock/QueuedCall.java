@@ -7,14 +7,14 @@ import io.kvorum.client.Guard;
 import io.kvorum.client.KeyRange;
 import io.kvorum.client.Put;
 import io.kvorum.client.Txn;
-import io.kvorum.client.coordination.LostException;
+import io.kvorum.client.coordination.LockLostException;
 import io.kvorum.client.coordination.QueuedKey;
-import io.kvorum.client.coordination.Steps;
+import io.kvorum.client.coordination.RequestSequencer;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnResponse;
-import io.kvorum.server.lock.CallerStores.CallerStore;
+import io.kvorum.server.lock.CallerStoreFactory.CallerStore;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
@@ -28,24 +28,24 @@ import java.util.Optional;
 /// deletes the key.
 ///
 /// Confined to the call's event loop.
-final class QueuedCall<A> implements QueuedKey.Follower {
+final class QueuedCall<A> implements QueuedKey.Listener {
   /// Builds the response to a call.
-  interface Answer<A> {
+  interface ResponseFactory<A> {
     /// Returns the response for a key that has reached the head of the queue.
     ///
-    /// @param entered the response header of the request that enqueued the key
-    /// @param won the header of the response that showed the key at the head of the queue
-    A of(QueuedKey key, ResponseHeader entered, ResponseHeader won);
+    /// @param enqueued the response header of the request that enqueued the key
+    /// @param acquired the header of the response that showed the key at the head of the queue
+    A of(QueuedKey key, ResponseHeader enqueued, ResponseHeader acquired);
   }
 
   /// The call's key in the queue.
   ///
-  /// @param answer the response to the request that enqueued it
-  private record Entry(QueuedKey key, TxnResponse answer) {
+  /// @param response the response to the request that enqueued it
+  private record Entry(QueuedKey key, TxnResponse response) {
     /// Returns a transaction that deletes the key, unless another call has written it since.
-    Txn removal() {
+    Txn deleteTxn() {
       KeyRange own = KeyRange.key(key.key());
-      long written = answer.getHeader().getRevision();
+      long written = response.getHeader().getRevision();
       return Txn.when(Guard.modRevision(own, CompareResult.EQUAL, written)).then(Delete.of(own));
     }
   }
@@ -53,84 +53,88 @@ final class QueuedCall<A> implements QueuedKey.Follower {
   private final CallerStore store;
   private final Reply<A> reply;
   private final Status expired;
-  private final Answer<A> answer;
-  private final Steps steps;
+  private final ResponseFactory<A> responseFactory;
+  private final RequestSequencer requestSequencer;
   private Optional<Entry> entry = Optional.empty(); // cleared once the lock is acquired
-  private boolean hasEntered;
+  private boolean isEnqueued;
   private boolean hasWaited;
-  private boolean hasEnded;
+  private boolean isClosed;
 
   /// @param expired the status to return if the key is deleted before it reaches the head of the
   ///   queue
-  QueuedCall(CallerStore store, Reply<A> reply, Status expired, Answer<A> answer) {
+  QueuedCall(
+      CallerStore store, Reply<A> reply, Status expired, ResponseFactory<A> responseFactory) {
     this.store = store;
     this.reply = reply;
     this.expired = expired;
-    this.answer = answer;
-    this.steps = new Steps(store);
+    this.responseFactory = responseFactory;
+    this.requestSequencer = new RequestSequencer(store);
   }
 
   /// Enqueues the key for a lease.
   ///
   /// @param value the key's value; if empty, an existing key keeps its value
-  void enter(ByteString name, long lease, Optional<ByteString> value) {
+  void enqueue(ByteString name, long lease, Optional<ByteString> value) {
     ByteString key = QueuedKey.keyOf(name, lease);
-    Put rewriting =
+    Put overwrite =
         value.map(own -> Put.of(key, own).lease(lease)).orElseGet(() -> Put.leaseOnly(key, lease));
-    store.chargeWaiting(name);
-    reply.whenEnded(this::ended);
+    store.chargeWaiter(name);
+    reply.onClose(this::onClose);
     store.call(
         KVGrpc.getTxnMethod(),
-        QueuedKey.entry(key, value.orElse(ByteString.EMPTY), lease, rewriting).request(),
+        QueuedKey.enqueueTxn(key, value.orElse(ByteString.EMPTY), lease, overwrite).request(),
         reply,
-        entered -> {
-          QueuedKey own = QueuedKey.entered(name, entered);
-          entry = Optional.of(new Entry(own, entered));
-          hasEntered = true;
-          if (hasEnded) {
-            leave();
+        enqueued -> {
+          QueuedKey own = QueuedKey.fromEnqueueResponse(name, enqueued);
+          entry = Optional.of(new Entry(own, enqueued));
+          isEnqueued = true;
+          if (isClosed) {
+            dequeue();
           } else {
-            own.follow(steps, this);
+            own.track(requestSequencer, this);
           }
         });
   }
 
   @Override
-  public void waits() {
+  public void onWaiting() {
     hasWaited = true;
   }
 
   @Override
-  public void isFirst(ResponseHeader header) {
-    if (!reply.isCancelled()) { // otherwise, [#ended] deletes the key
+  public void onAcquired(ResponseHeader header) {
+    if (!reply.isCancelled()) { // otherwise, [#onClose] deletes the key
       Entry own = entry.orElseThrow();
       entry = Optional.empty();
-      ResponseHeader entered = own.answer().getHeader();
-      reply.send(answer.of(own.key(), entered, hasWaited ? header : entered));
+      ResponseHeader enqueued = own.response().getHeader();
+      reply.send(responseFactory.of(own.key(), enqueued, hasWaited ? header : enqueued));
     }
   }
 
   @Override
-  public void isLost(Throwable reason) {
-    reply.fail(reason instanceof LostException ? expired : CallerStores.statusOfAccepted(reason));
+  public void onLost(Throwable reason) {
+    reply.fail(
+        reason instanceof LockLostException
+            ? expired
+            : CallerStoreFactory.statusAfterAuthentication(reason));
   }
 
   /// If the key is still being written, cleanup is deferred until the write completes.
-  private void ended() {
-    hasEnded = true;
-    if (hasEntered) {
-      leave();
+  private void onClose() {
+    isClosed = true;
+    if (isEnqueued) {
+      dequeue();
     }
   }
 
-  private void leave() {
-    Optional<Entry> own = entry.filter(found -> found.answer().getSucceeded() || hasWaited);
+  private void dequeue() {
+    Optional<Entry> own = entry.filter(found -> found.response().getSucceeded() || hasWaited);
     if (own.isPresent()) {
       // The caller may have lost permission to delete the key, but others are waiting on it.
-      Txn removal = own.get().removal();
-      steps.next(ignored -> store.txnOfMember(removal), response -> {}, failure -> {});
+      Txn removal = own.get().deleteTxn();
+      requestSequencer.submit(ignored -> store.internalTxn(removal), response -> {}, failure -> {});
     } else {
-      steps.end();
+      requestSequencer.stop();
     }
   }
 }

@@ -2,7 +2,7 @@
 /// clients that do not build locks and elections from keys and leases themselves.
 ///
 /// The services reuse the lock and election recipes of the Java client
-/// ([io.kvorum.client.coordination]). [CallerStores] executes the resulting requests with the
+/// ([io.kvorum.client.coordination]). [CallerStoreFactory] executes the resulting requests with the
 /// caller's credentials. A waiting [QueuedCall] holds two watchers but no thread.
 ///
 /// Start with [LockService].

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 /// that. Wrap the step in a try-with-resources statement.
 public final class StartupWait implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StartupWait.class);
-  private static final Duration THRESHOLD = Duration.ofSeconds(2);
+  private static final Duration INITIAL_DELAY = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   private final Thread reporter;
@@ -26,7 +26,7 @@ public final class StartupWait implements AutoCloseable {
 
   private static void report(String subject) {
     try {
-      Thread.sleep(THRESHOLD);
+      Thread.sleep(INITIAL_DELAY);
       while (true) {
         log.atInfo().addKeyValue("waiting-for", subject).log("startup is waiting");
         Thread.sleep(INTERVAL);

@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.mvcc.HashResult;
-import io.kvorum.mvcc.RevisionRefused;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.AlarmType;
@@ -25,13 +25,13 @@ import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
-import io.kvorum.replica.membership.LeadershipMoves;
+import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.WriteExecutor;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.RejectedExecutionException;
@@ -41,33 +41,33 @@ import java.util.regex.Pattern;
 /// Serves etcd's Maintenance API (spec/api.md §3.6).
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   /// A version in a request; the patch number is optional.
-  private static final Pattern RELEASE = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
+  private static final Pattern VERSION_PATTERN = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
 
-  private final Writes writes;
-  private final StatusReport status;
-  private final StoreChores chores;
-  private final LeadershipMoves moves;
+  private final WriteExecutor writeExecutor;
+  private final StatusReporter status;
+  private final StoreMaintenance maintenance;
+  private final LeadershipTransferManager transfers;
   private final ResponseHeaders headers;
   private final EventLoops loops;
 
   public MaintenanceService(
-      Writes writes,
-      StatusReport status,
-      StoreChores chores,
-      LeadershipMoves moves,
+      WriteExecutor writeExecutor,
+      StatusReporter status,
+      StoreMaintenance maintenance,
+      LeadershipTransferManager transfers,
       ResponseHeaders headers,
       EventLoops loops) {
-    this.moves = moves;
+    this.transfers = transfers;
     this.loops = loops;
-    this.writes = writes;
+    this.writeExecutor = writeExecutor;
     this.status = status;
-    this.chores = chores;
+    this.maintenance = maintenance;
     this.headers = headers;
   }
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-    Reply.to(observer).send(status.now(headers));
+    Reply.to(observer).send(status.currentStatus(headers));
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       reply.fail(Status.INVALID_ARGUMENT.withDescription("kvorum: unknown alarm or action"));
       return;
     }
-    writes.propose(
+    writeExecutor.propose(
         LogCommand.newBuilder().setAlarm(request),
         0,
         reply,
@@ -89,7 +89,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// member serves other requests. As in etcd, the response has no header.
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
-    chores.beginDefragmentation();
+    maintenance.startDefragmentation();
     Reply.to(observer).send(DefragmentResponse.getDefaultInstance());
   }
 
@@ -99,9 +99,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     scan(
         reply,
         () -> {
-          try (var pinned = chores.store().read()) {
+          try (var pinned = maintenance.store().read()) {
             return HashResponse.newBuilder()
-                .setHeader(headers.at(pinned.head()))
+                .setHeader(headers.at(pinned.currentRevision()))
                 .setHash(pinned.hash())
                 .build();
           }
@@ -114,10 +114,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     scan(
         reply,
         () -> {
-          try (var pinned = chores.store().read()) {
+          try (var pinned = maintenance.store().read()) {
             HashResult result = pinned.hashKv(request.getRevision());
             return HashKVResponse.newBuilder()
-                .setHeader(headers.at(pinned.head()))
+                .setHeader(headers.at(pinned.currentRevision()))
                 .setHash(result.hash())
                 .setCompactRevision(result.compactRevision())
                 .setHashRevision(result.revision())
@@ -128,17 +128,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-    chores.snapshots().start((ServerCallStreamObserver<SnapshotResponse>) observer);
+    maintenance.snapshots().start((ServerCallStreamObserver<SnapshotResponse>) observer);
   }
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
     Reply<MoveLeaderResponse> reply = Reply.to(observer);
     var unused =
-        moves
-            .moveTo(new MemberId(request.getTargetID()))
+        transfers
+            .transferTo(new MemberId(request.getTargetID()))
             .whenCompleteAsync(
-                (outcome, broken) -> {
+                (outcome, failure) -> {
                   switch (outcome) {
                     case DONE -> reply.send(MoveLeaderResponse.getDefaultInstance());
                     case NOT_LEADER -> reply.fail(GrpcErrors.NOT_LEADER);
@@ -154,23 +154,23 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
     Reply<DowngradeResponse> reply = Reply.to(observer);
-    Optional<ApiVersion> reached = status.clusterVersion();
-    Optional<Status> refusal =
+    Optional<ApiVersion> clusterVersion = status.clusterVersion();
+    Optional<Status> rejection =
         switch (request.getAction()) {
-          case VALIDATE -> downgradeRefusal(reached, request.getVersion());
+          case VALIDATE -> validateDowngrade(clusterVersion, request.getVersion());
           case ENABLE ->
-              downgradeRefusal(reached, request.getVersion())
-                  .or(() -> Optional.of(GrpcErrors.NO_DOWNGRADE));
+              validateDowngrade(clusterVersion, request.getVersion())
+                  .or(() -> Optional.of(GrpcErrors.DOWNGRADE_UNSUPPORTED));
           case CANCEL -> Optional.empty();
           case UNRECOGNIZED -> Optional.of(GrpcErrors.UNKNOWN_METHOD);
         };
-    refusal.ifPresentOrElse(
+    rejection.ifPresentOrElse(
         reply::fail,
         () ->
             reply.send(
                 DowngradeResponse.newBuilder()
-                    .setHeader(headers.at(chores.store().head()))
-                    .setVersion(reached.map(MaintenanceService::minorVersion).orElse(""))
+                    .setHeader(headers.at(maintenance.store().currentRevision()))
+                    .setVersion(clusterVersion.map(MaintenanceService::minorVersion).orElse(""))
                     .build()));
   }
 
@@ -180,17 +180,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   /// Returns the error that etcd would give for a downgrade to `target`, if any. The only valid
   /// target is one minor version below the cluster version.
-  private static Optional<Status> downgradeRefusal(Optional<ApiVersion> reached, String target) {
-    Optional<ApiVersion> wanted =
-        RELEASE.matcher(target).matches() ? ApiVersion.of(target + ".0") : Optional.empty();
-    if (wanted.isEmpty()) {
+  private static Optional<Status> validateDowngrade(
+      Optional<ApiVersion> clusterVersion, String target) {
+    Optional<ApiVersion> requested =
+        VERSION_PATTERN.matcher(target).matches() ? ApiVersion.of(target + ".0") : Optional.empty();
+    if (requested.isEmpty()) {
       return Optional.of(GrpcErrors.WRONG_DOWNGRADE_FORMAT);
     }
-    if (reached.isEmpty()) {
+    if (clusterVersion.isEmpty()) {
       return Optional.of(GrpcErrors.NO_CLUSTER_VERSION);
     }
-    ApiVersion allowed = new ApiVersion(reached.get().major(), reached.get().minor() - 1);
-    return wanted.get().equals(allowed)
+    ApiVersion allowed =
+        new ApiVersion(clusterVersion.get().major(), clusterVersion.get().minor() - 1);
+    return requested.get().equals(allowed)
         ? Optional.empty()
         : Optional.of(GrpcErrors.INVALID_DOWNGRADE_TARGET);
   }
@@ -198,19 +200,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// Schedules a full-store hash. Hashes run serially and do not block other requests.
   private <A> void scan(Reply<A> reply, Supplier<A> scan) {
     try {
-      chores.scans().execute(() -> answer(reply, scan));
+      maintenance.scans().execute(() -> runScan(reply, scan));
     } catch (RejectedExecutionException e) {
       reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
     }
   }
 
-  private static <A> void answer(Reply<A> reply, Supplier<A> scan) {
+  private static <A> void runScan(Reply<A> reply, Supplier<A> scan) {
     if (reply.isCancelled()) {
       return; // the caller gave up while the scan was queued
     }
     try {
       reply.send(scan.get());
-    } catch (RevisionRefused refused) {
+    } catch (RevisionOutOfRangeException refused) {
       reply.fail(GrpcErrors.statusOf(refused));
     } catch (CancellationException e) {
       reply.fail(GrpcErrors.STOPPED);

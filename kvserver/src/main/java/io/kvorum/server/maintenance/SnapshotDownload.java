@@ -3,7 +3,7 @@ package io.kvorum.server.maintenance;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.kvorum.backup.StoreBackups;
+import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.server.rpc.GrpcErrors;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A `backups-n` thread produces the backup in chunks, and the event loop sends each chunk when the
 /// call is ready. A slow consumer blocks the producer thread. Confined to the call's event loop,
-/// except for [Pieces].
+/// except for [ChunkProducer].
 final class SnapshotDownload {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
@@ -31,107 +31,109 @@ final class SnapshotDownload {
   private static final int BLOB_BYTES = 32 << 10;
 
   /// The maximum number of queued chunks.
-  private static final int MAX_PIECES = 4;
+  private static final int MAX_QUEUED_CHUNKS = 4;
 
-  private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long STALL_TIMEOUT_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final ServerCallStreamObserver<SnapshotResponse> call;
   private final Executor loop;
-  private final SnapshotDownloads downloads;
+  private final SnapshotDownloadManager downloads;
   private final long startNanos;
-  private final Queue<Piece> waiting = new ArrayDeque<>();
-  private final Semaphore room = new Semaphore(MAX_PIECES);
-  private long movedNanos; // when the first queued chunk started waiting
-  private volatile boolean ended;
+  private final Queue<Chunk> queue = new ArrayDeque<>();
+  private final Semaphore permits = new Semaphore(MAX_QUEUED_CHUNKS);
+  private long lastProgressNanos; // when the first queued chunk started waiting
+  private volatile boolean closed;
 
   /// A batch of messages. The last chunk contains the digest.
-  private record Piece(List<SnapshotResponse> messages, boolean isLast) {}
+  private record Chunk(List<SnapshotResponse> messages, boolean isLast) {}
 
   SnapshotDownload(
-      ServerCallStreamObserver<SnapshotResponse> call, Executor loop, SnapshotDownloads downloads) {
+      ServerCallStreamObserver<SnapshotResponse> call,
+      Executor loop,
+      SnapshotDownloadManager downloads) {
     this.call = call;
     this.loop = loop;
     this.downloads = downloads;
     this.startNanos = downloads.nowNanos();
-    call.setOnCancelHandler(this::end);
+    call.setOnCancelHandler(this::close);
     call.setOnReadyHandler(this::send);
   }
 
   void start() {
     try {
-      downloads.threads().execute(new Pieces()::make);
+      downloads.executor().execute(new ChunkProducer()::run);
     } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
   }
 
-  private void add(Piece piece) {
-    if (waiting.isEmpty()) {
-      movedNanos = downloads.nowNanos();
+  private void add(Chunk chunk) {
+    if (queue.isEmpty()) {
+      lastProgressNanos = downloads.nowNanos();
     }
-    waiting.add(piece);
+    queue.add(chunk);
     send();
   }
 
   private void send() {
-    while (!ended && !waiting.isEmpty() && call.isReady()) {
-      Piece piece = waiting.remove();
-      room.release();
-      movedNanos = downloads.nowNanos();
-      piece.messages().forEach(call::onNext);
-      if (piece.isLast()) {
-        end();
+    while (!closed && !queue.isEmpty() && call.isReady()) {
+      Chunk chunk = queue.remove();
+      permits.release();
+      lastProgressNanos = downloads.nowNanos();
+      chunk.messages().forEach(call::onNext);
+      if (chunk.isLast()) {
+        close();
         call.onCompleted();
       }
     }
   }
 
   /// Fails the download if it has made no progress within the timeout. Thread-safe.
-  void endIfStuck() {
+  void failIfStalled() {
     loop.execute(
         () -> {
-          if (!waiting.isEmpty() && downloads.nowNanos() - movedNanos > PATIENCE_NANOS) {
-            fail(GrpcErrors.SNAPSHOT_NOT_READ);
+          if (!queue.isEmpty() && downloads.nowNanos() - lastProgressNanos > STALL_TIMEOUT_NANOS) {
+            fail(GrpcErrors.SNAPSHOT_STALLED);
           }
         });
   }
 
   private void fail(Status status) {
-    if (!ended) {
+    if (!closed) {
       log.atWarn()
           .addKeyValue("error", status.getDescription())
           .log("failed to send database snapshot to client");
-      end();
+      close();
       call.onError(status.asRuntimeException());
     }
   }
 
-  private void end() {
-    if (!ended) {
-      ended = true;
-      waiting.clear();
-      room.release(); // unblock the producer thread
-      downloads.ended(this, downloads.nowNanos() - startNanos);
+  private void close() {
+    if (!closed) {
+      closed = true;
+      queue.clear();
+      permits.release(); // unblock the producer thread
+      downloads.onClosed(this, downloads.nowNanos() - startNanos);
     }
   }
 
   /// Splits the backup into messages. Confined to a `backups-n` thread.
-  private final class Pieces implements StoreBackups.Target {
+  private final class ChunkProducer implements OnlineBackupSource.Target {
     private final SnapshotResponse.Builder message = SnapshotResponse.newBuilder();
 
-    void make() {
+    void run() {
       try {
         ByteString digest = downloads.backups().sendTo(this);
-        Piece last = new Piece(List.of(message.setBlob(digest).build()), true);
+        Chunk last = new Chunk(List.of(message.setBlob(digest).build()), true);
         loop.execute(() -> add(last));
       } catch (IOException e) {
-        loop.execute(() -> fail(GrpcErrors.noSnapshot(e)));
+        loop.execute(() -> fail(GrpcErrors.snapshotFailed(e)));
       }
     }
 
     @Override
     public void check() throws IOException {
-      if (ended) {
+      if (closed) {
         throw new IOException("the snapshot download was canceled");
       }
     }
@@ -150,16 +152,16 @@ final class SnapshotDownload {
       List<SnapshotResponse> messages = new ArrayList<>();
       for (int start = 0; start < bytes.size(); start += BLOB_BYTES) {
         ByteString blob = bytes.substring(start, Math.min(bytes.size(), start + BLOB_BYTES));
-        long rest = message.getRemainingBytes() - blob.size();
-        messages.add(message.setRemainingBytes(rest).setBlob(blob).build());
+        long remaining = message.getRemainingBytes() - blob.size();
+        messages.add(message.setRemainingBytes(remaining).setBlob(blob).build());
       }
       try {
-        room.acquire();
+        permits.acquire();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted while waiting for the client");
       }
-      loop.execute(() -> add(new Piece(messages, false)));
+      loop.execute(() -> add(new Chunk(messages, false)));
     }
   }
 }

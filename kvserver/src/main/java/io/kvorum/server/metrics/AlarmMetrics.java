@@ -15,29 +15,30 @@ import java.util.function.Supplier;
 /// for this member, active or not. Thread-safe.
 final class AlarmMetrics {
   private final MemberId self;
-  private final Supplier<List<AlarmMember>> raised;
+  private final Supplier<List<AlarmMember>> activeAlarms;
   private final MultiGauge rows;
 
-  AlarmMetrics(Meters meters, MemberId self, Supplier<List<AlarmMember>> raised) {
+  AlarmMetrics(Meters meters, MemberId self, Supplier<List<AlarmMember>> activeAlarms) {
     this.self = self;
-    this.raised = raised;
+    this.activeAlarms = activeAlarms;
     this.rows =
-        meters.rows("etcd_debugging_server_alarms", "Whether the alarm is active (1) or not (0).");
+        meters.multiGauge(
+            "etcd_debugging_server_alarms", "Whether the alarm is active (1) or not (0).");
   }
 
   /// Updates the series to match the active alarms.
   void refresh() {
     Map<AlarmMember, Integer> values =
         new TreeMap<>((a, b) -> tags(a).toString().compareTo(tags(b).toString()));
-    values.put(own(AlarmType.NOSPACE), 0);
-    values.put(own(AlarmType.CORRUPT), 0);
-    raised.get().forEach(alarm -> values.put(alarm, 1));
-    List<MultiGauge.Row<?>> now = new ArrayList<>();
-    values.forEach((alarm, value) -> now.add(MultiGauge.Row.of(tags(alarm), value)));
-    rows.register(now, true);
+    values.put(localAlarm(AlarmType.NOSPACE), 0);
+    values.put(localAlarm(AlarmType.CORRUPT), 0);
+    activeAlarms.get().forEach(alarm -> values.put(alarm, 1));
+    List<MultiGauge.Row<?>> updated = new ArrayList<>();
+    values.forEach((alarm, value) -> updated.add(MultiGauge.Row.of(tags(alarm), value)));
+    rows.register(updated, true);
   }
 
-  private AlarmMember own(AlarmType type) {
+  private AlarmMember localAlarm(AlarmType type) {
     return AlarmMember.newBuilder().setMemberID(self.value()).setAlarm(type).build();
   }
 

@@ -4,7 +4,7 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
-import io.kvorum.replica.apply.ApplyMeter;
+import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.CommandTraits;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Records metrics for applied commands and logs slow ones. Confined to the apply thread, except
-/// for [#read].
-final class ApplyMetrics implements ApplyMeter {
+/// for [#recordRead].
+final class ApplyMetrics implements ApplyRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyMetrics.class);
 
-  private record Durations(Timer applied, Timer refused) {}
+  private record Durations(Timer applied, Timer rejected) {}
 
   private final Map<CommandCase, Durations> durations = new EnumMap<>(CommandCase.class);
-  private final Duration slowApply;
+  private final Duration slowApplyThreshold;
   private final LongAdder putBytes = new LongAdder();
   private final Timer storeCommit;
   private final Counter slow;
@@ -41,9 +41,9 @@ final class ApplyMetrics implements ApplyMeter {
   private final Counter expired;
   private final Timer ttls;
 
-  /// @param slowApply the duration above which a command is logged
-  ApplyMetrics(Meters meters, Duration slowApply) {
-    this.slowApply = slowApply;
+  /// @param slowApplyThreshold the duration above which a command is logged
+  ApplyMetrics(Meters meters, Duration slowApplyThreshold) {
+    this.slowApplyThreshold = slowApplyThreshold;
     for (CommandCase command : CommandCase.values()) {
       CommandTraits.of(command)
           .etcdName()
@@ -58,7 +58,7 @@ final class ApplyMetrics implements ApplyMeter {
         meters.histogram(
             "etcd_disk_backend_commit_duration_seconds",
             "Latency of backend commits in seconds.",
-            Meters.doubling(Duration.ofMillis(1), 14));
+            Meters.exponentialBuckets(Duration.ofMillis(1), 14));
     slow = meters.counter("etcd_server_slow_apply_total", "Total number of slow apply requests.");
     puts =
         meters.counter(
@@ -78,7 +78,7 @@ final class ApplyMetrics implements ApplyMeter {
         meters.histogram(
             "etcd_debugging_lease_ttl_total",
             "TTLs of granted leases, in seconds.",
-            Meters.doubling(Duration.ofSeconds(1), 24));
+            Meters.exponentialBuckets(Duration.ofSeconds(1), 24));
     meters.gauge(
         "etcd_debugging_mvcc_total_put_size_in_bytes",
         "Total size of keys and values put since startup.",
@@ -89,7 +89,7 @@ final class ApplyMetrics implements ApplyMeter {
     return meters.histogram(
         "etcd_server_apply_duration_seconds",
         "Latency of applying a command in seconds.",
-        Meters.doubling(Duration.ofNanos(100_000), 20),
+        Meters.exponentialBuckets(Duration.ofNanos(100_000), 20),
         "version",
         "v3",
         "op",
@@ -99,17 +99,17 @@ final class ApplyMetrics implements ApplyMeter {
   }
 
   @Override
-  public void executed(LogCommand command, ApplyResult result, long nanos) {
-    Durations known = durations.get(command.getCommandCase());
+  public void recordExecution(LogCommand command, ApplyResult result, long nanos) {
+    Durations timers = durations.get(command.getCommandCase());
     boolean isApplied = result instanceof ApplyResult.Applied;
-    if (known != null) {
-      (isApplied ? known.applied() : known.refused()).record(nanos, TimeUnit.NANOSECONDS);
+    if (timers != null) {
+      (isApplied ? timers.applied() : timers.rejected()).record(nanos, TimeUnit.NANOSECONDS);
     }
-    if (nanos > slowApply.toNanos()) {
+    if (nanos > slowApplyThreshold.toNanos()) {
       slow.increment();
       LOG.atWarn()
           .addKeyValue("took", Duration.ofNanos(nanos))
-          .addKeyValue("expected-duration", slowApply)
+          .addKeyValue("expected-duration", slowApplyThreshold)
           .addKeyValue("request", command.getCommandCase())
           .log("apply request took too long");
     }
@@ -121,12 +121,12 @@ final class ApplyMetrics implements ApplyMeter {
   /// Counts the same operations as etcd. Other commands are only timed.
   private void count(LogCommand command, ApplyResult.Applied applied) {
     if (command.hasPut()) {
-      put(command.getPut());
+      recordPut(command.getPut());
     } else if (command.hasDeleteRange()) {
       deletes.increment();
     } else if (command.hasTxn()) {
       if (applied.response() instanceof TxnResponse response
-          && operations(command.getTxn(), response) > 1) {
+          && recordOperations(command.getTxn(), response) > 1) {
         transactions.increment();
       }
     } else if (command.hasLeaseGrant()) {
@@ -140,33 +140,34 @@ final class ApplyMetrics implements ApplyMeter {
     }
   }
 
-  private void put(PutRequest request) {
+  private void recordPut(PutRequest request) {
     puts.increment();
     putBytes.add(request.getKey().size() + (long) request.getValue().size());
   }
 
   /// Counts a read that bypasses the Raft log. Thread-safe.
-  void read(int lookedUp) {
-    ranges.increment(lookedUp);
-    if (lookedUp > 1) {
+  void recordRead(int rangeCount) {
+    ranges.increment(rangeCount);
+    if (rangeCount > 1) {
       transactions.increment();
     }
   }
 
   /// Records the operations of the executed branch and returns their number.
-  private int operations(TxnRequest request, TxnResponse response) {
-    List<RequestOp> taken =
+  private int recordOperations(TxnRequest request, TxnResponse response) {
+    List<RequestOp> branch =
         response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
     int count = 0;
-    for (int i = 0; i < taken.size(); i++) {
-      RequestOp operation = taken.get(i);
+    for (int i = 0; i < branch.size(); i++) {
+      RequestOp operation = branch.get(i);
       switch (operation.getRequestCase()) {
-        case REQUEST_PUT -> put(operation.getRequestPut());
+        case REQUEST_PUT -> recordPut(operation.getRequestPut());
         case REQUEST_DELETE_RANGE -> deletes.increment();
         case REQUEST_RANGE -> ranges.increment();
         case REQUEST_TXN ->
             count +=
-                operations(operation.getRequestTxn(), response.getResponses(i).getResponseTxn())
+                recordOperations(
+                        operation.getRequestTxn(), response.getResponses(i).getResponseTxn())
                     - 1;
         case REQUEST_NOT_SET -> {}
       }
@@ -176,7 +177,7 @@ final class ApplyMetrics implements ApplyMeter {
   }
 
   @Override
-  public void committed(long nanos) {
+  public void recordCommit(long nanos) {
     storeCommit.record(nanos, TimeUnit.NANOSECONDS);
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.server.metrics;
 
-import io.kvorum.server.config.MemberConfig.Observation;
-import io.kvorum.server.rpc.CallMeters;
+import io.kvorum.server.config.MemberConfig.Observability;
+import io.kvorum.server.rpc.CallRecorder;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /// Counts gRPC calls by method, records the same latencies as etcd, and logs slow calls.
 /// Thread-safe.
-final class CallMetrics implements CallMeters {
+final class CallMetrics implements CallRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(CallMetrics.class);
   private static final String[] CODES = {
     "OK",
@@ -44,44 +44,46 @@ final class CallMetrics implements CallMeters {
   private record ClientKind(String type, String version) {}
 
   private final Meters meters;
-  private final Observation observation;
+  private final Observability observability;
   private final Map<ClientKind, Counter> clients = new ConcurrentHashMap<>();
-  private final Map<String, CallTimes> times = new TreeMap<>();
+  private final Map<String, LatencyRecorders> recordersByMethod = new TreeMap<>();
 
   /// Records the latency of one method, by outcome.
-  private record CallTimes(LongConsumer succeeded, LongConsumer failed) {}
+  private record LatencyRecorders(LongConsumer succeeded, LongConsumer failed) {}
 
-  CallMetrics(Meters meters, Observation observation) {
+  CallMetrics(Meters meters, Observability observability) {
     this.meters = meters;
-    this.observation = observation;
-    times.put("etcdserverpb.KV/Range", new CallTimes(rangeTime("true"), rangeTime("false")));
-    times.put(
+    this.observability = observability;
+    recordersByMethod.put(
+        "etcdserverpb.KV/Range", new LatencyRecorders(rangeLatency("true"), rangeLatency("false")));
+    recordersByMethod.put(
         "etcdserverpb.Maintenance/Hash",
-        new CallTimes(hashTime("etcd_mvcc_hash_duration_seconds"), CallMetrics::ignore));
-    times.put(
+        new LatencyRecorders(hashLatency("etcd_mvcc_hash_duration_seconds"), CallMetrics::ignore));
+    recordersByMethod.put(
         "etcdserverpb.Maintenance/HashKV",
-        new CallTimes(hashTime("etcd_mvcc_hash_rev_duration_seconds"), CallMetrics::ignore));
+        new LatencyRecorders(
+            hashLatency("etcd_mvcc_hash_rev_duration_seconds"), CallMetrics::ignore));
   }
 
-  private LongConsumer rangeTime(String success) {
-    return into(
+  private LongConsumer rangeLatency(String success) {
+    return recorderFor(
         meters.histogram(
             "etcd_server_range_duration_seconds",
             "Latency of range requests in seconds.",
-            Meters.doubling(Duration.ofNanos(100_000), 20),
+            Meters.exponentialBuckets(Duration.ofNanos(100_000), 20),
             "success",
             success));
   }
 
-  private LongConsumer hashTime(String name) {
-    return into(
+  private LongConsumer hashLatency(String name) {
+    return recorderFor(
         meters.histogram(
             name,
             "Latency of hash requests in seconds.",
-            Meters.doubling(Duration.ofMillis(10), 15)));
+            Meters.exponentialBuckets(Duration.ofMillis(10), 15)));
   }
 
-  private static LongConsumer into(Timer timer) {
+  private static LongConsumer recorderFor(Timer timer) {
     return nanos -> timer.record(nanos, TimeUnit.NANOSECONDS);
   }
 
@@ -107,7 +109,7 @@ final class CallMetrics implements CallMeters {
 
   /// Registers the meters for one method, with every status code initialized to 0.
   @Override
-  public MethodMeter of(String type, String service, String method) {
+  public MethodRecorder forMethod(String type, String service, String method) {
     String[] tags = {"grpc_type", type, "grpc_service", service, "grpc_method", method};
     Counter started = meters.counter("grpc_server_started_total", "Calls started.", tags);
     Counter received = meters.counter("grpc_server_msg_received_total", "Request messages.", tags);
@@ -128,21 +130,21 @@ final class CallMetrics implements CallMeters {
               "grpc_code",
               code));
     }
-    CallTimes callTimes =
-        times.getOrDefault(
-            service + "/" + method, new CallTimes(CallMetrics::ignore, CallMetrics::ignore));
+    LatencyRecorders recorders =
+        recordersByMethod.getOrDefault(
+            service + "/" + method, new LatencyRecorders(CallMetrics::ignore, CallMetrics::ignore));
     LongConsumer handling =
-        switch (observation.metrics()) {
+        switch (observability.metrics()) {
           case BASIC -> CallMetrics::ignore;
           case EXTENSIVE ->
-              into(
+              recorderFor(
                   meters.histogram(
                       "grpc_server_handling_seconds",
                       "Latency of gRPC calls in seconds.",
-                      Meters.standard(),
+                      Meters.defaultBuckets(),
                       tags));
         };
-    return new MethodMeter() {
+    return new MethodRecorder() {
       @Override
       public void started() {
         started.increment();
@@ -165,14 +167,14 @@ final class CallMetrics implements CallMeters {
           counter.increment();
         }
         handling.accept(nanos);
-        if (type.equals("unary") && nanos > observation.slowRequest().toNanos()) {
+        if (type.equals("unary") && nanos > observability.slowRequest().toNanos()) {
           LOG.atWarn()
               .addKeyValue("time spent", Duration.ofNanos(nanos))
               .addKeyValue("response type", "/" + service + "/" + method)
               .addKeyValue("code", code)
               .log("request stats");
         }
-        (code.equals("OK") ? callTimes.succeeded() : callTimes.failed()).accept(nanos);
+        (code.equals("OK") ? recorders.succeeded() : recorders.failed()).accept(nanos);
       }
     };
   }

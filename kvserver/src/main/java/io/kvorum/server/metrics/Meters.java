@@ -32,7 +32,7 @@ final class Meters {
   }
 
   /// Returns exponential buckets with a factor of 2, as in etcd.
-  static Duration[] doubling(Duration first, int buckets) {
+  static Duration[] exponentialBuckets(Duration first, int buckets) {
     Duration[] bounds = new Duration[buckets];
     for (int i = 0; i < buckets; i++) {
       bounds[i] = Duration.ofNanos(first.toNanos() << i);
@@ -41,7 +41,7 @@ final class Meters {
   }
 
   /// Returns the Prometheus client's default buckets.
-  static Duration[] standard() {
+  static Duration[] defaultBuckets() {
     return Arrays.stream(new int[] {5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000})
         .mapToObj(Duration::ofMillis)
         .toArray(Duration[]::new);
@@ -71,14 +71,14 @@ final class Meters {
   }
 
   /// Registers a gauge with a dynamic set of series.
-  MultiGauge rows(String name, String help) {
+  MultiGauge multiGauge(String name, String help) {
     return MultiGauge.builder(name).description(help).register(registry);
   }
 
   /// Registers a counter backed by `value`. Micrometer references the state object weakly and stops
   /// counting once it is collected, so this long-lived instance is passed as the state object. The
   /// function, which is strongly referenced, reads the actual source.
-  void rising(String name, String help, DoubleSupplier value, String... tags) {
+  void functionCounter(String name, String help, DoubleSupplier value, String... tags) {
     FunctionCounter.builder(name, this, meters -> value.getAsDouble())
         .description(help)
         .tags(tags)
@@ -86,7 +86,7 @@ final class Meters {
   }
 
   /// Renders all meters in the Prometheus text format.
-  String text() {
-    return PrometheusText.of(registry);
+  String scrape() {
+    return PrometheusFormatter.format(registry);
   }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Per-peer network metrics. As in etcd, a member's series outlive its removal, and
 /// `etcd_network_known_peers` identifies the current members. Thread-safe.
 public final class PeerMetrics implements PeerListener {
-  private static final Duration SHORTEST_ROUND_TRIP = Duration.ofNanos(100_000);
+  private static final Duration MIN_RTT_BUCKET = Duration.ofNanos(100_000);
   private static final int ROUND_TRIP_BUCKETS = 16;
 
   private final Meters meters;
@@ -75,7 +75,7 @@ public final class PeerMetrics implements PeerListener {
           meters.histogram(
               "etcd_network_peer_round_trip_time_seconds",
               "Round-trip time to a peer in seconds.",
-              Meters.doubling(SHORTEST_ROUND_TRIP, ROUND_TRIP_BUCKETS),
+              Meters.exponentialBuckets(MIN_RTT_BUCKET, ROUND_TRIP_BUCKETS),
               "To",
               peer);
       meters.gauge(
@@ -107,7 +107,7 @@ public final class PeerMetrics implements PeerListener {
   }
 
   /// Updates the set of known members, including the local one.
-  public void follow(Set<MemberId> members) {
+  public void updateMembers(Set<MemberId> members) {
     members.forEach(member -> known(member).set(true));
     known.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
   }
@@ -130,37 +130,37 @@ public final class PeerMetrics implements PeerListener {
   }
 
   @Override
-  public void connected(MemberId peer, Direction direction) {
+  public void onConnected(MemberId peer, Direction direction) {
     of(peer).connected(direction);
   }
 
   @Override
-  public void disconnected(MemberId peer, Direction direction) {
+  public void onDisconnected(MemberId peer, Direction direction) {
     of(peer).disconnected(direction);
   }
 
   @Override
-  public void sent(MemberId peer, long bytes) {
+  public void onBytesSent(MemberId peer, long bytes) {
     of(peer).sentBytes.increment((double) bytes);
   }
 
   @Override
-  public void received(MemberId peer, long bytes) {
+  public void onBytesReceived(MemberId peer, long bytes) {
     of(peer).receivedBytes.increment((double) bytes);
   }
 
   @Override
-  public void roundTrip(MemberId peer, long nanos) {
+  public void onRoundTrip(MemberId peer, long nanos) {
     of(peer).roundTrips.record(nanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
-  public void droppedOutgoing(MemberId peer) {
+  public void onOutgoingDropped(MemberId peer) {
     of(peer).sentFailures.increment();
   }
 
   @Override
-  public void droppedIncoming(MemberId peer) {
+  public void onIncomingDropped(MemberId peer) {
     of(peer).receivedFailures.increment();
   }
 }

@@ -8,11 +8,11 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.rpc.Writes;
+import io.kvorum.server.rpc.WriteExecutor;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
@@ -62,50 +62,50 @@ public final class RequestMetrics {
             meters.histogram(
                 "etcd_server_request_duration_seconds",
                 "Latency of proposals in seconds.",
-                Meters.doubling(Duration.ofMillis(1), 14),
+                Meters.exponentialBuckets(Duration.ofMillis(1), 14),
                 "type",
                 each.command().name().toLowerCase(Locale.ROOT),
                 "success",
                 String.valueOf(each.succeeded())));
   }
 
-  /// Decorates `commands` to time each proposal.
-  public Writes.Commands around(Writes.Commands commands) {
-    return (requester, command, loop, callback) -> {
+  /// Decorates `submitter` to time each proposal.
+  public WriteExecutor.Submitter instrument(WriteExecutor.Submitter submitter) {
+    return (principal, command, loop, callback) -> {
       LogCommand.CommandCase kind = command.getCommandCase();
       long startNanos = nanoClock.getAsLong();
-      commands.submit(
-          requester,
+      submitter.submit(
+          principal,
           command,
           loop,
-          new Proposals.Callback() {
+          new ProposalTracker.Callback() {
             @Override
-            public void applied(ApplyResult result) {
-              ended(new Kind(kind, result instanceof ApplyResult.Applied));
-              callback.applied(result);
+            public void onApplied(ApplyResult result) {
+              recordLatency(new Kind(kind, result instanceof ApplyResult.Applied));
+              callback.onApplied(result);
             }
 
             @Override
             public void failed(ProposalFailure failure) {
               failedProposals.increment();
-              ended(new Kind(kind, false));
+              recordLatency(new Kind(kind, false));
               callback.failed(failure);
             }
 
-            private void ended(Kind how) {
-              duration(how).record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
+            private void recordLatency(Kind outcome) {
+              duration(outcome).record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
             }
           });
     };
   }
 
   /// Decorates `gate` to count slow and failed read index requests.
-  public LinearizableReads.Gate aroundReads(LinearizableReads.Gate gate) {
-    return (loop, need, callback) -> {
+  public LinearizableReads.Gate instrumentReads(LinearizableReads.Gate gate) {
+    return (loop, requirement, callback) -> {
       long startNanos = nanoClock.getAsLong();
       gate.whenReady(
           loop,
-          need,
+          requirement,
           new LinearizableReads.Callback() {
             @Override
             public void ready() {
@@ -116,16 +116,16 @@ public final class RequestMetrics {
             }
 
             @Override
-            public void failed(ReadFailure failure) {
+            public void onFailure(ReadFailure failure) {
               failedReads.increment();
-              callback.failed(failure);
+              callback.onFailure(failure);
             }
           });
     };
   }
 
   /// Decorates `lessor` to count lease renewals.
-  public Lessor around(Lessor lessor) {
+  public Lessor instrument(Lessor lessor) {
     return new Lessor() {
       @Override
       public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
@@ -134,11 +134,11 @@ public final class RequestMetrics {
             loop,
             new Callback<>() {
               @Override
-              public void answered(KeepAliveResult answer) {
-                if (answer instanceof KeepAliveResult.Renewed) {
+              public void answered(KeepAliveResult response) {
+                if (response instanceof KeepAliveResult.Renewed) {
                   renewed.increment();
                 }
-                callback.answered(answer);
+                callback.answered(response);
               }
 
               @Override

@@ -1,23 +1,23 @@
 package io.kvorum.server.metrics;
 
 import io.grpc.ServerStreamTracer;
-import io.kvorum.backup.BackupFiles;
-import io.kvorum.backup.ScheduledBackups;
+import io.kvorum.backup.BackupDirectory;
+import io.kvorum.backup.BackupScheduler;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.watch.WatchCounts;
+import io.kvorum.mvcc.watch.WatchStats;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.raft.snapshot.SnapshotMeter;
-import io.kvorum.replica.apply.ApplyMeter;
+import io.kvorum.raft.snapshot.SnapshotTransferListener;
+import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.config.FeatureGates;
-import io.kvorum.server.config.MemberConfig.Observation;
-import io.kvorum.server.rpc.CallMeters;
+import io.kvorum.server.config.MemberConfig.Observability;
+import io.kvorum.server.rpc.CallRecorder;
 import io.kvorum.server.tls.Tls;
 import io.micrometer.core.instrument.Counter;
 import java.util.Map;
@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 /// Declares a member's metrics, under etcd's names (spec/operations.md §3). Thread-safe.
 public final class ServerMetrics {
   private final Meters meters = new Meters();
-  private final ClientBytes clientBytes = new ClientBytes(meters);
+  private final ClientTrafficMetrics clientBytes = new ClientTrafficMetrics(meters);
   private final StorageMetrics storage = new StorageMetrics(meters);
   private final ApplyMetrics applied;
   private final CallMetrics calls;
@@ -56,9 +56,9 @@ public final class ServerMetrics {
   private final Counter unhealthy =
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
-  public ServerMetrics(Observation observation, LongSupplier nanoClock) {
-    this.applied = new ApplyMetrics(meters, observation.slowApply());
-    this.calls = new CallMetrics(meters, observation);
+  public ServerMetrics(Observability observability, LongSupplier nanoClock) {
+    this.applied = new ApplyMetrics(meters, observability.slowApply());
+    this.calls = new CallMetrics(meters, observability);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
   }
@@ -69,7 +69,7 @@ public final class ServerMetrics {
   }
 
   /// Returns the gRPC call metrics.
-  public CallMeters calls() {
+  public CallRecorder calls() {
     return calls;
   }
 
@@ -79,13 +79,13 @@ public final class ServerMetrics {
   }
 
   /// Returns the metrics for applied commands.
-  public ApplyMeter applied() {
+  public ApplyRecorder applied() {
     return applied;
   }
 
   /// Returns a consumer for the number of ranges in each read that bypasses the Raft log.
   public IntConsumer reads() {
-    return applied::read;
+    return applied::recordRead;
   }
 
   /// Returns the metrics for proposals, linearizable reads and lease requests.
@@ -94,35 +94,35 @@ public final class ServerMetrics {
   }
 
   /// Returns the snapshot transfer metrics.
-  public SnapshotMeter snapshots() {
+  public SnapshotTransferListener snapshots() {
     return snapshots;
   }
 
   /// Creates the peer network metrics for the local member `self`.
-  public PeerMetrics peersOf(MemberId self) {
+  public PeerMetrics peerMetrics(MemberId self) {
     return new PeerMetrics(meters, self);
   }
 
   /// Wraps a defragmentation task to time it.
-  public Runnable timedDefragmentation(Runnable rewriting) {
-    return storage.timed(rewriting, nanoClock);
+  public Runnable timedDefragmentation(Runnable task) {
+    return storage.timed(task, nanoClock);
   }
 
   /// Returns a consumer for the duration of each client backup, in nanoseconds.
   public LongConsumer backups() {
-    return storage::backupTook;
+    return storage::recordBackup;
   }
 
-  public void leaderChanged() {
+  public void recordLeaderChange() {
     leaderChanges.increment();
   }
 
-  public void heartbeatDelayed() {
+  public void recordLateHeartbeat() {
     lateHeartbeats.increment();
   }
 
   /// Counts a `/metrics` response with this HTTP status.
-  public void scraped(int status) {
+  public void recordScrape(int status) {
     meters
         .counter(
             "promhttp_metric_handler_requests_total",
@@ -132,12 +132,12 @@ public final class ServerMetrics {
         .increment();
   }
 
-  public void healthAnswered(boolean isHealthy) {
+  public void recordHealthResult(boolean isHealthy) {
     (isHealthy ? healthy : unhealthy).increment();
   }
 
   /// Returns a listener that records each health check of this type by name and outcome.
-  public BiConsumer<String, Boolean> checksOf(String type) {
+  public BiConsumer<String, Boolean> checkListener(String type) {
     Map<String, Boolean> last = new ConcurrentHashMap<>();
     return (name, isHealthy) -> {
       if (last.put(name, isHealthy) == null) {
@@ -172,7 +172,7 @@ public final class ServerMetrics {
   public record Sources(
       MvccStore store,
       Supplier<RaftStatus> raft,
-      WatchCounts watches,
+      WatchStats watches,
       DoubleSupplier pendingProposals,
       BooleanSupplier isLearner,
       Supplier<ClusterState> cluster,
@@ -181,8 +181,8 @@ public final class ServerMetrics {
       FeatureGates gates) {}
 
   /// Registers the gauges, which are evaluated on each scrape.
-  public void observe(Sources from) {
-    Supplier<RaftStatus> raft = from.raft();
+  public void register(Sources sources) {
+    Supplier<RaftStatus> raft = sources.raft();
     meters.gauge(
         "etcd_server_has_leader",
         "1 if a leader is known.",
@@ -194,7 +194,7 @@ public final class ServerMetrics {
     meters.gauge(
         "etcd_server_is_learner",
         "1 if this member is a learner.",
-        () -> from.isLearner().getAsBoolean() ? 1 : 0);
+        () -> sources.isLearner().getAsBoolean() ? 1 : 0);
     meters.gauge(
         "etcd_server_id", "This member's id.", () -> 1, "server_id", raft.get().self().toString());
     meters.gauge(
@@ -202,80 +202,85 @@ public final class ServerMetrics {
         "The version this member reports.",
         () -> 1,
         "server_version",
-        from.version());
+        sources.version());
     meters.gauge(
         "etcd_server_proposals_committed_total", "Commit index.", () -> raft.get().commitIndex());
     meters.gauge(
-        "etcd_server_proposals_applied_total", "Applied index.", () -> from.store().appliedIndex());
+        "etcd_server_proposals_applied_total",
+        "Applied index.",
+        () -> sources.store().appliedIndex());
     meters.gauge(
         "etcd_server_proposals_pending",
         "Current number of pending proposals.",
-        from.pendingProposals());
+        sources.pendingProposals());
     meters.gauge(
-        "etcd_server_quota_backend_bytes", "Storage quota in bytes.", () -> from.quotaBytes());
+        "etcd_server_quota_backend_bytes", "Storage quota in bytes.", () -> sources.quotaBytes());
     meters.gauge(
         "etcd_mvcc_db_total_size_in_bytes",
         "Store size in bytes, as counted against the quota.",
-        () -> from.store().sizeBytes());
+        () -> sources.store().sizeBytes());
     meters.gauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
         "Store size in use. Always equal to the total size.",
-        () -> from.store().sizeBytes());
+        () -> sources.store().sizeBytes());
     meters.gauge(
         "kvorum_store_file_bytes",
         "On-disk size of the store in bytes.",
-        () -> from.store().fileBytes());
+        () -> sources.store().fileBytes());
     meters.gauge(
         "etcd_debugging_mvcc_current_revision",
         "Current revision of the store.",
-        () -> from.store().head());
+        () -> sources.store().currentRevision());
     meters.gauge(
         "etcd_debugging_mvcc_compact_revision",
         "Compacted revision.",
-        () -> from.store().compactedRevision());
+        () -> sources.store().compactedRevision());
     meters.gauge(
         "etcd_debugging_auth_revision",
         "Current revision of the auth store.",
-        () -> from.store().auth(AuthState::of).revision());
+        () -> sources.store().auth(AuthState::of).revision());
     meters.gauge(
-        "etcd_debugging_mvcc_watch_stream_total", "Watch streams.", () -> from.watches().streams());
-    meters.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.", () -> from.watches().watchers());
+        "etcd_debugging_mvcc_watch_stream_total",
+        "Watch streams.",
+        () -> sources.watches().streams());
+    meters.gauge(
+        "etcd_debugging_mvcc_watcher_total", "Watchers.", () -> sources.watches().watchers());
     meters.gauge(
         "etcd_debugging_mvcc_slow_watcher_total",
         "Number of unsynced watchers.",
-        () -> from.watches().slowWatchers());
+        () -> sources.watches().slowWatchers());
     meters.gauge(
         "etcd_debugging_mvcc_pending_events_total",
         "Events matched and not yet sent.",
-        () -> from.watches().pendingEvents());
-    meters.rising(
+        () -> sources.watches().pendingEvents());
+    meters.functionCounter(
         "etcd_debugging_mvcc_events_total",
         "Events sent to watchers.",
-        () -> from.watches().sentEvents());
-    meters.gauge("etcd_debugging_mvcc_keys_total", "Keys.", () -> from.store().liveKeys());
+        () -> sources.watches().sentEvents());
+    meters.gauge("etcd_debugging_mvcc_keys_total", "Keys.", () -> sources.store().liveKeys());
     meters.gauge(
         "etcd_mvcc_db_open_read_transactions",
         "Number of open read transactions.",
-        () -> from.store().openReads());
-    from.gates().states().forEach(this::addGate);
+        () -> sources.store().openReads());
+    sources.gates().states().forEach(this::addGate);
     AlarmMetrics alarms =
-        new AlarmMetrics(meters, raft.get().self(), () -> from.cluster().get().alarms().all());
+        new AlarmMetrics(meters, raft.get().self(), () -> sources.cluster().get().alarms().all());
     refresh =
         () -> {
           alarms.refresh();
-          minorVersion(from.cluster().get())
+          minorVersion(sources.cluster().get())
               .filter(clusterVersions::add)
-              .ifPresent(added -> addVersion(added, from.cluster()));
+              .ifPresent(added -> addVersion(added, sources.cluster()));
         };
     meters.gauge(
         "kvorum_cluster_feature_level",
         "Cluster feature level, or 0 if not yet set.",
-        () -> from.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
-    ProcessFacts.addTo(meters);
+        () -> sources.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
+    ProcessMetrics.register(meters);
   }
 
   /// Registers the metrics for the shared client memory and connection budget.
-  public void observe(ClientBudget budget) {
+  public void register(ClientBudget budget) {
     meters.gauge(
         "kvorum_client_memory_bytes",
         "Memory held by client requests, watchers and small responses.",
@@ -284,18 +289,18 @@ public final class ServerMetrics {
         "kvorum_client_memory_limit_bytes",
         "Memory limit shared by all clients.",
         budget::limitBytes);
-    meters.rising(
+    meters.functionCounter(
         "kvorum_client_rejections_total",
         "Allocations rejected because a client exceeded its memory share.",
         budget::rejectionCount);
-    meters.rising(
+    meters.functionCounter(
         "kvorum_client_evictions_total",
         "Client connections evicted to free resources for other clients.",
         budget::evictionCount);
   }
 
   /// Registers the certificate metrics for client or peer TLS.
-  public void observe(Tls tls) {
+  public void register(Tls tls) {
     String side = tls.side().toString();
     meters.gauge(
         "kvorum_certificate_expiry_days",
@@ -309,7 +314,7 @@ public final class ServerMetrics {
         () -> tls.hasUnusableFiles() ? 1 : 0,
         "endpoint",
         side);
-    meters.rising(
+    meters.functionCounter(
         "kvorum_rejected_connections_total",
         "Connections rejected due to a handshake or certificate error.",
         tls::rejectedConnections,
@@ -318,7 +323,7 @@ public final class ServerMetrics {
   }
 
   /// Registers the metrics for scheduled backups.
-  public void observe(ScheduledBackups backups) {
+  public void register(BackupScheduler backups) {
     meters.gauge(
         "kvorum_backup_interval_seconds",
         "Backup interval in seconds.",
@@ -326,20 +331,20 @@ public final class ServerMetrics {
     meters.gauge(
         "kvorum_backup_last_success_timestamp_seconds",
         "Unix time of the latest backup, or 0 if there is none.",
-        () -> backups.newest().map(newest -> newest.writtenAt().getEpochSecond()).orElse(0L));
+        () -> backups.latest().map(newest -> newest.writtenAt().getEpochSecond()).orElse(0L));
     meters.gauge(
         "kvorum_backup_last_size_bytes",
         "Size of the latest backup, or 0 if there is none.",
-        () -> backups.newest().map(BackupFiles.Backup::bytes).orElse(0L));
-    meters.rising(
+        () -> backups.latest().map(BackupDirectory.Backup::bytes).orElse(0L));
+    meters.functionCounter(
         "kvorum_backup_failures_total", "Total number of failed backups.", backups::failures);
   }
 
-  private void addGate(String name, boolean isOn) {
+  private void addGate(String name, boolean isEnabled) {
     meters.gauge(
         "etcd_server_feature_enabled",
         "1 if the feature gate is enabled.",
-        () -> isOn ? 1 : 0,
+        () -> isEnabled ? 1 : 0,
         "name",
         name,
         "stage",
@@ -365,8 +370,8 @@ public final class ServerMetrics {
   }
 
   /// Renders all metrics in the Prometheus text format.
-  public String text() {
+  public String scrape() {
     refresh.run();
-    return meters.text();
+    return meters.scrape();
   }
 }

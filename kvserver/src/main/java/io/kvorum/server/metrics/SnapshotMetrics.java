@@ -2,7 +2,7 @@ package io.kvorum.server.metrics;
 
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.snapshot.SnapshotMeter;
+import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.Map;
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Metrics for snapshot transfers in both directions. Thread-safe.
-final class SnapshotMetrics implements SnapshotMeter {
+final class SnapshotMetrics implements SnapshotTransferListener {
   private final Meters meters;
   private final Map<String, AtomicInteger> inFlight = new ConcurrentHashMap<>();
   private final Timer saved;
@@ -22,7 +22,7 @@ final class SnapshotMetrics implements SnapshotMeter {
         meters.histogram(
             "etcd_snap_db_save_total_duration_seconds",
             "Time to durably save a received snapshot, in seconds.",
-            Meters.doubling(Duration.ofMillis(100), 10));
+            Meters.exponentialBuckets(Duration.ofMillis(100), 10));
   }
 
   /// A transfer direction, which determines the metric names and the peer label.
@@ -30,60 +30,60 @@ final class SnapshotMetrics implements SnapshotMeter {
     SEND("To"),
     RECEIVE("From");
 
-    private final String peer;
+    private final String peerLabel;
 
-    Direction(String peer) {
-      this.peer = peer;
+    Direction(String peerLabel) {
+      this.peerLabel = peerLabel;
     }
 
-    private String meter(String what) {
+    private String metricName(String suffix) {
       return switch (this) {
-        case SEND -> "etcd_network_snapshot_send_" + what;
-        case RECEIVE -> "etcd_network_snapshot_receive_" + what;
+        case SEND -> "etcd_network_snapshot_send_" + suffix;
+        case RECEIVE -> "etcd_network_snapshot_receive_" + suffix;
       };
     }
   }
 
   @Override
-  public void sending(MemberId peer) {
+  public void onSendStarted(MemberId peer) {
     inFlight(Direction.SEND, peer).incrementAndGet();
   }
 
   @Override
-  public void sent(MemberId peer, Delivery delivery, long nanos) {
-    ended(Direction.SEND, peer, delivery, nanos);
+  public void onSendFinished(MemberId peer, Delivery delivery, long nanos) {
+    recordTransfer(Direction.SEND, peer, delivery, nanos);
   }
 
   @Override
-  public void receiving(MemberId peer) {
+  public void onReceiveStarted(MemberId peer) {
     inFlight(Direction.RECEIVE, peer).incrementAndGet();
   }
 
   @Override
-  public void received(MemberId peer, Delivery delivery, long nanos) {
-    ended(Direction.RECEIVE, peer, delivery, nanos);
+  public void onReceiveFinished(MemberId peer, Delivery delivery, long nanos) {
+    recordTransfer(Direction.RECEIVE, peer, delivery, nanos);
     if (delivery == Delivery.DELIVERED) {
       saved.record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  private void ended(Direction direction, MemberId peer, Delivery delivery, long nanos) {
+  private void recordTransfer(Direction direction, MemberId peer, Delivery delivery, long nanos) {
     inFlight(direction, peer).decrementAndGet();
-    String label = direction.peer;
+    String label = direction.peerLabel;
     switch (delivery) {
       case DELIVERED -> {
         meters
             .counter(
-                direction.meter("success"),
+                direction.metricName("success"),
                 "Successful snapshot transfers.",
                 label,
                 peer.toString())
             .increment();
         Timer total =
             meters.histogram(
-                direction.meter("total_duration_seconds"),
+                direction.metricName("total_duration_seconds"),
                 "Duration of snapshot transfers in seconds.",
-                Meters.doubling(Duration.ofMillis(100), 10),
+                Meters.exponentialBuckets(Duration.ofMillis(100), 10),
                 label,
                 peer.toString());
         total.record(nanos, TimeUnit.NANOSECONDS);
@@ -91,20 +91,27 @@ final class SnapshotMetrics implements SnapshotMeter {
       case FAILED ->
           meters
               .counter(
-                  direction.meter("failures"), "Failed snapshot transfers.", label, peer.toString())
+                  direction.metricName("failures"),
+                  "Failed snapshot transfers.",
+                  label,
+                  peer.toString())
               .increment();
     }
   }
 
   private AtomicInteger inFlight(Direction direction, MemberId peer) {
-    String name = direction.meter("inflights_total");
+    String name = direction.metricName("inflights_total");
     return inFlight.computeIfAbsent(
         name + peer,
         key -> {
-          AtomicInteger now = new AtomicInteger();
+          AtomicInteger count = new AtomicInteger();
           meters.gauge(
-              name, "Snapshot transfers in flight.", now::get, direction.peer, peer.toString());
-          return now;
+              name,
+              "Snapshot transfers in flight.",
+              count::get,
+              direction.peerLabel,
+              peer.toString());
+          return count;
         });
   }
 }

@@ -22,22 +22,22 @@ final class StorageMetrics implements LogOptions.DiskListener {
         meters.histogram(
             "etcd_disk_wal_fsync_duration_seconds",
             "Latency of WAL fsyncs in seconds.",
-            Meters.doubling(Duration.ofMillis(1), 14));
+            Meters.exponentialBuckets(Duration.ofMillis(1), 14));
     walWrite =
         meters.histogram(
             "etcd_disk_wal_write_duration_seconds",
             "Latency of WAL writes in seconds.",
-            Meters.doubling(Duration.ofMillis(1), 14));
+            Meters.exponentialBuckets(Duration.ofMillis(1), 14));
     defragmentation =
         meters.histogram(
             "etcd_disk_backend_defrag_duration_seconds",
             "Duration of defragmentation in seconds.",
-            Meters.doubling(Duration.ofMillis(100), 13));
+            Meters.exponentialBuckets(Duration.ofMillis(100), 13));
     backup =
         meters.histogram(
             "etcd_disk_backend_snapshot_duration_seconds",
             "Time to send a backup to a client, in seconds.",
-            Meters.doubling(Duration.ofMillis(10), 17));
+            Meters.exponentialBuckets(Duration.ofMillis(10), 17));
     meters.gauge(
         "etcd_disk_wal_write_bytes_total",
         "Bytes written to the WAL since startup.",
@@ -47,26 +47,26 @@ final class StorageMetrics implements LogOptions.DiskListener {
   }
 
   @Override
-  public void synced(long durationNanos) {
+  public void onSync(long durationNanos) {
     walSync.record(durationNanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
-  public void written(long bytes, long durationNanos) {
+  public void onWrite(long bytes, long durationNanos) {
     walBytes.add(bytes);
     walWrite.record(durationNanos, TimeUnit.NANOSECONDS);
   }
 
-  void backupTook(long durationNanos) {
+  void recordBackup(long durationNanos) {
     backup.record(durationNanos, TimeUnit.NANOSECONDS);
   }
 
-  Runnable timed(Runnable rewriting, LongSupplier nanoClock) {
+  Runnable timed(Runnable task, LongSupplier nanoClock) {
     return () -> {
       long startNanos = nanoClock.getAsLong();
       defragmenting.incrementAndGet();
       try {
-        rewriting.run();
+        task.run();
       } finally {
         defragmenting.decrementAndGet();
         defragmentation.record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 public interface CallStream {
   /// The interval at which call deadlines are checked. There is one timer per connection, because a
   /// timer per call adds measurable overhead to a put.
-  Duration TICK = Duration.ofSeconds(10);
+  Duration TICK_INTERVAL = Duration.ofSeconds(10);
 
   /// A call is aborted if the client stalls it for this many ticks (30 to 40 s).
   int DEADLINE_TICKS = 4;
@@ -54,12 +54,13 @@ public interface CallStream {
   /// immediately if the input has already been rejected.
   default void onRejected(Consumer<Rejection> listener) {}
 
-  /// Sets the action that runs on the event loop every [#TICK], until the stream is closed.
+  /// Sets the action that runs on the event loop every [#TICK_INTERVAL], until the stream is
+  /// closed.
   void onTick(Runnable action);
 
-  /// Writes the next bytes of the message. Runs `taken` once they are written to the network, or
-  /// `gone` if the call closes first. Thread-safe.
-  void write(byte[] bytes, Runnable taken, Runnable gone);
+  /// Writes the next bytes of the message. Runs `onWritten` once they are written to the network,
+  /// or `onClosed` if the call closes first. Thread-safe.
+  void write(byte[] bytes, Runnable onWritten, Runnable onClosed);
 
   /// Resets the stream and discards unsent data. Clients treat this as a broken connection and
   /// retry. gRPC must be notified separately.
@@ -67,5 +68,5 @@ public interface CallStream {
 
   /// Schedules `action` on the event loop after a delay.
   @CanIgnoreReturnValue
-  Future<?> after(Duration delay, Runnable action);
+  Future<?> schedule(Duration delay, Runnable action);
 }

@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
 /// write results also get separate queues, which are served round-robin with Netty's.
 final class ClientEventLoop extends SingleThreadIoEventLoop {
   private static final long TASK_QUANTUM_NANOS = 1_000_000;
-  private static final int QUEUES = 3;
+  private static final int QUEUE_COUNT = 3;
 
-  final Lane liveness = new Lane();
-  final Lane writes = new Lane();
+  final TaskQueue liveness = new TaskQueue();
+  final TaskQueue writes = new TaskQueue();
 
   private long quantumEndNanos;
-  private int turn;
+  private int queueIndex;
 
   ClientEventLoop(IoEventLoopGroup group, Executor thread, IoHandlerFactory io) {
     super(group, thread, io);
   }
 
   /// One of this loop's task queues. Thread-safe.
-  final class Lane implements Executor {
+  final class TaskQueue implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     @Override
@@ -57,10 +57,10 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
       return null;
     }
     Runnable next = null;
-    for (int tried = 0; tried < QUEUES && next == null; tried++) {
-      turn = (turn + 1) % QUEUES;
+    for (int tried = 0; tried < QUEUE_COUNT && next == null; tried++) {
+      queueIndex = (queueIndex + 1) % QUEUE_COUNT;
       next =
-          switch (turn) {
+          switch (queueIndex) {
             case 0 -> liveness.tasks.poll();
             case 1 -> writes.tasks.poll();
             default -> super.pollTask();

@@ -34,16 +34,16 @@ public final class ClientPort implements AutoCloseable {
   /// The common name of the connection's client certificate.
   public static final Attributes.Key<String> COMMON_NAME = Attributes.Key.create("common-name");
 
-  private static final long CUT_SECONDS = 2;
-  private static final int CLOSING_POLL_MILLIS = 5;
-  private static final int QUIET_MILLIS = 250;
+  private static final long CLOSE_TIMEOUT_SECONDS = 2;
+  private static final int DRAIN_POLL_MILLIS = 5;
+  private static final int QUIET_PERIOD_MILLIS = 250;
 
   private final PortLimits limits;
   private final NettyEventLoops loops;
   private final Optional<Tls> tls;
   private final ClientBudget budget;
-  private final ConnectionGate gate;
-  private final OwedAnswers owed = new OwedAnswers();
+  private final ConnectionAdmitter gate;
+  private final InFlightRequestTracker inFlight = new InFlightRequestTracker();
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<Server> servers = new ArrayList<>();
 
@@ -52,71 +52,71 @@ public final class ClientPort implements AutoCloseable {
     this.loops = loops;
     this.tls = tls;
     this.budget = new ClientBudget(limits.memoryBytes(), limits.maxConnections());
-    this.gate = new ConnectionGate(budget, limits.greeting());
+    this.gate = new ConnectionAdmitter(budget, limits.prefaceTimeout());
   }
 
   /// Binds all listeners, or none if any of them fails. Two listeners that differ only in their use
   /// of TLS share a socket.
   ///
   /// @param tls the TLS configuration; required if any listener has a TLS URL
-  /// @throws PortFailure if an address cannot be bound, in which case those already bound are
+  /// @throws ListenException if an address cannot be bound, in which case those already bound are
   ///   closed
   public static ClientPort open(
-      PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenPoint> points)
-      throws PortFailure {
+      PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenerSpec> listeners)
+      throws ListenException {
     ClientPort port = new ClientPort(limits, loops, tls);
     try {
-      for (ListenPoint point : points) {
-        boolean isShared = points.stream().anyMatch(point::sharesSocketWith);
-        if (!isShared || point.url().scheme().isEncrypted()) {
-          port.listen(point, isShared);
+      for (ListenerSpec listener : listeners) {
+        boolean isShared = listeners.stream().anyMatch(listener::sharesSocketWith);
+        if (!isShared || listener.url().scheme().isEncrypted()) {
+          port.listen(listener, isShared);
         }
       }
-    } catch (PortFailure failure) {
+    } catch (ListenException failure) {
       port.servers.forEach(Server::shutdownNow);
       throw failure;
     }
     return port;
   }
 
-  private void listen(ListenPoint point, boolean isTlsOptional) throws PortFailure {
-    Http1OrHttp2 protocols =
-        new Http1OrHttp2(
+  private void listen(ListenerSpec listener, boolean isTlsOptional) throws ListenException {
+    HttpProtocolNegotiator protocols =
+        new HttpProtocolNegotiator(
             gate,
             loops.handshakes(),
-            new HttpExchange.Service(
-                point.http(),
+            new HttpExchange.ListenerContext(
+                listener.http(),
                 limits.maxMessageBytes(),
-                owed,
-                point.url().scheme().isEncrypted()
+                inFlight,
+                listener.url().scheme().isEncrypted()
                     ? Optional.of(tls.orElseThrow())
                     : Optional.empty()),
             isTlsOptional);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
-                point.address(loops), InternalNettyServerCredentials.create(protocols))
-            .channelType(loops.channelType(point.url()))
+                listener.address(loops), InternalNettyServerCredentials.create(protocols))
+            .channelType(loops.channelType(listener.url()))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .directExecutor()
-            .decompressorRegistry(DeferredGzip.REGISTRY)
+            .decompressorRegistry(DeferredGzipDecompressor.REGISTRY)
             .withOption(ChannelOption.SO_BACKLOG, PortLimits.ACCEPT_BACKLOG);
-    bound(builder);
-    keepAlive(builder);
-    if (!point.url().scheme().isSocketFile()) {
-      networkOptions(builder);
+    configureLimits(builder);
+    configureKeepAlive(builder);
+    if (!listener.url().scheme().isUnixSocket()) {
+      configureTcp(builder);
     }
-    serve(builder, point.calls());
+    addServices(builder, listener.calls());
     try {
       servers.add(builder.build().start());
     } catch (IOException e) {
       Throwable reason = e.getCause() == null ? e : e.getCause();
-      throw new PortFailure(
-          "cannot listen on " + point.url() + ": " + ErrorMessages.of(reason), reason);
+      throw new ListenException(
+          "cannot listen on " + listener.url() + ": " + ErrorMessages.of(reason), reason);
     }
   }
 
-  private void bound(NettyServerBuilder builder) {
+  private void configureLimits(NettyServerBuilder builder) {
     builder
         .maxInboundMessageSize(limits.maxMessageBytes())
         .maxInboundMetadataSize(PortLimits.MAX_HEADER_BYTES)
@@ -125,7 +125,7 @@ public final class ClientPort implements AutoCloseable {
         .maxRstFramesPerWindow(PortLimits.MAX_RESETS, PortLimits.RESET_WINDOW_SECONDS);
   }
 
-  private void keepAlive(NettyServerBuilder builder) {
+  private void configureKeepAlive(NettyServerBuilder builder) {
     builder
         .permitKeepAliveTime(limits.keepAlive().minClientInterval().toNanos(), TimeUnit.NANOSECONDS)
         .permitKeepAliveWithoutCalls(false);
@@ -140,36 +140,36 @@ public final class ClientPort implements AutoCloseable {
 
   /// Sets TCP socket options. As in Go, SO_REUSEADDR is always enabled, so that a member can
   /// restart while the old process's connections linger.
-  private void networkOptions(NettyServerBuilder builder) {
+  private void configureTcp(NettyServerBuilder builder) {
     builder
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true);
-    if (limits.reusePort() && loops.areNative()) {
+    if (limits.reusePort() && loops.usesEpoll()) {
       builder.withOption(UnixChannelOption.SO_REUSEPORT, true);
     }
   }
 
-  private void serve(NettyServerBuilder builder, ListenPoint.GrpcCalls calls) {
+  private void addServices(NettyServerBuilder builder, ListenerSpec.GrpcServices calls) {
     calls.tracers().forEach(builder::addStreamTracerFactory);
-    builder.addStreamTracerFactory(owed);
+    builder.addStreamTracerFactory(inFlight);
     if (calls.services().isEmpty()) {
       return;
     }
     List<ServerServiceDefinition> all = new ArrayList<>(calls.services());
-    for (BindableService own :
+    for (BindableService builtIn :
         List.of(
             health.getHealthService(),
             ProtoReflectionServiceV1.newInstance(),
-            reflectionOfOlderTools())) {
-      all.add(calls.decoding().apply(own.bindService()));
+            legacyReflectionService())) {
+      all.add(calls.decoding().apply(builtIn.bindService()));
     }
     for (ServerServiceDefinition service : all) {
-      builder.addService(calls.guarded(service));
+      builder.addService(calls.intercept(service));
     }
   }
 
   @SuppressWarnings("deprecation") // v1alpha, for older versions of grpcurl
-  private static BindableService reflectionOfOlderTools() {
+  private static BindableService legacyReflectionService() {
     return ProtoReflectionService.newInstance();
   }
 
@@ -188,15 +188,15 @@ public final class ClientPort implements AutoCloseable {
 
   /// Returns the number of open connections across all protocols.
   public int openConnections() {
-    return gate.open().size();
+    return gate.openChannels().size();
   }
 
   /// Sets the status reported by gRPC's health service, which clients use to pick a member. Calls
   /// and streams are served regardless.
-  public void recommend(boolean isGoodChoice) {
+  public void setServing(boolean isServing) {
     health.setStatus(
         HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
-        isGoodChoice ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+        isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
   }
 
   /// Waits up to the grace period for in-flight requests, and then closes the connections. They are
@@ -208,13 +208,13 @@ public final class ClientPort implements AutoCloseable {
   public void close() {
     health.enterTerminalState();
     servers.forEach(Server::shutdown);
-    gate.open().forEach(ClientPort::finish);
+    gate.openChannels().forEach(ClientPort::drainHttp1);
     try {
-      awaitAnswers();
-      gate.open().forEach(Farewell::cut);
-      gate.open().newCloseFuture().await(CUT_SECONDS, TimeUnit.SECONDS);
+      awaitDrained();
+      gate.openChannels().forEach(LingeringCloseHandler::closeNow);
+      gate.openChannels().newCloseFuture().await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      gate.open().forEach(Farewell::cut);
+      gate.openChannels().forEach(LingeringCloseHandler::closeNow);
       Thread.currentThread().interrupt();
     }
     servers.forEach(Server::shutdownNow);
@@ -223,21 +223,23 @@ public final class ClientPort implements AutoCloseable {
   /// Blocks until no request has been in flight for a quiet period, or the grace period expires.
   /// Clients learn of the shutdown a round trip later, and any requests that they send before then
   /// must also be served.
-  private void awaitAnswers() throws InterruptedException {
+  private void awaitDrained() throws InterruptedException {
     int quietMillis = 0;
     for (long waited = 0;
-        waited < limits.grace().toMillis() && quietMillis < QUIET_MILLIS && !gate.open().isEmpty();
-        waited += CLOSING_POLL_MILLIS) {
-      TimeUnit.MILLISECONDS.sleep(CLOSING_POLL_MILLIS);
-      quietMillis = owed.count() > 0 ? 0 : quietMillis + CLOSING_POLL_MILLIS;
+        waited < limits.gracePeriod().toMillis()
+            && quietMillis < QUIET_PERIOD_MILLIS
+            && !gate.openChannels().isEmpty();
+        waited += DRAIN_POLL_MILLIS) {
+      TimeUnit.MILLISECONDS.sleep(DRAIN_POLL_MILLIS);
+      quietMillis = inFlight.count() > 0 ? 0 : quietMillis + DRAIN_POLL_MILLIS;
     }
   }
 
   /// Closes an HTTP/1 connection after its current exchange. grpc-java notifies HTTP/2 clients
   /// itself.
-  private static void finish(Channel channel) {
+  private static void drainHttp1(Channel channel) {
     if (!channel.eventLoop().inEventLoop()) {
-      channel.eventLoop().execute(() -> finish(channel));
+      channel.eventLoop().execute(() -> drainHttp1(channel));
       return;
     }
     ChannelHandlerContext http1 = channel.pipeline().context(Http1Connection.class);

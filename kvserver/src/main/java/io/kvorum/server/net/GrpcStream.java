@@ -27,22 +27,22 @@ final class GrpcStream implements CallStream {
   private static final int FRAME_OVERHEAD_BYTES = 128;
 
   /// Messages that need at most this much memory, such as keep-alives, are never rejected.
-  private static final int SMALL_BYTES = 2 << 10;
+  private static final int SMALL_MESSAGE_BYTES = 2 << 10;
 
   private final ChannelHandlerContext context;
   private final Http2ConnectionEncoder encoder;
   private final Http2Stream stream;
   private final CallAccount account;
-  private final Input input = new Input();
+  private final InboundState inboundState = new InboundState();
   private Consumer<Rejection> rejectionListener = rejection -> {};
   private @Nullable Rejection rejection; // null unless the input was rejected
   private Runnable tickAction = () -> {};
 
   /// The parse position in the current message, and the amount charged for it.
-  private static final class Input {
+  private static final class InboundState {
     int prefixBytes;
     long length;
-    long missingBytes;
+    long remainingBytes;
     long frames;
     int ticks;
     long queuedFrames; // frames of complete messages not yet requested by the handler
@@ -83,54 +83,56 @@ final class GrpcStream implements CallStream {
     }
     boolean beginsMessage = advance(data);
     // Each frame still queued for the handler has at least one unconsumed byte.
-    input.queuedFrames = Math.min(input.queuedFrames, unconsumedBytes() - data.readableBytes());
+    inboundState.queuedFrames =
+        Math.min(inboundState.queuedFrames, unconsumedBytes() - data.readableBytes());
     long reservedBytes =
-        input.missingBytes > 0 && input.length <= maxMessageBytes
-            ? input.length
-                + input.missingBytes // the decoded message plus the buffers yet to arrive
+        inboundState.remainingBytes > 0 && inboundState.length <= maxMessageBytes
+            ? inboundState.length
+                + inboundState.remainingBytes // the decoded message plus the buffers yet to arrive
             : 0;
-    long extraFrames = Math.max(0, input.frames + input.queuedFrames - 1);
+    long extraFrames = Math.max(0, inboundState.frames + inboundState.queuedFrames - 1);
     long bytes = reservedBytes + extraFrames * FRAME_OVERHEAD_BYTES;
-    long change = bytes - input.chargedBytes;
-    if (!beginsMessage || reservedBytes <= SMALL_BYTES) {
-      account.charge(change);
-    } else if (!account.tryCharge(change)) {
+    long delta = bytes - inboundState.chargedBytes;
+    if (!beginsMessage || reservedBytes <= SMALL_MESSAGE_BYTES) {
+      account.charge(delta);
+    } else if (!account.tryCharge(delta)) {
       reject(Rejection.OVER_BUDGET);
       return false;
     }
-    input.chargedBytes = bytes;
+    inboundState.chargedBytes = bytes;
     return true;
   }
 
   /// Advances over a frame's payload. Returns whether it completed a length prefix.
   private boolean advance(ByteBuf data) {
     boolean completesPrefix = false;
-    input.frames++;
+    inboundState.frames++;
     for (int at = data.readerIndex(); at < data.writerIndex(); ) {
-      if (input.prefixBytes < PREFIX_BYTES) {
+      if (inboundState.prefixBytes < PREFIX_BYTES) {
         int next = data.getUnsignedByte(at++);
-        input.length = input.prefixBytes++ == 0 ? 0 : (input.length << Byte.SIZE) | next;
-        if (input.prefixBytes == PREFIX_BYTES) {
-          input.missingBytes = input.length;
+        inboundState.length =
+            inboundState.prefixBytes++ == 0 ? 0 : (inboundState.length << Byte.SIZE) | next;
+        if (inboundState.prefixBytes == PREFIX_BYTES) {
+          inboundState.remainingBytes = inboundState.length;
           completesPrefix = true;
         }
       } else {
-        int skipped = (int) Math.min(input.missingBytes, data.writerIndex() - at);
-        input.missingBytes -= skipped;
+        int skipped = (int) Math.min(inboundState.remainingBytes, data.writerIndex() - at);
+        inboundState.remainingBytes -= skipped;
         at += skipped;
       }
-      if (input.prefixBytes == PREFIX_BYTES && input.missingBytes == 0) {
-        messageEnded();
+      if (inboundState.prefixBytes == PREFIX_BYTES && inboundState.remainingBytes == 0) {
+        onMessageComplete();
       }
     }
     return completesPrefix;
   }
 
-  private void messageEnded() {
-    input.prefixBytes = 0;
-    input.queuedFrames += input.frames;
-    input.frames = 0;
-    input.ticks = 0;
+  private void onMessageComplete() {
+    inboundState.prefixBytes = 0;
+    inboundState.queuedFrames += inboundState.frames;
+    inboundState.frames = 0;
+    inboundState.ticks = 0;
   }
 
   @Override
@@ -141,7 +143,9 @@ final class GrpcStream implements CallStream {
   /// Enforces deadlines. Time during which the handler is not reading does not count, because flow
   /// control may be what is delaying the message.
   void tick() {
-    if (input.prefixBytes > 0 && unconsumedBytes() == 0 && ++input.ticks == DEADLINE_TICKS) {
+    if (inboundState.prefixBytes > 0
+        && unconsumedBytes() == 0
+        && ++inboundState.ticks == DEADLINE_TICKS) {
       reject(Rejection.TIMED_OUT);
     }
     tickAction.run();
@@ -156,30 +160,30 @@ final class GrpcStream implements CallStream {
     rejectionListener.accept(reason);
   }
 
-  void closed() {
-    account.end();
+  void onClosed() {
+    account.finish();
   }
 
   @Override
-  public void write(byte[] bytes, Runnable taken, Runnable gone) {
+  public void write(byte[] bytes, Runnable onWritten, Runnable onClosed) {
     // gRPC writes its prefix in a task that may not be queued yet, and this write must come after
     // it.
     context
         .executor()
-        .execute(() -> context.executor().execute(() -> writeNow(bytes, taken, gone)));
+        .execute(() -> context.executor().execute(() -> writeNow(bytes, onWritten, onClosed)));
   }
 
-  private void writeNow(byte[] bytes, Runnable taken, Runnable gone) {
+  private void writeNow(byte[] bytes, Runnable onWritten, Runnable onClosed) {
     ByteBuf data = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
     ChannelFuture written =
         encoder.writeData(context, stream.id(), data, 0, false, context.newPromise());
     written.addListener(
         result -> {
           if (result.isSuccess()) {
-            taken.run();
+            onWritten.run();
           } else {
             reset();
-            gone.run();
+            onClosed.run();
           }
         });
     context.channel().flush(); // via the HTTP/2 handler, which applies flow control
@@ -197,7 +201,7 @@ final class GrpcStream implements CallStream {
   }
 
   @Override
-  public Future<?> after(Duration delay, Runnable action) {
+  public Future<?> schedule(Duration delay, Runnable action) {
     return context.executor().schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

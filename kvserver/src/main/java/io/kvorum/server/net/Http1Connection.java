@@ -38,33 +38,36 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
   /// A connection that is waiting on its client is closed after this long without reads or writes.
   /// Longer than any probe or scrape interval, so those connections stay open.
-  private static final int IDLE_SECONDS = 180;
+  private static final int IDLE_TIMEOUT_SECONDS = 180;
 
-  private final HttpExchange.Service service;
-  private final ConnectionGate gate;
-  private @Nullable Turn turn; // null between requests
-  private @Nullable HttpRequest ahead;
+  private final HttpExchange.ListenerContext listenerContext;
+  private final ConnectionAdmitter gate;
+  private @Nullable ActiveExchange current; // null between requests
+  private @Nullable HttpRequest pipelined;
   private boolean isReading;
   private boolean isClosing;
 
-  private Http1Connection(HttpExchange.Service service, ConnectionGate gate) {
-    this.service = service;
+  private Http1Connection(HttpExchange.ListenerContext listenerContext, ConnectionAdmitter gate) {
+    this.listenerContext = listenerContext;
     this.gate = gate;
   }
 
-  static void addTo(ChannelPipeline pipeline, HttpExchange.Service service, ConnectionGate gate) {
+  static void addTo(
+      ChannelPipeline pipeline,
+      HttpExchange.ListenerContext listenerContext,
+      ConnectionAdmitter gate) {
     pipeline.channel().config().setAutoRead(false);
-    Http1HeadMeter meter =
-        new Http1HeadMeter(
-            ConnectionGate.accountOf(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
+    Http1MemoryTracker meter =
+        new Http1MemoryTracker(
+            ConnectionAdmitter.accountOf(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
     pipeline.addLast(
-        new IdleStateHandler(true, 0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
+        new IdleStateHandler(true, 0, 0, IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS),
         meter,
         new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES),
         meter.afterDecoder(),
         new FlowControlHandler(),
         new HttpServerKeepAliveHandler(),
-        new Http1Connection(service, gate));
+        new Http1Connection(listenerContext, gate));
   }
 
   /// Closes the connection after the current exchange, or immediately if there is none.
@@ -74,7 +77,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
   private void finish(ChannelHandlerContext context) {
     isClosing = true;
-    if (turn == null || (turn.isAnswered && !turn.isLast)) {
+    if (current == null || (current.isResponseSent && !current.isLast)) {
       closeNow(context);
     }
   }
@@ -109,58 +112,58 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
     isReading = false;
     if (message instanceof HttpRequest head) {
-      if (turn == null) {
+      if (current == null) {
         start(context, head);
       } else {
-        ahead = head;
+        pipelined = head;
       }
-    } else if (message instanceof HttpContent content && turn != null) {
-      turn.add(content);
+    } else if (message instanceof HttpContent content && current != null) {
+      current.add(content);
     }
   }
 
   private void start(ChannelHandlerContext context, HttpRequest head) {
-    gate.spoke(context.channel());
-    Turn next = new Turn(context, head);
-    turn = next;
+    gate.clearPending(context.channel());
+    ActiveExchange next = new ActiveExchange(context, head);
+    current = next;
     readOn(context);
     next.exchange.start();
   }
 
   /// The exchange in progress.
-  private final class Turn implements HttpExchange.Wire {
+  private final class ActiveExchange implements HttpExchange.Transport {
     private final ChannelHandlerContext context;
-    private final boolean knowsChunks;
+    private final boolean supportsChunked;
     private final HttpExchange exchange;
-    private boolean isAnswered;
+    private boolean isResponseSent;
     private boolean isLast; // Netty's keep-alive handler closes the connection after the response
 
-    Turn(ChannelHandlerContext context, HttpRequest head) {
+    ActiveExchange(ChannelHandlerContext context, HttpRequest head) {
       this.context = context;
-      this.knowsChunks = head.protocolVersion().isKeepAliveDefault(); // HTTP/1.1 or later
-      this.exchange = new HttpExchange(service, head, this);
+      this.supportsChunked = head.protocolVersion().isKeepAliveDefault(); // HTTP/1.1 or later
+      this.exchange = new HttpExchange(listenerContext, head, this);
     }
 
-    void add(HttpContent piece) {
-      if (piece.decoderResult().isFailure()) {
-        exchange.refuse(HttpExchange.BAD_REQUEST);
+    void add(HttpContent chunk) {
+      if (chunk.decoderResult().isFailure()) {
+        exchange.reject(HttpExchange.BAD_REQUEST);
         return;
       }
-      exchange.body().add(piece.content(), piece instanceof LastHttpContent);
-      if (exchange.body().hasEnded()) {
-        endIfDone();
+      exchange.body().add(chunk.content(), chunk instanceof LastHttpContent);
+      if (exchange.body().isComplete()) {
+        completeIfDone();
         Http1Connection.this.readOn(context);
       }
     }
 
-    private void endIfDone() {
-      if (!isAnswered || !exchange.body().hasEnded() || isLast) {
+    private void completeIfDone() {
+      if (!isResponseSent || !exchange.body().isComplete() || isLast) {
         return;
       }
-      exchange.closed();
-      turn = null;
-      HttpRequest next = ahead;
-      ahead = null;
+      exchange.onClosed();
+      current = null;
+      HttpRequest next = pipelined;
+      pipelined = null;
       if (isClosing) {
         closeNow(context);
       } else if (next != null) {
@@ -174,16 +177,16 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     @Override
-    public ChannelFuture write(HttpObject part) {
-      return part instanceof HttpResponse head
+    public ChannelFuture write(HttpObject message) {
+      return message instanceof HttpResponse head
               && head.status().codeClass() != HttpStatusClass.INFORMATIONAL
           ? writeHead(head)
-          : context.writeAndFlush(part);
+          : context.writeAndFlush(message);
     }
 
     @Override
     public boolean isChunked() {
-      return knowsChunks && context.pipeline().get(WebSocketLines.class) == null;
+      return supportsChunked && context.pipeline().get(WebSocketBridge.class) == null;
     }
 
     @Override
@@ -201,7 +204,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
       if (isClosing) {
         HttpUtil.setKeepAlive(head, false);
       }
-      if (knowsChunks && !HttpUtil.isContentLengthSet(head)) {
+      if (supportsChunked && !HttpUtil.isContentLengthSet(head)) {
         HttpUtil.setTransferEncodingChunked(head, true);
       }
       ChannelFuture written = context.writeAndFlush(head);
@@ -210,33 +213,34 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     @Override
-    public void readOn() {
+    public void requestRead() {
       Http1Connection.this.readOn(context);
     }
 
     @Override
-    public void answered() {
-      isAnswered = true;
-      endIfDone();
+    public void onResponseSent() {
+      isResponseSent = true;
+      completeIfDone();
     }
 
     @Override
     public void cut() {
-      Farewell.cut(context.channel());
+      LingeringCloseHandler.closeNow(context.channel());
     }
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof IdleStateEvent && (turn == null || turn.exchange.waitsForClient())) {
+    if (event instanceof IdleStateEvent
+        && (current == null || current.exchange.isWaitingForClient())) {
       closeNow(context);
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    if (turn != null) {
-      turn.exchange.closed();
+    if (current != null) {
+      current.exchange.onClosed();
     }
   }
 

@@ -20,26 +20,30 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the connection's event loop.
 public final class HttpBody {
   private final HttpRequest head;
-  private final HttpExchange.Wire wire;
+  private final HttpExchange.Transport transport;
   private final int maxBytes;
-  private final Consumer<HttpAnswer> refusal;
+  private final Consumer<SimpleHttpResponse> onReject;
 
   /// True while the client is waiting for `100 Continue`.
-  private boolean isHeldBack;
+  private boolean expectsContinue;
 
-  private ByteBuf waiting = Unpooled.EMPTY_BUFFER;
+  private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
   private @Nullable Consumer<ByteBuffer> reader; // null unless a read is pending
   private boolean isReserved;
-  private boolean isShowing;
-  private boolean hasEnded;
-  private boolean isDropped;
+  private boolean isDelivering;
+  private boolean isComplete;
+  private boolean isDiscarded;
 
-  HttpBody(HttpRequest head, HttpExchange.Wire wire, int maxBytes, Consumer<HttpAnswer> refusal) {
+  HttpBody(
+      HttpRequest head,
+      HttpExchange.Transport transport,
+      int maxBytes,
+      Consumer<SimpleHttpResponse> onReject) {
     this.head = head;
-    this.wire = wire;
+    this.transport = transport;
     this.maxBytes = maxBytes;
-    this.refusal = refusal;
-    this.isHeldBack = HttpUtil.is100ContinueExpected(head);
+    this.onReject = onReject;
+    this.expectsContinue = HttpUtil.is100ContinueExpected(head);
   }
 
   /// Passes the received bytes to `next`, which consumes them by advancing the buffer's position.
@@ -47,10 +51,10 @@ public final class HttpBody {
   /// body incrementally, call this method once per message.
   public void read(Consumer<ByteBuffer> next) {
     if (HttpUtil.getContentLength(head, 0L) > maxBytes) {
-      refuse();
-    } else if (!isDropped) {
+      rejectTooLarge();
+    } else if (!isDiscarded) {
       reader = next;
-      show();
+      deliver();
     }
   }
 
@@ -60,88 +64,89 @@ public final class HttpBody {
   }
 
   /// Returns whether the entire body has been received.
-  public boolean hasEnded() {
-    return hasEnded;
+  public boolean isComplete() {
+    return isComplete;
   }
 
-  private void show() {
-    if (isShowing) {
+  private void deliver() {
+    if (isDelivering) {
       return; // reentrant read: the loop below handles it
     }
-    isShowing = true;
+    isDelivering = true;
     while (reader != null) {
-      Consumer<ByteBuffer> asked = reader;
+      Consumer<ByteBuffer> consumer = reader;
       reader = null;
-      if (!isServed(asked)) {
-        reader = asked;
+      if (!deliverTo(consumer)) {
+        reader = consumer;
         break;
       }
     }
-    isShowing = false;
+    isDelivering = false;
     if (reader != null) {
-      letIn();
+      requestMore();
     }
   }
 
   /// Passes the buffered bytes to a reader and returns whether its read is complete.
-  private boolean isServed(Consumer<ByteBuffer> asked) {
-    if (!waiting.isReadable() && !hasEnded) {
+  private boolean deliverTo(Consumer<ByteBuffer> consumer) {
+    if (!buffer.isReadable() && !isComplete) {
       return false;
     }
-    ByteBuf shown = waiting.retain(); // the reader can close the exchange, which discards the body
-    ByteBuffer bytes = shown.nioBuffer().asReadOnlyBuffer();
+    ByteBuf retained =
+        buffer.retain(); // the reader can close the exchange, which discards the body
+    ByteBuffer bytes = retained.nioBuffer().asReadOnlyBuffer();
     try {
-      asked.accept(bytes);
+      consumer.accept(bytes);
     } finally {
-      shown.release();
+      retained.release();
     }
-    if (isDropped) {
+    if (isDiscarded) {
       return true;
     }
-    waiting.skipBytes(bytes.position());
-    if (waiting.isReadable()) {
-      waiting.discardSomeReadBytes();
+    buffer.skipBytes(bytes.position());
+    if (buffer.isReadable()) {
+      buffer.discardSomeReadBytes();
     } else {
       release();
     }
-    return bytes.position() > 0 || hasEnded;
+    return bytes.position() > 0 || isComplete;
   }
 
-  private void letIn() {
-    if (waiting.readableBytes() > maxBytes) {
-      refuse();
+  private void requestMore() {
+    if (buffer.readableBytes() > maxBytes) {
+      rejectTooLarge();
       return;
     }
-    if (isHeldBack) {
-      isHeldBack = false;
+    if (expectsContinue) {
+      expectsContinue = false;
       var unused =
-          wire.write(
+          transport.write(
               new DefaultFullHttpResponse(
                   HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
     }
-    wire.readOn();
+    transport.requestRead();
   }
 
-  private void refuse() {
-    refusal.accept(
-        HttpAnswer.text(413, "request body is limited to %d bytes\n".formatted(maxBytes)));
+  private void rejectTooLarge() {
+    onReject.accept(
+        SimpleHttpResponse.text(413, "request body is limited to %d bytes\n".formatted(maxBytes)));
   }
 
   /// Appends bytes received from the client.
-  void add(ByteBuf more, boolean isLast) {
-    hasEnded |= isLast;
-    if (isDropped) {
-      letRestIn();
+  void add(ByteBuf data, boolean isLast) {
+    isComplete |= isLast;
+    if (isDiscarded) {
+      drainRemaining();
       return;
     }
-    if (more.isReadable()) {
+    if (data.isReadable()) {
       if (!reserve()) {
-        refusal.accept(HttpExchange.TOO_MANY_REQUESTS);
+        onReject.accept(HttpExchange.TOO_MANY_REQUESTS);
         return;
       }
-      keep(more);
+      append(data);
     }
-    show();
+    deliver();
   }
 
   /// Preallocates the buffer for a body of known length, if both it and the decoded request fit in
@@ -149,10 +154,10 @@ public final class HttpBody {
   private boolean reserve() {
     long length = Math.min(HttpUtil.getContentLength(head, 0L), maxBytes);
     if (!isReserved && length > 0) {
-      if (!ConnectionGate.accountOf(wire.context().channel()).admits(2 * length)) {
+      if (!ConnectionAdmitter.accountOf(transport.context().channel()).admits(2 * length)) {
         return false;
       }
-      waiting = wire.context().alloc().directBuffer((int) length);
+      buffer = transport.context().alloc().directBuffer((int) length);
     }
     isReserved = true;
     return true;
@@ -160,43 +165,43 @@ public final class HttpBody {
 
   /// Copies the bytes, because a body can arrive in tiny chunks. The buffer at least doubles when
   /// it grows.
-  private void keep(ByteBuf more) {
-    if (waiting.capacity() == 0) {
-      waiting = wire.context().alloc().directBuffer(more.readableBytes());
+  private void append(ByteBuf data) {
+    if (buffer.capacity() == 0) {
+      buffer = transport.context().alloc().directBuffer(data.readableBytes());
     }
-    if (!waiting.isWritable(more.readableBytes())) {
-      waiting.ensureWritable(Math.max(more.readableBytes(), waiting.readableBytes()));
+    if (!buffer.isWritable(data.readableBytes())) {
+      buffer.ensureWritable(Math.max(data.readableBytes(), buffer.readableBytes()));
     }
-    waiting.writeBytes(more);
+    buffer.writeBytes(data);
   }
 
   /// Discards the body, including any bytes that have yet to arrive.
-  public void drop() {
-    if (!isDropped) {
-      isDropped = true;
+  public void discard() {
+    if (!isDiscarded) {
+      isDiscarded = true;
       reader = null;
       release();
-      letRestIn();
+      drainRemaining();
     }
   }
 
-  private void letRestIn() {
-    if (!hasEnded) {
-      wire.readOn();
+  private void drainRemaining() {
+    if (!isComplete) {
+      transport.requestRead();
     }
   }
 
   private void release() {
-    waiting.release();
-    waiting = Unpooled.EMPTY_BUFFER;
+    buffer.release();
+    buffer = Unpooled.EMPTY_BUFFER;
   }
 
-  boolean isHeldBack() {
-    return isHeldBack;
+  boolean expectsContinue() {
+    return expectsContinue;
   }
 
   /// Returns whether a read is pending.
-  boolean isAwaited() {
+  boolean hasPendingRead() {
     return reader != null;
   }
 }

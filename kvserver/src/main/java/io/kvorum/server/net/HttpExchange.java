@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.net.HttpAnswer.Header;
+import io.kvorum.server.net.SimpleHttpResponse.Header;
 import io.kvorum.server.tls.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
@@ -45,10 +45,10 @@ public final class HttpExchange {
 
   private static final ByteString CRLF = ByteString.copyFromUtf8("\r\n");
 
-  static final HttpAnswer BAD_REQUEST = HttpAnswer.text(400, "400 Bad Request");
+  static final SimpleHttpResponse BAD_REQUEST = SimpleHttpResponse.text(400, "400 Bad Request");
 
-  static final HttpAnswer TOO_MANY_REQUESTS =
-      HttpAnswer.text(429, "etcdserver: too many requests\n");
+  static final SimpleHttpResponse TOO_MANY_REQUESTS =
+      SimpleHttpResponse.text(429, "etcdserver: too many requests\n");
 
   /// Handles a port's HTTP requests.
   @FunctionalInterface
@@ -63,19 +63,20 @@ public final class HttpExchange {
   ///
   /// @param maxBodyBytes the maximum number of buffered request body bytes
   /// @param tls empty for plaintext connections
-  record Service(Handler handler, int maxBodyBytes, OwedAnswers owed, Optional<Tls> tls) {
-    Service withoutTls() {
-      return new Service(handler, maxBodyBytes, owed, Optional.empty());
+  record ListenerContext(
+      Handler handler, int maxBodyBytes, InFlightRequestTracker inFlight, Optional<Tls> tls) {
+    ListenerContext withoutTls() {
+      return new ListenerContext(handler, maxBodyBytes, inFlight, Optional.empty());
     }
   }
 
   /// The HTTP/1 connection or HTTP/2 stream that carries an exchange.
-  interface Wire {
+  interface Transport {
     ChannelHandlerContext context();
 
     /// Writes a response head, a body chunk, or a full response. The future fails if it cannot be
     /// delivered.
-    ChannelFuture write(HttpObject part);
+    ChannelFuture write(HttpObject message);
 
     /// Returns whether a body of unknown length uses chunked encoding, with one chunk per [#write].
     default boolean isChunked() {
@@ -88,10 +89,10 @@ public final class HttpExchange {
     }
 
     /// Requests more of the body from the client.
-    void readOn();
+    void requestRead();
 
     /// Called when the response has been fully written.
-    void answered();
+    void onResponseSent();
 
     /// Aborts the connection or stream, so that the client can tell that the response is
     /// incomplete.
@@ -99,47 +100,47 @@ public final class HttpExchange {
   }
 
   /// The state of the response.
-  private enum Progress {
-    OWED,
-    BEGUN,
+  private enum State {
+    PENDING,
+    STREAMING,
     COMPLETE,
     /// The handler has been notified that the response is no longer needed.
     CANCELLED
   }
 
-  private final Service service;
+  private final ListenerContext listenerContext;
   private final HttpRequest head;
   private final RequestHead request;
   private final HttpBody body;
-  private final Wire wire;
+  private final Transport transport;
   private final CallAccount account;
   private final List<Header> headers = new ArrayList<>();
-  private Progress progress = Progress.OWED;
-  private boolean isCounted = true; // whether it is counted as an in-flight request
+  private State state = State.PENDING;
+  private boolean isTracked = true; // whether it is counted as an in-flight request
   private int unsentBytes;
   private long remainingChunkBytes;
   private Runnable readyAction = () -> {};
   private Runnable cancelAction = () -> {};
 
-  HttpExchange(Service service, HttpRequest head, Wire wire) {
-    this.service = service;
+  HttpExchange(ListenerContext listenerContext, HttpRequest head, Transport transport) {
+    this.listenerContext = listenerContext;
     this.head = head;
     this.request = RequestHead.of(head);
-    this.wire = wire;
-    this.body = new HttpBody(head, wire, service.maxBodyBytes(), this::refuse);
-    this.account = ConnectionGate.accountOf(wire.context().channel()).openCall();
+    this.transport = transport;
+    this.body = new HttpBody(head, transport, listenerContext.maxBodyBytes(), this::reject);
+    this.account = ConnectionAdmitter.accountOf(transport.context().channel()).openCall();
     account.charge(PortLimits.requestHeapBytes(head.headers()) + 2L * head.uri().length());
-    service.owed().add();
+    listenerContext.inFlight().increment();
   }
 
   /// Dispatches the exchange to its handler, unless the request is malformed.
   void start() {
     if (request.equals(RequestHead.MALFORMED)) {
-      refuse(BAD_REQUEST);
+      reject(BAD_REQUEST);
     } else if (!account.connection().admits(0)) {
-      refuse(TOO_MANY_REQUESTS);
+      reject(TOO_MANY_REQUESTS);
     } else {
-      service.handler().handle(this);
+      listenerContext.handler().handle(this);
     }
   }
 
@@ -154,17 +155,19 @@ public final class HttpExchange {
 
   /// Returns the event loop that owns this exchange. Any thread can submit tasks to it.
   public ScheduledExecutorService loop() {
-    return wire.context().executor();
+    return transport.context().executor();
   }
 
   /// Returns whether the connection uses TLS.
   public boolean isEncrypted() {
-    return service.tls().isPresent();
+    return listenerContext.tls().isPresent();
   }
 
-  /// Returns the common name of the client certificate. See [Tls#commonNameOn].
+  /// Returns the common name of the client certificate. See [Tls#clientCommonName].
   public Optional<String> commonName() {
-    return service.tls().flatMap(tls -> tls.commonNameOn(wire.context().channel()));
+    return listenerContext
+        .tls()
+        .flatMap(tls -> tls.clientCommonName(transport.context().channel()));
   }
 
   /// Upgrades the exchange to a WebSocket. From then on, inbound messages form the request body,
@@ -174,10 +177,13 @@ public final class HttpExchange {
   /// @param protocol the subprotocol to select if the client offers it
   public boolean openWebSocket(String protocol) {
     boolean isOpen =
-        WebSocketLines.open(
-            wire.context().channel().pipeline(), head, protocol, service.maxBodyBytes());
+        WebSocketBridge.upgrade(
+            transport.context().channel().pipeline(),
+            head,
+            protocol,
+            listenerContext.maxBodyBytes());
     if (isOpen) {
-      noLongerOwed();
+      untrack();
     }
     return isOpen;
   }
@@ -188,28 +194,28 @@ public final class HttpExchange {
   }
 
   /// Adds headers to the eventual response.
-  public void addHeaders(List<Header> more) {
-    headers.addAll(more);
+  public void addHeaders(List<Header> extraHeaders) {
+    headers.addAll(extraHeaders);
   }
 
   /// Sends a complete response. Does nothing if a response has already started or the client has
   /// disconnected.
-  public void send(HttpAnswer answer) {
-    wire.context().executor().execute(() -> sendNow(answer));
+  public void send(SimpleHttpResponse response) {
+    transport.context().executor().execute(() -> sendNow(response));
   }
 
-  private void sendNow(HttpAnswer answer) {
-    if (progress == Progress.OWED) {
-      FullHttpResponse whole =
+  private void sendNow(SimpleHttpResponse response) {
+    if (state == State.PENDING) {
+      FullHttpResponse fullResponse =
           new DefaultFullHttpResponse(
               HttpVersion.HTTP_1_1,
-              HttpResponseStatus.valueOf(answer.status()),
+              HttpResponseStatus.valueOf(response.status()),
               isHead()
                   ? Unpooled.EMPTY_BUFFER
-                  : Unpooled.wrappedBuffer(answer.body().asReadOnlyByteBuffer()));
-      addHeaders(whole, answer.headers());
-      HttpUtil.setContentLength(whole, answer.body().size());
-      complete(whole);
+                  : Unpooled.wrappedBuffer(response.body().asReadOnlyByteBuffer()));
+      addHeaders(fullResponse, response.headers());
+      HttpUtil.setContentLength(fullResponse, response.body().size());
+      complete(fullResponse);
     }
   }
 
@@ -217,81 +223,81 @@ public final class HttpExchange {
     return request.method().equals("HEAD");
   }
 
-  private void addHeaders(HttpResponse head, List<Header> own) {
-    own.forEach(header -> head.headers().add(header.name(), header.value()));
+  private void addHeaders(HttpResponse head, List<Header> responseHeaders) {
+    responseHeaders.forEach(header -> head.headers().add(header.name(), header.value()));
     headers.forEach(header -> head.headers().add(header.name(), header.value()));
-    if (body.isHeldBack()) {
+    if (body.expectsContinue()) {
       HttpUtil.setKeepAlive(head, false); // the client may or may not still send the body
     }
   }
 
   private void complete(LastHttpContent last) {
-    progress = Progress.COMPLETE;
-    body.drop();
+    state = State.COMPLETE;
+    body.discard();
     write(last)
         .addListener(
             future -> {
-              noLongerOwed();
-              wire.answered();
+              untrack();
+              transport.onResponseSent();
             });
   }
 
   @CanIgnoreReturnValue
-  private ChannelFuture write(HttpObject part) {
+  private ChannelFuture write(HttpObject message) {
     Invariant.check(
-        wire.context().executor().inEventLoop(), "response written outside the event loop");
-    return cutOnFailure(wire.write(part));
+        transport.context().executor().inEventLoop(), "response written outside the event loop");
+    return abortOnFailure(transport.write(message));
   }
 
-  private ChannelFuture cutOnFailure(ChannelFuture write) {
+  private ChannelFuture abortOnFailure(ChannelFuture write) {
     return write.addListener(
         result -> {
           if (!result.isSuccess()) {
-            wire.cut();
+            transport.cut();
           }
         });
   }
 
   /// Marks this exchange as serving a gRPC call. Graceful shutdown does not wait for it if the call
   /// is long-lived.
-  public void answersCall(MethodDescriptor<?, ?> method) {
-    if (!OwedAnswers.areOwed(method)) {
-      noLongerOwed();
+  public void markGrpcCall(MethodDescriptor<?, ?> method) {
+    if (!InFlightRequestTracker.isTracked(method)) {
+      untrack();
     }
   }
 
   /// Stops graceful shutdown from waiting for this response, because it has been sent or may never
   /// finish.
-  private void noLongerOwed() {
-    if (isCounted) {
-      isCounted = false;
-      service.owed().remove();
+  private void untrack() {
+    if (isTracked) {
+      isTracked = false;
+      listenerContext.inFlight().decrement();
     }
   }
 
   /// Starts a streamed response. Graceful shutdown does not wait for it: the client can detect the
   /// truncation and retry on another member.
-  public void begin(int status, List<Header> own) {
-    if (progress != Progress.OWED) {
+  public void begin(int status, List<Header> responseHeaders) {
+    if (state != State.PENDING) {
       return;
     }
     if (isHead()) {
-      sendNow(new HttpAnswer(status, own, ByteString.EMPTY));
+      sendNow(new SimpleHttpResponse(status, responseHeaders, ByteString.EMPTY));
       cancel();
       return;
     }
-    progress = Progress.BEGUN;
-    noLongerOwed();
+    state = State.STREAMING;
+    untrack();
     HttpResponse head =
         new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
-    addHeaders(head, own);
+    addHeaders(head, responseHeaders);
     write(head);
   }
 
   /// Returns whether more data should be written now. Data written regardless is buffered until the
   /// client has read everything before it.
   public boolean isReady() {
-    return progress == Progress.BEGUN && unsentBytes < MAX_UNSENT_BYTES;
+    return state == State.STREAMING && unsentBytes < MAX_UNSENT_BYTES;
   }
 
   /// Sets the action that runs each time the exchange becomes ready again.
@@ -303,20 +309,20 @@ public final class HttpExchange {
   /// port closed, or the request body was rejected. Runs immediately if that has already happened.
   public void onCancel(Runnable action) {
     cancelAction = action;
-    if (progress == Progress.CANCELLED) {
+    if (state == State.CANCELLED) {
       action.run();
     }
   }
 
   /// Returns whether a streamed response uses HTTP/1.1 chunked encoding.
   public boolean isChunked() {
-    return wire.isChunked();
+    return transport.isChunked();
   }
 
   /// Starts a chunk that spans the next `bytes` bytes passed to [#write(ByteString)]. By default,
   /// each write is a separate chunk. Requires [#isChunked].
   public void beginChunk(long bytes) {
-    if (progress == Progress.BEGUN) {
+    if (state == State.STREAMING) {
       Invariant.check(remainingChunkBytes == 0, "chunk is %d bytes short", remainingChunkBytes);
       remainingChunkBytes = bytes;
       writeUnframed(ByteString.copyFromUtf8(Long.toHexString(bytes)).concat(CRLF));
@@ -330,27 +336,28 @@ public final class HttpExchange {
 
   @CanIgnoreReturnValue
   private ChannelFuture writeUnframed(ByteString bytes) {
-    return cutOnFailure(wire.writeUnframed(Unpooled.wrappedBuffer(bytes.asReadOnlyByteBuffer())));
+    return abortOnFailure(
+        transport.writeUnframed(Unpooled.wrappedBuffer(bytes.asReadOnlyByteBuffer())));
   }
 
-  private ChannelFuture writePiece(ByteString piece) {
+  private ChannelFuture writeData(ByteString data) {
     if (remainingChunkBytes == 0) {
-      return write(new DefaultHttpContent(Unpooled.wrappedBuffer(piece.asReadOnlyByteBuffer())));
+      return write(new DefaultHttpContent(Unpooled.wrappedBuffer(data.asReadOnlyByteBuffer())));
     }
-    remainingChunkBytes -= piece.size();
+    remainingChunkBytes -= data.size();
     Invariant.check(remainingChunkBytes >= 0, "a chunk has %d extra bytes", -remainingChunkBytes);
-    return writeUnframed(remainingChunkBytes == 0 ? piece.concat(CRLF) : piece);
+    return writeUnframed(remainingChunkBytes == 0 ? data.concat(CRLF) : data);
   }
 
   /// Writes the next data of a streamed response, or drops it if the exchange has closed.
-  public void write(ByteString piece) {
-    if (progress == Progress.BEGUN && !piece.isEmpty()) {
-      unsentBytes += piece.size();
-      writePiece(piece)
+  public void write(ByteString data) {
+    if (state == State.STREAMING && !data.isEmpty()) {
+      unsentBytes += data.size();
+      writeData(data)
           .addListener(
               result -> {
                 if (result.isSuccess()) {
-                  wire.context().executor().execute(() -> sent(piece.size()));
+                  transport.context().executor().execute(() -> onBytesSent(data.size()));
                 } // on failure, the exchange is about to close
               });
     }
@@ -358,7 +365,7 @@ public final class HttpExchange {
 
   /// Records that bytes were sent. Runs as a separate task, so that a writer yields to other
   /// connections even if its client never applies backpressure.
-  private void sent(int bytes) {
+  private void onBytesSent(int bytes) {
     boolean wasReady = isReady();
     unsentBytes -= bytes;
     if (!wasReady && isReady()) {
@@ -368,15 +375,15 @@ public final class HttpExchange {
 
   /// Completes a streamed response.
   public void end() {
-    if (progress == Progress.BEGUN) {
+    if (state == State.STREAMING) {
       complete(LastHttpContent.EMPTY_LAST_CONTENT);
     }
   }
 
   /// Aborts the exchange, so that the client can tell that the response is incomplete.
-  public void cut() {
-    if (progress == Progress.OWED || progress == Progress.BEGUN) {
-      wire.cut();
+  public void abort() {
+    if (state == State.PENDING || state == State.STREAMING) {
+      transport.cut();
     }
   }
 
@@ -384,9 +391,9 @@ public final class HttpExchange {
   /// returned stream releases the memory. Thread-safe.
   ///
   /// @throws IOException if network memory is exhausted
-  public InputStream hold(byte[] bytes, int from, int length) throws IOException {
+  public InputStream copyToNetworkMemory(byte[] bytes, int from, int length) throws IOException {
     try {
-      ByteBuf copy = wire.context().alloc().directBuffer(length);
+      ByteBuf copy = transport.context().alloc().directBuffer(length);
       return new ByteBufInputStream(copy.writeBytes(bytes, from, length), true);
     } catch (OutOfMemoryError e) {
       throw new IOException("network memory is exhausted", e);
@@ -394,39 +401,39 @@ public final class HttpExchange {
   }
 
   /// Rejects an unacceptable request and cancels the exchange.
-  void refuse(HttpAnswer answer) {
-    switch (progress) {
-      case OWED -> {
+  void reject(SimpleHttpResponse response) {
+    switch (state) {
+      case PENDING -> {
         headers.add(new Header("connection", "close"));
-        sendNow(answer);
+        sendNow(response);
         cancel();
       }
-      case BEGUN -> wire.cut();
+      case STREAMING -> transport.cut();
       case COMPLETE, CANCELLED -> {}
     }
   }
 
   /// Returns whether the exchange is blocked on the client, which may have disconnected.
-  boolean waitsForClient() {
-    return switch (progress) {
-      case OWED -> body.isAwaited();
-      case BEGUN -> unsentBytes > 0;
+  boolean isWaitingForClient() {
+    return switch (state) {
+      case PENDING -> body.hasPendingRead();
+      case STREAMING -> unsentBytes > 0;
       case COMPLETE, CANCELLED -> true;
     };
   }
 
   /// Releases the exchange after it completes or its connection or stream closes.
-  void closed() {
-    account.end();
-    body.drop();
-    noLongerOwed();
-    if (progress == Progress.OWED || progress == Progress.BEGUN) {
+  void onClosed() {
+    account.finish();
+    body.discard();
+    untrack();
+    if (state == State.PENDING || state == State.STREAMING) {
       cancel();
     }
   }
 
   private void cancel() {
-    progress = Progress.CANCELLED;
+    state = State.CANCELLED;
     cancelAction.run();
   }
 }

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 /// number of `handshake-n` threads, which start only if a port uses TLS.
 public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private static final int MAX_LOOPS = 8;
-  private static final int CORES_WITH_ONE_LOOP = 2;
+  private static final int MAX_CORES_FOR_ONE_LOOP = 2;
 
   private final EventLoopGroup group;
   private final ExecutorService handshakeThreads;
@@ -42,7 +42,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
         new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io) {
           @Override
           protected IoEventLoop newChild(
-              Executor thread, IoHandlerFactory handlers, Object... more) {
+              Executor thread, IoHandlerFactory handlers, Object... args) {
             return new ClientEventLoop(this, thread, handlers);
           }
         };
@@ -56,8 +56,8 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   /// Returns the number of loops for a core count. Machines with up to two cores get one, leaving
   /// the other core for the `raft`, `log` and `apply` threads. Larger machines get one per two
   /// cores, up to eight.
-  public static int loopsFor(int cores) {
-    return cores <= CORES_WITH_ONE_LOOP ? 1 : Math.min(MAX_LOOPS, cores / 2);
+  public static int loopCountFor(int cores) {
+    return cores <= MAX_CORES_FOR_ONE_LOOP ? 1 : Math.min(MAX_LOOPS, cores / 2);
   }
 
   public static NettyEventLoops start(int count) {
@@ -92,7 +92,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   }
 
   /// Returns whether the loops use epoll, which some socket options require.
-  boolean areNative() {
+  boolean usesEpoll() {
     return channelType == EpollServerSocketChannel.class;
   }
 
@@ -106,7 +106,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
 
   /// Returns the server channel type for a URL.
   Class<? extends ServerChannel> channelType(ListenUrl url) {
-    return url.scheme().isSocketFile() ? EpollServerDomainSocketChannel.class : channelType;
+    return url.scheme().isUnixSocket() ? EpollServerDomainSocketChannel.class : channelType;
   }
 
   /// Shuts down the loops after their current tasks, waiting up to a few seconds. Connections must

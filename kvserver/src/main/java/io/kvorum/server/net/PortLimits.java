@@ -13,8 +13,9 @@ import java.util.Map;
 /// @param memoryBytes the memory shared by all clients (decision 38)
 /// @param maxStreamsPerConnection the maximum number of concurrent HTTP/2 streams per connection
 /// @param maxMessageBytes the maximum inbound gRPC message size
-/// @param greeting the deadline for a connection's first complete request head or SETTINGS frame
-/// @param grace how long shutdown waits for open calls to complete
+/// @param prefaceTimeout the deadline for a connection's first complete request head or SETTINGS
+///   frame
+/// @param gracePeriod how long shutdown waits for open calls to complete
 public record PortLimits(
     int maxConnections,
     long memoryBytes,
@@ -22,12 +23,12 @@ public record PortLimits(
     int maxMessageBytes,
     MemberConfig.KeepAlive keepAlive,
     boolean reusePort,
-    Duration greeting,
-    Duration grace) {
+    Duration prefaceTimeout,
+    Duration gracePeriod) {
 
   /// The maximum number of connections that have not sent valid data. Each costs about 20 KiB, and
   /// real clients send data as soon as they connect. Beyond this limit, an old one is closed.
-  static final int MAX_SILENT_CONNECTIONS = 1_024;
+  static final int MAX_PENDING_CONNECTIONS = 1_024;
 
   /// The size of the kernel's accept queue.
   static final int ACCEPT_BACKLOG = 4_096;
@@ -45,7 +46,7 @@ public record PortLimits(
   static final int RESET_WINDOW_SECONDS = 10;
 
   /// File descriptors reserved for the WAL, the database and peer connections.
-  private static final long RESERVED_FILES = 150;
+  private static final long RESERVED_FILE_DESCRIPTORS = 150;
 
   /// The heap used by an open call in Netty, gRPC and its handler, including one small message but
   /// excluding headers.
@@ -61,28 +62,29 @@ public record PortLimits(
 
   private static final int MIN_CONNECTIONS = 512;
 
-  private static final Duration GREETING = Duration.ofSeconds(10);
+  private static final Duration PREFACE_TIMEOUT = Duration.ofSeconds(10);
 
   /// Derives the limits from the configuration, the heap size and the file descriptor limit.
   ///
-  /// @throws PortFailure if the file descriptor limit leaves no room for clients
-  public static PortLimits of(MemberConfig config) throws PortFailure {
+  /// @throws ListenException if the file descriptor limit leaves no room for clients
+  public static PortLimits of(MemberConfig config) throws ListenException {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    int fitting = Math.min(connectionsWithin(openFileLimit()), connectionsIn(heapBytes));
+    int capacity =
+        Math.min(maxConnectionsForFileLimit(openFileLimit()), maxConnectionsForHeap(heapBytes));
     return new PortLimits(
-        config.listeners().maxConnections().orElse(fitting),
+        config.listeners().maxConnections().orElse(capacity),
         config.requests().clientMemoryBytes(heapBytes),
         (int) Math.min(config.requests().maxConcurrentStreams(), Integer.MAX_VALUE),
         config.requests().sizes().readBytes(),
         config.listeners().keepAlive(),
         config.listeners().reusePort(),
-        GREETING,
+        PREFACE_TIMEOUT,
         config.consensus().requestTimeout());
   }
 
-  private static int connectionsIn(long heapBytes) {
-    long fitting = (heapBytes - BASE_HEAP_BYTES) / 3 / CONNECTION_HEAP_BYTES;
-    return Math.clamp(fitting, MIN_CONNECTIONS, Integer.MAX_VALUE);
+  private static int maxConnectionsForHeap(long heapBytes) {
+    long capacity = (heapBytes - BASE_HEAP_BYTES) / 3 / CONNECTION_HEAP_BYTES;
+    return Math.clamp(capacity, MIN_CONNECTIONS, Integer.MAX_VALUE);
   }
 
   /// Estimates the heap used by an open request with these headers, which are held both raw and
@@ -96,13 +98,13 @@ public record PortLimits(
     return bytes;
   }
 
-  static int connectionsWithin(long openFileLimit) throws PortFailure {
-    if (openFileLimit <= RESERVED_FILES) {
-      throw new PortFailure(
+  static int maxConnectionsForFileLimit(long openFileLimit) throws ListenException {
+    if (openFileLimit <= RESERVED_FILE_DESCRIPTORS) {
+      throw new ListenException(
           "file descriptor limit of %d is too low, and should be set higher than %d"
-              .formatted(openFileLimit, RESERVED_FILES));
+              .formatted(openFileLimit, RESERVED_FILE_DESCRIPTORS));
     }
-    return (int) Math.min(openFileLimit - RESERVED_FILES, Integer.MAX_VALUE);
+    return (int) Math.min(openFileLimit - RESERVED_FILE_DESCRIPTORS, Integer.MAX_VALUE);
   }
 
   /// Returns the process's file descriptor limit.

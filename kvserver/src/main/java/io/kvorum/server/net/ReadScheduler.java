@@ -41,7 +41,7 @@ final class ReadScheduler {
   /// Starts scheduling a connection's reads. Must be called before its first read.
   void register(Channel channel, ConnectionAccount account) {
     Reader reader = new Reader(channel, account);
-    channel.config().setRecvByteBufAllocator(() -> new ReadSize(reader));
+    channel.config().setRecvByteBufAllocator(() -> new CappedRecvHandle(reader));
     channel.pipeline().addFirst(reader);
   }
 
@@ -89,7 +89,7 @@ final class ReadScheduler {
       // client. A first read may have been requested before the connection was suspended.
       if ((isSuspended && readBytes > 0) || account.isClosed()) {
         ReferenceCountUtil.release(message);
-        Farewell.cut(channel);
+        LingeringCloseHandler.closeNow(channel);
         return;
       }
       readBytes += ((ByteBuf) message).readableBytes();
@@ -107,8 +107,8 @@ final class ReadScheduler {
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
       if (spentNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
-        long fittingBytes = readBytes * QUANTUM_NANOS / Math.max(spentNanos, QUANTUM_NANOS / 2);
-        maxReadBytes = Math.clamp(fittingBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+        long targetBytes = readBytes * QUANTUM_NANOS / Math.max(spentNanos, QUANTUM_NANOS / 2);
+        maxReadBytes = Math.clamp(targetBytes, MIN_READ_BYTES, MAX_READ_BYTES);
       }
       readBytes = 0;
       if (!isSuspended) {
@@ -139,14 +139,14 @@ final class ReadScheduler {
   }
 
   /// Netty's adaptive buffer sizing, capped per connection and limited to one read per iteration.
-  private static final class ReadSize extends RecvByteBufAllocator.DelegatingHandle
+  private static final class CappedRecvHandle extends RecvByteBufAllocator.DelegatingHandle
       implements RecvByteBufAllocator.ExtendedHandle {
     private static final RecvByteBufAllocator ADAPTIVE =
         new AdaptiveRecvByteBufAllocator(512, 2048, MAX_READ_BYTES);
 
     private final Reader reader;
 
-    ReadSize(Reader reader) {
+    CappedRecvHandle(Reader reader) {
       super(ADAPTIVE.newHandle());
       this.reader = reader;
     }

@@ -66,7 +66,7 @@ public record RequestHead(
   }
 
   /// Returns whether the client requests a WebSocket upgrade.
-  public boolean wantsWebSocket() {
+  public boolean isWebSocketUpgrade() {
     return header("upgrade").filter("websocket"::equalsIgnoreCase).isPresent();
   }
 

@@ -10,6 +10,6 @@ import java.util.function.Supplier;
 public record UnavailableEndpoint(Supplier<String> body) implements HttpExchange.Handler {
   @Override
   public void handle(HttpExchange exchange) {
-    exchange.send(HttpAnswer.text(503, body.get()));
+    exchange.send(SimpleHttpResponse.text(503, body.get()));
   }
 }

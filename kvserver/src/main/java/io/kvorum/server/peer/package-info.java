@@ -1,5 +1,5 @@
 /// Connects the replica to the peer transport: listens on the peer URLs, dials the other members,
-/// and serves the HTTP endpoints that joining members query. Start at [PeerSide].
+/// and serves the HTTP endpoints that joining members query. Start at [PeerService].
 @NullMarked
 package io.kvorum.server.peer;
 

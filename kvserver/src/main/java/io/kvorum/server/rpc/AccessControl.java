@@ -10,11 +10,11 @@ import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.AuthState.LeasedKeys;
+import io.kvorum.replica.auth.AuthenticatedUser;
 import io.kvorum.replica.auth.RequiredAccess;
-import io.kvorum.replica.auth.Tokens;
-import io.kvorum.replica.auth.UserProof;
-import io.kvorum.replica.command.AuthRefusal;
-import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.auth.TokenProvider;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.server.admission.CallAccount;
 import java.util.List;
 import java.util.Optional;
@@ -29,21 +29,24 @@ public final class AccessControl {
   /// The budget for a read on an event loop: about 20 µs of work and no disk I/O.
   public static final ReadLimit INLINE = new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
 
-  private static final Optional<Requester> NOBODY = Optional.of(Requester.NOBODY);
+  private static final Optional<Principal> ANONYMOUS = Optional.of(Principal.ANONYMOUS);
 
   private final MvccStore store;
-  private final Tokens tokens;
-  private final boolean acceptsCertificates;
-  private final ConfirmedReads confirmed;
+  private final TokenProvider tokenProvider;
+  private final boolean clientCertAuth;
+  private final ReadIndexBarrier linearizableReads;
 
-  /// @param acceptsCertificates whether a client certificate's CN is used as the user name
+  /// @param clientCertAuth whether a client certificate's CN is used as the user name
 
   public AccessControl(
-      MvccStore store, Tokens tokens, boolean acceptsCertificates, ConfirmedReads confirmed) {
+      MvccStore store,
+      TokenProvider tokenProvider,
+      boolean clientCertAuth,
+      ReadIndexBarrier linearizableReads) {
     this.store = store;
-    this.tokens = tokens;
-    this.acceptsCertificates = acceptsCertificates;
-    this.confirmed = confirmed;
+    this.tokenProvider = tokenProvider;
+    this.clientCertAuth = clientCertAuth;
+    this.linearizableReads = linearizableReads;
   }
 
   /// Returns the auth state currently visible to readers.
@@ -52,168 +55,177 @@ public final class AccessControl {
   }
 
   /// Returns whether auth is enabled.
-  public boolean isOn() {
+  public boolean isEnabled() {
     return state().isEnabled();
   }
 
   /// Returns the store's current revision.
-  public long head() {
-    return store.head();
+  public long currentRevision() {
+    return store.currentRevision();
   }
 
   /// Returns the principal of the current call, or empty if its token is invalid.
-  Optional<Requester> requester() {
+  Optional<Principal> principal() {
     AuthState state = state();
-    return state.isEnabled() ? requester(Caller.ofCurrentCall(), state) : NOBODY;
+    return state.isEnabled() ? principal(ClientCredentials.ofCurrentCall(), state) : ANONYMOUS;
   }
 
   /// Attributes the current call to the owner of its token, if the token is valid.
   void identify(CallAccount account) {
-    Optional<String> token = Caller.ofCurrentCall().token();
+    Optional<String> token = ClientCredentials.ofCurrentCall().token();
     if (token.isPresent()) {
       account.authenticate(
           token.get(),
-          () -> tokens.owner(token.get(), state().revision()).map(Requester.User::name));
+          () -> tokenProvider.resolve(token.get(), state().revision()).map(Principal.User::name));
     }
   }
 
   /// Resolves a caller's principal against `state`. Returns empty if the token is invalid.
-  Optional<Requester> requester(Caller caller, AuthState state) {
+  Optional<Principal> principal(ClientCredentials clientCredentials, AuthState state) {
     if (!state.isEnabled()) {
-      return NOBODY;
+      return ANONYMOUS;
     }
-    Optional<Requester> known = caller.proof().flatMap(shown -> shown.userIn(state));
-    if (known.isPresent()) {
-      return known;
+    Optional<Principal> verified =
+        clientCredentials.authenticatedUser().flatMap(proof -> proof.resolve(state));
+    if (verified.isPresent()) {
+      return verified;
     }
-    if (caller.token().isPresent()) {
-      return tokens.owner(caller.token().get(), state.revision()).map(Requester.class::cast);
+    if (clientCredentials.token().isPresent()) {
+      return tokenProvider
+          .resolve(clientCredentials.token().get(), state.revision())
+          .map(Principal.class::cast);
     }
-    return caller
+    return clientCredentials
         .commonName()
-        .filter(ignored -> acceptsCertificates)
-        .<Requester>map(name -> new Requester.User(name, state.revision()))
-        .or(() -> NOBODY);
+        .filter(ignored -> clientCertAuth)
+        .<Principal>map(name -> new Principal.User(name, state.revision()))
+        .or(() -> ANONYMOUS);
   }
 
   /// Returns a context for requests made much later on behalf of the current call, such as while
-  /// its client waits for a lock. Credentials are verified only now (see [UserProof]). The context
-  /// outlives the call.
-  public Context lastingContext() {
-    return lasting(Caller.ofCurrentCall()).context().fork();
+  /// its client waits for a lock. Credentials are verified only now (see [AuthenticatedUser]). The
+  /// context outlives the call.
+  public Context longLivedContext() {
+    return longLivedCaller(ClientCredentials.ofCurrentCall()).context().fork();
   }
 
   /// Returns the caller for a long-lived call, whose credentials are verified only now.
-  Caller lasting(Caller caller) {
+  ClientCredentials longLivedCaller(ClientCredentials clientCredentials) {
     AuthState state = state();
-    return requester(caller, state).orElse(Requester.NOBODY) instanceof Requester.User user
-        ? caller.remembering(UserProof.of(user, state))
-        : caller;
+    return principal(clientCredentials, state).orElse(Principal.ANONYMOUS)
+            instanceof Principal.User user
+        ? clientCredentials.withAuthenticatedUser(AuthenticatedUser.of(user, state))
+        : clientCredentials;
   }
 
   /// Returns whether this member must apply more entries before it can resolve the caller's token.
   /// This can happen even while auth still appears disabled locally.
-  boolean mustWaitFor(Caller caller) {
-    return caller.token().isPresent()
-        && tokens.mayFollow(caller.token().get(), store.appliedIndex());
+  boolean mustWaitFor(ClientCredentials clientCredentials) {
+    return clientCredentials.token().isPresent()
+        && tokenProvider.mayBecomeValid(clientCredentials.token().get(), store.appliedIndex());
   }
 
-  boolean hasJustIssuedToken(Caller caller) {
-    return caller.token().filter(tokens::isJustIssued).isPresent();
+  boolean hasJustIssuedToken(ClientCredentials clientCredentials) {
+    return clientCredentials.token().filter(tokenProvider::isJustIssued).isPresent();
   }
 
   /// Authorizes the current call. Returns the reason for denial, or empty if access is allowed.
-  public Optional<AuthRefusal> refusal(RequiredAccess access) {
-    return refusal(Caller.ofCurrentCall(), access);
+  public Optional<AuthError> authorize(RequiredAccess access) {
+    return authorize(ClientCredentials.ofCurrentCall(), access);
   }
 
   /// Authorizes a caller. Returns the reason for denial, or empty if access is allowed.
-  Optional<AuthRefusal> refusal(Caller caller, RequiredAccess access) {
-    if (!isOn()) {
+  Optional<AuthError> authorize(ClientCredentials clientCredentials, RequiredAccess access) {
+    if (!isEnabled()) {
       return Optional.empty();
     }
-    try (ReadTxn newest = store.read()) {
-      return refusal(caller, newest, access);
+    try (ReadTxn latest = store.read()) {
+      return authorize(clientCredentials, latest, access);
     }
   }
 
-  private Optional<AuthRefusal> refusal(Caller caller, ReadTxn pinned, RequiredAccess access) {
-    return refusal(
-        caller,
+  private Optional<AuthError> authorize(
+      ClientCredentials clientCredentials, ReadTxn pinned, RequiredAccess access) {
+    return authorize(
+        clientCredentials,
         pinned.auth(AuthState::of),
         access,
-        (lease, condition) -> pinned.allAttached(lease.value(), condition));
+        (lease, condition) -> pinned.allAttachedKeysMatch(lease.value(), condition));
   }
 
-  /// Like [#refusal(RequiredAccess)], for a request that does not involve leases.
-  public Optional<AuthRefusal> refusal(AuthState state, RequiredAccess access) {
-    return refusal(Caller.ofCurrentCall(), state, access, (lease, condition) -> false);
+  /// Like [#authorize(RequiredAccess)], for a request that does not involve leases.
+  public Optional<AuthError> authorize(AuthState state, RequiredAccess access) {
+    return authorize(ClientCredentials.ofCurrentCall(), state, access, (lease, condition) -> false);
   }
 
-  /// Like [#refusal(RequiredAccess)], against an already pinned state.
-  public Optional<AuthRefusal> refusal(ReadTxn pinned, RequiredAccess access) {
-    return refusal(Caller.ofCurrentCall(), pinned, access);
+  /// Like [#authorize(RequiredAccess)], against an already pinned state.
+  public Optional<AuthError> authorize(ReadTxn pinned, RequiredAccess access) {
+    return authorize(ClientCredentials.ofCurrentCall(), pinned, access);
   }
 
-  private Optional<AuthRefusal> refusal(
-      Caller caller, AuthState state, RequiredAccess access, LeasedKeys leased) {
-    return requester(caller, state)
-        .map(requester -> state.refusal(requester, access, leased))
-        .orElse(Optional.of(AuthRefusal.INVALID_TOKEN));
+  private Optional<AuthError> authorize(
+      ClientCredentials clientCredentials,
+      AuthState state,
+      RequiredAccess access,
+      LeasedKeys leased) {
+    return principal(clientCredentials, state)
+        .map(principal -> state.authorize(principal, access, leased))
+        .orElse(Optional.of(AuthError.INVALID_TOKEN));
   }
 
-  /// Runs `then` once this member has applied all auth changes committed before this call. Data
+  /// Runs `action` once this member has applied all auth changes committed before this call. Data
   /// obtained from another member must not be authorized against stale permissions.
-  public void whenCurrent(Runnable then, Consumer<Status> failure) {
-    confirmed.whenConfirmed(then, failure);
+  public void whenCurrent(Runnable action, Consumer<Status> failure) {
+    linearizableReads.runLinearizable(action, failure);
   }
 
   /// Authorizes the current call for the keys attached to leases, then continues on `loop` in the
-  /// call's context. If there are more than a few keys, the check runs on `threads`.
+  /// call's context. If there are more than a few keys, the check runs on `executor`.
   public void authorizeLeases(
       RequiredAccess.Leases access,
-      Executor threads,
+      Executor executor,
       Executor loop,
-      Runnable allowed,
-      Consumer<Status> refused) {
-    Consumer<Optional<AuthRefusal>> proceed =
-        refusal ->
-            refusal.ifPresentOrElse(why -> refused.accept(GrpcErrors.statusOf(why)), allowed);
-    Optional<AuthRefusal> refusal = Optional.empty();
-    if (isOn()) {
-      try (ReadTxn newest = store.read()) {
-        newest.limitTo(INLINE);
-        refusal = refusal(newest, access);
-      } catch (ReadLimit.Exceeded e) {
-        authorizeOn(threads, access, Context.current().fixedContextExecutor(loop), proceed);
+      Runnable onAllowed,
+      Consumer<Status> onDenied) {
+    Consumer<Optional<AuthError>> proceed =
+        rejection ->
+            rejection.ifPresentOrElse(
+                reason -> onDenied.accept(GrpcErrors.statusOf(reason)), onAllowed);
+    Optional<AuthError> rejection = Optional.empty();
+    if (isEnabled()) {
+      try (ReadTxn latest = store.read()) {
+        latest.limitTo(INLINE);
+        rejection = authorize(latest, access);
+      } catch (ReadLimit.ExceededException e) {
+        authorizeOn(executor, access, Context.current().fixedContextExecutor(loop), proceed);
         return;
       }
     }
-    proceed.accept(refusal);
+    proceed.accept(rejection);
   }
 
   private void authorizeOn(
-      Executor threads,
+      Executor executor,
       RequiredAccess access,
       Executor loop,
-      Consumer<Optional<AuthRefusal>> proceed) {
-    threads.execute(
+      Consumer<Optional<AuthError>> proceed) {
+    executor.execute(
         () -> {
-          if (!CallAccount.current().hasEnded()) {
-            Optional<AuthRefusal> refusal = refusal(access);
-            loop.execute(() -> proceed.accept(refusal));
+          if (!CallAccount.current().isFinished()) {
+            Optional<AuthError> rejection = authorize(access);
+            loop.execute(() -> proceed.accept(rejection));
           }
         });
   }
 
   /// Returns whether the ranges currently contain only a few keys in total, all of them in memory.
   /// Cheap enough for an event loop, and reveals nothing to the client.
-  public boolean areShort(List<KeyRange> ranges) {
-    try (ReadTxn newest = store.read()) {
-      newest.limitTo(INLINE);
-      ranges.forEach(range -> newest.range(RangeQuery.all(range), 0));
+  public boolean canReadInline(List<KeyRange> ranges) {
+    try (ReadTxn latest = store.read()) {
+      latest.limitTo(INLINE);
+      ranges.forEach(range -> latest.range(RangeQuery.all(range), 0));
       return true;
-    } catch (ReadLimit.Exceeded e) {
+    } catch (ReadLimit.ExceededException e) {
       return false;
     }
   }
@@ -227,23 +239,24 @@ public final class AccessControl {
     if (!pinned.auth(AuthState::of).isEnabled()) {
       return pinned;
     }
-    Optional<AuthRefusal> refusal;
+    Optional<AuthError> rejection;
     try {
-      refusal = refusal(Caller.ofCurrentCall(), pinned, RequiredAccess.ofRead(request));
+      rejection =
+          authorize(ClientCredentials.ofCurrentCall(), pinned, RequiredAccess.ofRead(request));
     } catch (RuntimeException e) {
       pinned.close();
       throw e;
     }
-    if (refusal.isPresent()) {
+    if (rejection.isPresent()) {
       pinned.close();
-      throw GrpcErrors.statusOf(refusal.get()).asRuntimeException();
+      throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
     }
     return pinned;
   }
 
   /// Pins the latest store state for a read that is authorized separately, either by the applier or
-  /// with [#refusal(ReadTxn, RequiredAccess)].
-  public ReadTxn pinForAnswer() {
+  /// with [#authorize(ReadTxn, RequiredAccess)].
+  public ReadTxn pinUnchecked() {
     return store.read();
   }
 }

@@ -1,11 +1,11 @@
 package io.kvorum.server.rpc;
 
 import io.grpc.Status;
-import io.kvorum.mvcc.RevisionRefused;
-import io.kvorum.replica.command.AuthRefusal;
-import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.kv.RequestChecks.Flaw;
+import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.read.ReadFailure;
@@ -21,29 +21,31 @@ public final class GrpcErrors {
   static final Status NO_SPACE =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: mvcc: database space exceeded");
   static final Status NO_LEADER = Status.UNAVAILABLE.withDescription("etcdserver: no leader");
-  public static final Status NOT_LEADER = refused("etcdserver: not leader");
-  public static final Status BAD_LEADER_TRANSFEREE = refused("etcdserver: bad leader transferee");
+  public static final Status NOT_LEADER = failedPrecondition("etcdserver: not leader");
+  public static final Status BAD_LEADER_TRANSFEREE =
+      failedPrecondition("etcdserver: bad leader transferee");
   public static final Status TRANSFER_TIMED_OUT =
       Status.UNKNOWN.withDescription(
           "etcdserver: request timed out, leader transfer took too long");
   public static final Status WRONG_DOWNGRADE_FORMAT =
-      invalid("etcdserver: wrong downgrade target version format");
+      invalidArgument("etcdserver: wrong downgrade target version format");
   public static final Status INVALID_DOWNGRADE_TARGET =
-      invalid("etcdserver: invalid downgrade target version");
+      invalidArgument("etcdserver: invalid downgrade target version");
   public static final Status NO_CLUSTER_VERSION =
-      refused("etcdserver: cluster version not found during downgrade");
+      failedPrecondition("etcdserver: cluster version not found during downgrade");
 
   /// Rejects a cluster downgrade, which etcd would start.
-  public static final Status NO_DOWNGRADE =
-      refused(
+  public static final Status DOWNGRADE_UNSUPPORTED =
+      failedPrecondition(
           "kvorum: a cluster cannot be downgraded; start a new one with the older version, and copy"
               + " the keys to it with 'kvorum ctl make-mirror'");
 
   public static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
-  static final Status NOT_FOR_LEARNERS = refused("etcdserver: rpc not supported for learner");
+  static final Status NOT_SUPPORTED_FOR_LEARNER =
+      failedPrecondition("etcdserver: rpc not supported for learner");
   static final Status INVALID_CLIENT_API_VERSION =
-      invalid("etcdserver: invalid client api version");
+      invalidArgument("etcdserver: invalid client api version");
   public static final Status COMPACTED =
       Status.OUT_OF_RANGE.withDescription("etcdserver: mvcc: required revision has been compacted");
   static final Status FUTURE_REVISION =
@@ -51,11 +53,11 @@ public final class GrpcErrors {
           "etcdserver: mvcc: required revision is a future revision");
 
   private static final Status TOO_MANY_OPERATIONS =
-      invalid("etcdserver: too many operations in txn request");
-  private static final Status KEY_NOT_FOUND = invalid("etcdserver: key not found");
+      invalidArgument("etcdserver: too many operations in txn request");
+  private static final Status KEY_NOT_FOUND = invalidArgument("etcdserver: key not found");
   public static final Status TOO_MANY_REQUESTS =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
-  static final Status REQUEST_TOO_LARGE = invalid("etcdserver: request is too large");
+  static final Status REQUEST_TOO_LARGE = invalidArgument("etcdserver: request is too large");
   static final Status CONNECTION_CLOSED =
       Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
   static final Status REQUEST_INCOMPLETE =
@@ -66,7 +68,7 @@ public final class GrpcErrors {
   public static final Status TOO_MANY_SNAPSHOTS =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many concurrent snapshots; try again later");
-  public static final Status SNAPSHOT_NOT_READ =
+  public static final Status SNAPSHOT_STALLED =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: the client stopped reading the snapshot for a minute");
   private static final Status LEADER_CHANGED =
@@ -81,29 +83,31 @@ public final class GrpcErrors {
   public static final Status LOCK_EXPIRED =
       Status.UNKNOWN.withDescription("mutex: session is expired");
 
-  public static final Status NOT_ELECTED = Status.UNKNOWN.withDescription("election: not leader");
-  public static final Status NOBODY_ELECTED = Status.UNKNOWN.withDescription("election: no leader");
+  public static final Status ELECTION_NOT_LEADER =
+      Status.UNKNOWN.withDescription("election: not leader");
+  public static final Status ELECTION_NO_LEADER =
+      Status.UNKNOWN.withDescription("election: no leader");
   public static final Status LEADER_MISSING =
       Status.UNKNOWN.withDescription("\"leader\" field must be provided");
 
   private GrpcErrors() {}
 
   /// Returns the status for a watch response that exceeds the maximum gRPC message size.
-  public static Status responseTooLarge(long bytes) {
+  public static Status watchResponseTooLarge(long bytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "grpc: trying to send message larger than max (%d vs. %d)"
             .formatted(bytes, Integer.MAX_VALUE));
   }
 
-  public static Status statusOf(Flaw flaw) {
-    return switch (flaw) {
-      case EMPTY_KEY -> invalid("etcdserver: key is not provided");
-      case VALUE_PROVIDED -> invalid("etcdserver: value is provided");
-      case LEASE_PROVIDED -> invalid("etcdserver: lease is provided");
+  public static Status statusOf(ValidationError validationError) {
+    return switch (validationError) {
+      case EMPTY_KEY -> invalidArgument("etcdserver: key is not provided");
+      case VALUE_PROVIDED -> invalidArgument("etcdserver: value is provided");
+      case LEASE_PROVIDED -> invalidArgument("etcdserver: lease is provided");
       case NO_OPERATION -> KEY_NOT_FOUND;
       case TOO_MANY_OPERATIONS -> TOO_MANY_OPERATIONS;
-      case DUPLICATE_KEY -> invalid("etcdserver: duplicate key given in txn request");
-      case INVALID_SORT_OPTION -> invalid("etcdserver: invalid sort option");
+      case DUPLICATE_KEY -> invalidArgument("etcdserver: duplicate key given in txn request");
+      case INVALID_SORT_OPTION -> invalidArgument("etcdserver: invalid sort option");
       case STREAM_WITH_SORT_ORDER ->
           Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
       case STREAM_WITH_REVISION_FILTER ->
@@ -136,35 +140,36 @@ public final class GrpcErrors {
   /// the client to reauthenticate. It keeps the message but uses the code `UNAVAILABLE`, which
   /// makes etcd clients fetch a new token and resume.
   public static Optional<Status> reauthenticationStatus(Status failure) {
-    return Stream.of(AuthRefusal.USER_EMPTY, AuthRefusal.INVALID_TOKEN, AuthRefusal.OLD_REVISION)
-        .map(refusal -> statusOf(refusal).getDescription())
+    return Stream.of(AuthError.USER_EMPTY, AuthError.INVALID_TOKEN, AuthError.OLD_REVISION)
+        .map(rejection -> statusOf(rejection).getDescription())
         .filter(message -> Objects.equals(message, failure.getDescription()))
         .findFirst()
         .map(Status.UNAVAILABLE::withDescription);
   }
 
-  public static Status statusOf(AuthRefusal refusal) {
-    return switch (refusal) {
-      case USER_EMPTY -> invalid("etcdserver: user name is empty");
+  public static Status statusOf(AuthError rejection) {
+    return switch (rejection) {
+      case USER_EMPTY -> invalidArgument("etcdserver: user name is empty");
       case INVALID_TOKEN ->
           Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token");
-      case OLD_REVISION -> invalid("etcdserver: revision of auth store is old");
+      case OLD_REVISION -> invalidArgument("etcdserver: revision of auth store is old");
       case PERMISSION_DENIED ->
           Status.PERMISSION_DENIED.withDescription("etcdserver: permission denied");
-      case USER_NOT_FOUND -> refused("etcdserver: user name not found");
-      case USER_EXISTS -> refused("etcdserver: user name already exists");
-      case ROLE_EMPTY -> invalid("etcdserver: role name is empty");
-      case ROLE_NOT_FOUND -> refused("etcdserver: role name not found");
-      case ROLE_EXISTS -> refused("etcdserver: role name already exists");
-      case ROLE_NOT_GRANTED -> refused("etcdserver: role is not granted to the user");
-      case PERMISSION_NOT_GIVEN -> invalid("etcdserver: permission not given");
-      case PERMISSION_NOT_GRANTED -> refused("etcdserver: permission is not granted to the role");
-      case INVALID_MANAGEMENT -> invalid("etcdserver: invalid auth management");
-      case ROOT_USER_MISSING -> refused("etcdserver: root user does not exist");
-      case ROOT_ROLE_MISSING -> refused("etcdserver: root user does not have root role");
-      case NOT_ENABLED -> refused("etcdserver: authentication is not enabled");
-      case LOGIN_FAILED ->
-          invalid("etcdserver: authentication failed, invalid user ID or password");
+      case USER_NOT_FOUND -> failedPrecondition("etcdserver: user name not found");
+      case USER_EXISTS -> failedPrecondition("etcdserver: user name already exists");
+      case ROLE_EMPTY -> invalidArgument("etcdserver: role name is empty");
+      case ROLE_NOT_FOUND -> failedPrecondition("etcdserver: role name not found");
+      case ROLE_EXISTS -> failedPrecondition("etcdserver: role name already exists");
+      case ROLE_NOT_GRANTED -> failedPrecondition("etcdserver: role is not granted to the user");
+      case PERMISSION_NOT_GIVEN -> invalidArgument("etcdserver: permission not given");
+      case PERMISSION_NOT_GRANTED ->
+          failedPrecondition("etcdserver: permission is not granted to the role");
+      case INVALID_MANAGEMENT -> invalidArgument("etcdserver: invalid auth management");
+      case ROOT_USER_MISSING -> failedPrecondition("etcdserver: root user does not exist");
+      case ROOT_ROLE_MISSING -> failedPrecondition("etcdserver: root user does not have root role");
+      case NOT_ENABLED -> failedPrecondition("etcdserver: authentication is not enabled");
+      case AUTH_FAILED ->
+          invalidArgument("etcdserver: authentication failed, invalid user ID or password");
       case NO_PASSWORD -> // etcd has no code for this error either
           Status.UNKNOWN.withDescription(
               "auth: authentication failed, password was given for no password user");
@@ -172,16 +177,18 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a rejected membership change.
-  public static Status statusOf(MembershipRefusal refusal) {
-    return switch (refusal) {
-      case BAD_URLS -> invalid("etcdserver: given member URLs are invalid");
-      case MEMBER_EXISTS -> refused("etcdserver: member ID already exist");
+  public static Status statusOf(MembershipError rejection) {
+    return switch (rejection) {
+      case BAD_URLS -> invalidArgument("etcdserver: given member URLs are invalid");
+      case MEMBER_EXISTS -> failedPrecondition("etcdserver: member ID already exist");
       case MEMBER_NOT_FOUND -> Status.NOT_FOUND.withDescription("etcdserver: member not found");
-      case PEER_URL_EXISTS -> refused("etcdserver: Peer URLs already exists");
-      case TOO_MANY_LEARNERS -> refused("etcdserver: too many learner members in cluster");
-      case NOT_A_LEARNER -> refused("etcdserver: can only promote a learner member");
+      case PEER_URL_EXISTS -> failedPrecondition("etcdserver: Peer URLs already exists");
+      case TOO_MANY_LEARNERS ->
+          failedPrecondition("etcdserver: too many learner members in cluster");
+      case NOT_A_LEARNER -> failedPrecondition("etcdserver: can only promote a learner member");
       case LEARNER_NOT_READY ->
-          refused("etcdserver: can only promote a learner member which is in sync with leader");
+          failedPrecondition(
+              "etcdserver: can only promote a learner member which is in sync with leader");
       case NOT_ENOUGH_STARTED -> // UNKNOWN, as in etcd
           Status.UNKNOWN.withDescription(
               "etcdserver: re-configuration failed due to not enough started members");
@@ -191,9 +198,9 @@ public final class GrpcErrors {
 
   /// Formats a status the way grpc-go does, for watch responses, which can only carry it as a
   /// string.
-  public static String inGo(Status status) {
+  public static String toGoErrorString(Status status) {
     return "rpc error: code = %s desc = %s"
-        .formatted(CallCounting.goName(status.getCode()), status.getDescription());
+        .formatted(MetricsInterceptor.goName(status.getCode()), status.getDescription());
   }
 
   /// Returns the status for a failed proposal. If there was no leader for the entire request
@@ -203,15 +210,15 @@ public final class GrpcErrors {
       case ProposalFailure.NoLeader noLeader ->
           Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
       case ProposalFailure.TooManyRequests requests -> TOO_MANY_REQUESTS;
-      case ProposalFailure.ChangeRefused(var refusal) -> statusOf(refusal);
-      case ProposalFailure.MembersOutdated outdated ->
-          refused("kvorum: not possible until every member has been upgraded");
+      case ProposalFailure.ChangeRejected(var rejection) -> statusOf(rejection);
+      case ProposalFailure.UpgradeRequired outdated ->
+          failedPrecondition("kvorum: not possible until every member has been upgraded");
       case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
-      case ProposalFailure.StoppedBefore stoppedBefore -> STOPPED;
-      case ProposalFailure.StoppedAfter stoppedAfter -> STOPPED;
-      case ProposalFailure.Overtaken overtaken -> TIMED_OUT;
-      case ProposalFailure.TimedOut(var suspicion) ->
-          switch (suspicion) {
+      case ProposalFailure.StoppedBeforePropose stoppedBefore -> STOPPED;
+      case ProposalFailure.StoppedAfterPropose stoppedAfterPropose -> STOPPED;
+      case ProposalFailure.SupersededBySnapshot overtaken -> TIMED_OUT;
+      case ProposalFailure.TimedOut(var timeoutCause) ->
+          switch (timeoutCause) {
             case NONE -> TIMED_OUT;
             case LEADER_FAILURE -> timedOut("possibly due to previous leader failure");
             case CONNECTION_LOST -> timedOut("possibly due to connection lost");
@@ -241,7 +248,7 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a read at a compacted or future revision.
-  public static Status statusOf(RevisionRefused refused) {
+  public static Status statusOf(RevisionOutOfRangeException refused) {
     return switch (refused.kind()) {
       case COMPACTED -> COMPACTED;
       case FUTURE -> FUTURE_REVISION;
@@ -249,32 +256,32 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a backup that could not be created or sent.
-  public static Status noSnapshot(IOException cause) {
+  public static Status snapshotFailed(IOException cause) {
     return Status.INTERNAL.withDescription("kvorum: no snapshot: " + cause.getMessage());
   }
 
   /// Returns the status for a response that needs more memory than the entire read budget. etcd has
   /// no such limit.
-  public static Status beyondBudget(long answerBytes, long budgetBytes) {
+  public static Status exceedsReadBudget(long responseBytes, long budgetBytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "kvorum: answer of %d bytes exceeds the read budget of %d bytes; use limit or RangeStream"
-            .formatted(answerBytes, budgetBytes));
+            .formatted(responseBytes, budgetBytes));
   }
 
   /// Returns the status for a range or transaction response that exceeds the maximum gRPC message
   /// size.
-  public static Status answerTooLarge(long answerBytes) {
+  public static Status readResponseTooLarge(long responseBytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "trying to send message larger than max (%d vs. %d)"
-            .formatted(answerBytes, Integer.MAX_VALUE));
+            .formatted(responseBytes, Integer.MAX_VALUE));
   }
 
-  private static Status invalid(String text) {
-    return Status.INVALID_ARGUMENT.withDescription(text);
+  private static Status invalidArgument(String message) {
+    return Status.INVALID_ARGUMENT.withDescription(message);
   }
 
-  private static Status refused(String text) {
-    return Status.FAILED_PRECONDITION.withDescription(text);
+  private static Status failedPrecondition(String message) {
+    return Status.FAILED_PRECONDITION.withDescription(message);
   }
 
   private static Status timedOut(String cause) {

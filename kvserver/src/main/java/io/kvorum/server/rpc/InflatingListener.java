@@ -17,22 +17,22 @@ import java.util.function.Supplier;
 ///
 /// Confined to the call's event loop.
 final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Decoded<Q>> {
-  private final Executor threads;
+  private final Executor executor;
   private final EventLoops loops;
-  private final Queue<Runnable> waiting = new ArrayDeque<>(0);
+  private final Queue<Runnable> pending = new ArrayDeque<>(0);
   private boolean isInflating;
-  private boolean hasEnded;
+  private boolean isClosed;
 
-  InflatingListener(ServerCall.Listener<Decoded<Q>> next, Executor threads, EventLoops loops) {
+  InflatingListener(ServerCall.Listener<Decoded<Q>> next, Executor executor, EventLoops loops) {
     super(next);
-    this.threads = threads;
+    this.executor = executor;
     this.loops = loops;
   }
 
   @Override
   public void onMessage(Decoded<Q> message) {
-    if (isInflating || !waiting.isEmpty()) {
-      waiting.add(() -> accept(message));
+    if (isInflating || !pending.isEmpty()) {
+      pending.add(() -> accept(message));
     } else {
       accept(message);
     }
@@ -40,8 +40,8 @@ final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Deco
 
   @Override
   public void onHalfClose() {
-    if (isInflating || !waiting.isEmpty()) {
-      waiting.add(super::onHalfClose);
+    if (isInflating || !pending.isEmpty()) {
+      pending.add(super::onHalfClose);
     } else {
       super.onHalfClose();
     }
@@ -58,9 +58,9 @@ final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Deco
   private void inflate(Supplier<Decoded<Q>> inflate) {
     isInflating = true;
     Executor loop = Context.current().fixedContextExecutor(loops.current());
-    threads.execute(
+    executor.execute(
         () -> {
-          if (!CallAccount.current().hasEnded()) {
+          if (!CallAccount.current().isFinished()) {
             Decoded<Q> message = inflate.get();
             loop.execute(() -> deliver(message));
           }
@@ -70,31 +70,31 @@ final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Deco
   /// The handler may request another message, which gRPC delivers reentrantly. An event therefore
   /// stays in the queue while it is handled, so that the new one is queued behind it.
   private void deliver(Decoded<Q> message) {
-    if (hasEnded) {
+    if (isClosed) {
       return;
     }
     super.onMessage(message);
     isInflating = false;
-    while (!isInflating && !waiting.isEmpty()) {
-      waiting.element().run();
-      waiting.poll();
+    while (!isInflating && !pending.isEmpty()) {
+      pending.element().run();
+      pending.poll();
     }
   }
 
   @Override
   public void onCancel() {
-    end();
+    close();
     super.onCancel();
   }
 
   @Override
   public void onComplete() {
-    end();
+    close();
     super.onComplete();
   }
 
-  private void end() {
-    hasEnded = true;
-    waiting.clear();
+  private void close() {
+    isClosed = true;
+    pending.clear();
   }
 }

@@ -15,10 +15,10 @@ import java.util.function.BooleanSupplier;
 /// election observers). After three consecutive election timeouts without a leader, it closes them
 /// with `no leader` so that clients fail over to another member (spec/api.md §8 case 68).
 ///
-/// Each stream is confined to its event loop. A single timer calls [#electionTimeoutElapsed].
+/// Each stream is confined to its event loop. A single timer calls [#onElectionTimeout].
 public final class LeaderRequiredStreams {
   /// Same as etcd.
-  private static final int TIMEOUTS_WITHOUT_LEADER = 3;
+  private static final int MAX_TIMEOUTS_WITHOUT_LEADER = 3;
 
   private final BooleanSupplier leaderKnown;
   private final EventLoops loops;
@@ -32,8 +32,8 @@ public final class LeaderRequiredStreams {
 
   <Q, A> ServerCall.Listener<Q> start(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
-    RevocableCall<Q, A> revocable =
-        new RevocableCall<>(call, call.getMethodDescriptor(), Optional::empty);
+    AbortableCall<Q, A> revocable =
+        new AbortableCall<>(call, call.getMethodDescriptor(), Optional::empty);
     OpenStream<Q, A> stream =
         new OpenStream<>(revocable, handler.startCall(revocable, headers), loops.current());
     open.add(stream);
@@ -41,10 +41,10 @@ public final class LeaderRequiredStreams {
   }
 
   /// Must be called once per election timeout, from a single thread.
-  public void electionTimeoutElapsed() {
+  public void onElectionTimeout() {
     timeoutsWithoutLeader = leaderKnown.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
-    if (timeoutsWithoutLeader >= TIMEOUTS_WITHOUT_LEADER) {
-      open.forEach(stream -> stream.loop.execute(stream::leaderLost));
+    if (timeoutsWithoutLeader >= MAX_TIMEOUTS_WITHOUT_LEADER) {
+      open.forEach(stream -> stream.loop.execute(stream::onLeaderLost));
     }
   }
 
@@ -53,39 +53,39 @@ public final class LeaderRequiredStreams {
   }
 
   private final class OpenStream<Q, A> extends SimpleForwardingServerCallListener<Q> {
-    private final RevocableCall<Q, A> call;
+    private final AbortableCall<Q, A> call;
     private final Executor loop;
 
-    OpenStream(RevocableCall<Q, A> call, ServerCall.Listener<Q> handler, Executor loop) {
+    OpenStream(AbortableCall<Q, A> call, ServerCall.Listener<Q> handler, Executor loop) {
       super(handler);
       this.call = call;
       this.loop = loop;
     }
 
-    void leaderLost() {
+    void onLeaderLost() {
       if (open.remove(this)) {
-        call.revoke(GrpcErrors.NO_LEADER);
+        call.abort(GrpcErrors.NO_LEADER);
         super.onCancel();
       }
     }
 
     @Override
     public void onMessage(Q message) {
-      if (!call.isRevoked()) {
+      if (!call.isAborted()) {
         super.onMessage(message);
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!call.isRevoked()) {
+      if (!call.isAborted()) {
         super.onHalfClose();
       }
     }
 
     @Override
     public void onReady() {
-      if (!call.isRevoked()) {
+      if (!call.isAborted()) {
         super.onReady();
       }
     }

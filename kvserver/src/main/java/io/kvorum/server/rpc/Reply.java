@@ -16,33 +16,33 @@ import java.util.function.Consumer;
 /// that runs its read.
 public final class Reply<A> {
   /// Whether the call has closed, or the listener waiting for it to close.
-  private sealed interface End {
-    record NotYet() implements End {}
+  private sealed interface CloseState {
+    record Open() implements CloseState {}
 
-    record Awaited(Runnable action) implements End {}
+    record Listening(Runnable action) implements CloseState {}
 
-    record Reached() implements End {}
+    record Closed() implements CloseState {}
   }
 
   /// Whether the request is known to have taken effect.
   private enum Effect {
-    OPEN,
-    DONE
+    UNKNOWN,
+    APPLIED
   }
 
-  private static final End NOT_YET = new End.NotYet();
-  private static final End REACHED = new End.Reached();
+  private static final CloseState STATE_OPEN = new CloseState.Open();
+  private static final CloseState STATE_CLOSED = new CloseState.Closed();
 
   private final ServerCallStreamObserver<A> call;
   private final Optional<Context.CancellableContext> resettable;
   private final Optional<CallStream> body;
-  private Effect effect = Effect.OPEN;
-  private final AtomicReference<End> end = new AtomicReference<>(NOT_YET);
+  private Effect effect = Effect.UNKNOWN;
+  private final AtomicReference<CloseState> closeState = new AtomicReference<>(STATE_OPEN);
 
   private Reply(ServerCallStreamObserver<A> call) {
     this.call = call;
-    this.resettable = CallResets.ofCurrentCall();
-    this.body = CallResets.streamOfCurrentCall();
+    this.resettable = StreamResetTracer.currentContext();
+    this.body = StreamResetTracer.currentStream();
   }
 
   /// Creates the reply for a call. Must be called before the handler returns, because gRPC does not
@@ -50,25 +50,25 @@ public final class Reply<A> {
   public static <A> Reply<A> to(StreamObserver<A> observer) {
     Invariant.check(observer instanceof ServerCallStreamObserver<A>, "a server call is expected");
     Reply<A> reply = new Reply<>((ServerCallStreamObserver<A>) observer);
-    reply.call.setOnCancelHandler(reply::ended);
-    reply.call.setOnCloseHandler(reply::ended);
+    reply.call.setOnCancelHandler(reply::handleClose);
+    reply.call.setOnCloseHandler(reply::handleClose);
     return reply;
   }
 
-  public void send(A answer) {
+  public void send(A response) {
     if (!call.isCancelled()) {
-      call.onNext(answer);
+      call.onNext(response);
       call.onCompleted();
     }
   }
 
   /// Streams a response as it is built, subject to flow control.
   ///
-  /// @param announcement an empty placeholder that gives gRPC the length of the response
+  /// @param placeholder an empty placeholder that gives gRPC the length of the response
   /// @param bytes writes the response directly to the HTTP/2 stream; may throw if the call closes
-  public void sendWhileMade(A announcement, Consumer<CallStream> bytes) {
+  public void sendStreamed(A placeholder, Consumer<CallStream> bytes) {
     if (!call.isCancelled()) {
-      call.onNext(announcement);
+      call.onNext(placeholder);
       bytes.accept(body.orElseThrow());
       call.onCompleted();
     }
@@ -76,17 +76,18 @@ public final class Reply<A> {
 
   public void fail(Status status) {
     if (!call.isCancelled()) {
-      call.onError((effect == Effect.DONE ? withEffect(status) : status).asRuntimeException());
+      call.onError(
+          (effect == Effect.APPLIED ? failedAfterApply(status) : status).asRuntimeException());
     }
   }
 
   /// Marks the request as applied. Any later error says so, and uses a status code that clients
   /// cannot mistake for a rejection.
-  public void tookEffect() {
-    effect = Effect.DONE;
+  public void markApplied() {
+    effect = Effect.APPLIED;
   }
 
-  private static Status withEffect(Status status) {
+  private static Status failedAfterApply(Status status) {
     return Status.UNAVAILABLE.withDescription(
         "kvorum: the request took effect, but its response failed: " + status.getDescription());
   }
@@ -97,24 +98,25 @@ public final class Reply<A> {
 
   /// Runs `action` when the call completes or is canceled, or immediately if it already has. At
   /// most one action can be registered.
-  public void whenEnded(Runnable action) {
-    if (!end.compareAndSet(NOT_YET, new End.Awaited(action))) {
-      Invariant.check(end.get() instanceof End.Reached, "a close listener is already set");
+  public void onClose(Runnable action) {
+    if (!closeState.compareAndSet(STATE_OPEN, new CloseState.Listening(action))) {
+      Invariant.check(
+          closeState.get() instanceof CloseState.Closed, "a close listener is already set");
       action.run();
     }
   }
 
-  private void ended() {
-    if (end.getAndSet(REACHED) instanceof End.Awaited(var action)) {
+  private void handleClose() {
+    if (closeState.getAndSet(STATE_CLOSED) instanceof CloseState.Listening(var action)) {
       action.run();
     }
   }
 
   /// Resets the call's HTTP/2 stream, even if the response is blocked by flow control.
   public void reset() {
-    resettable.ifPresent(CallResets::reset);
+    resettable.ifPresent(StreamResetTracer::reset);
     if (body.isPresent()) { // gRPC would retain the response while the socket is unwritable
-      body.get().after(Duration.ZERO, body.get()::reset);
+      body.get().schedule(Duration.ZERO, body.get()::reset);
     }
   }
 }

@@ -11,8 +11,8 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.kvorum.replica.kv.RequestChecks;
-import io.kvorum.replica.kv.RequestChecks.Flaw;
+import io.kvorum.replica.kv.RequestValidator;
+import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.rpc.RequestMarshaller.Decoded;
 import java.io.ByteArrayInputStream;
@@ -24,26 +24,26 @@ import java.util.function.Supplier;
 /// Decodes requests and enforces size and nesting limits. Error messages match grpc-go's.
 ///
 /// A message is copied out of the transport's buffers once. Its keys and values alias that copy,
-/// and unknown fields are discarded. Both the copy and the decoded objects ([DecodedSize]) are
-/// charged to the call before they are allocated.
+/// and unknown fields are discarded. Both the copy and the decoded objects ([HeapSizeEstimator])
+/// are charged to the call before they are allocated.
 final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Message>> {
   /// The protobuf nesting depth of the deepest valid transaction: two levels per transaction
   /// (itself and the enclosing operation), plus two for the innermost operations. The parser is
   /// recursive and rejects anything deeper.
-  static final int MAX_MESSAGE_LEVELS = 2 * RequestChecks.MAX_TXN_LEVELS + 2;
+  static final int MAX_MESSAGE_DEPTH = 2 * RequestValidator.MAX_TXN_DEPTH + 2;
 
   /// Messages up to this size are always accepted on an admitted call. Otherwise a client that
   /// exceeds its share would also lose its keep-alives and watches.
-  private static final int SMALL_BYTES = 1 << 10;
+  private static final int SMALL_MESSAGE_BYTES = 1 << 10;
 
   private static final int ALLOWANCE_BYTES = 384;
 
-  private final DecodedSize size;
+  private final HeapSizeEstimator size;
   private final Parser<? extends Message> parser;
   private final int maxBytes;
 
   RequestMarshaller(Message prototype, int maxBytes) {
-    this.size = new DecodedSize(prototype.getDescriptorForType(), MAX_MESSAGE_LEVELS);
+    this.size = new HeapSizeEstimator(prototype.getDescriptorForType(), MAX_MESSAGE_DEPTH);
     this.parser = DiscardUnknownFieldsParser.wrap(prototype.getParserForType());
     this.maxBytes = maxBytes;
   }
@@ -52,15 +52,15 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   public Decoded<Message> parse(InputStream stream) {
     CallAccount account = CallAccount.current();
     if (stream instanceof KnownLength) {
-      return orFailure(() -> read(stream, account));
+      return tryDecode(() -> read(stream, account));
     }
-    return orFailure(() -> deferred(readAll(stream, account), account));
+    return tryDecode(() -> deferred(readAll(stream, account), account));
   }
 
   private Decoded<Message> deferred(ByteString compressed, CallAccount account) {
     return new Decoded.Compressed<>(
         () ->
-            orFailure(
+            tryDecode(
                 () -> {
                   try (InputStream inflating = new BoundedGzipInputStream(compressed.newInput())) {
                     ByteString bytes = readAll(inflating, account);
@@ -74,7 +74,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// @param chargedBytes the amount already charged for `bytes`
   private Decoded<Message> decode(ByteString bytes, long chargedBytes, CallAccount account)
       throws IOException, StatusException {
-    long objectBytes = size.of(bytes);
+    long objectBytes = size.estimate(bytes);
     if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
       throw GrpcErrors.REQUEST_TOO_LARGE.asException();
     }
@@ -87,19 +87,19 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     return Math.max(0, bytes - ALLOWANCE_BYTES);
   }
 
-  private interface Step {
+  private interface DecodeTask {
     Decoded<Message> run() throws IOException, StatusException;
   }
 
-  private static Decoded<Message> orFailure(Step step) {
+  private static Decoded<Message> tryDecode(DecodeTask decodeTask) {
     try {
-      return step.run();
+      return decodeTask.run();
     } catch (StatusException e) {
-      return new Decoded.Unreadable<>(e.getStatus());
+      return new Decoded.Invalid<>(e.getStatus());
     } catch (InvalidProtocolBufferException e) {
-      return new Decoded.Unreadable<>(unreadable(e));
+      return new Decoded.Invalid<>(parseErrorStatus(e));
     } catch (IOException e) {
-      return new Decoded.Unreadable<>(
+      return new Decoded.Invalid<>(
           Status.INTERNAL.withDescription("grpc: request could not be read").withCause(e));
     }
   }
@@ -126,7 +126,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
       if (length > maxBytes) {
         throw tooLarge(length).asException();
       }
-      int capacity = (int) Math.min(Math.max(2L * length, SMALL_BYTES), maxBytes + 1L);
+      int capacity = (int) Math.min(Math.max(2L * length, SMALL_MESSAGE_BYTES), maxBytes + 1L);
       charge(account, capacity - length);
       bytes = Arrays.copyOf(bytes, capacity);
       length += stream.readNBytes(bytes, length, capacity - length);
@@ -136,7 +136,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   }
 
   private static void charge(CallAccount account, long bytes) throws StatusException {
-    if (bytes <= SMALL_BYTES) {
+    if (bytes <= SMALL_MESSAGE_BYTES) {
       account.charge(bytes);
     } else if (!account.tryCharge(bytes)) {
       throw GrpcErrors.TOO_MANY_REQUESTS.asException();
@@ -146,7 +146,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   private Message parse(ByteString bytes) throws InvalidProtocolBufferException {
     CodedInputStream input = bytes.newCodedInput();
     input.enableAliasing(true);
-    input.setRecursionLimit(MAX_MESSAGE_LEVELS);
+    input.setRecursionLimit(MAX_MESSAGE_DEPTH);
     Message message = parser.parseFrom(input);
     input.checkLastTagWas(0);
     return message;
@@ -157,12 +157,12 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
         "grpc: received message larger than max (%d vs. %d)".formatted(bytes, maxBytes));
   }
 
-  private static Status unreadable(InvalidProtocolBufferException e) {
-    String text = String.valueOf(e.getMessage());
-    if (text.contains("too many levels of nesting")) {
-      return GrpcErrors.statusOf(Flaw.TOO_MANY_OPERATIONS);
+  private static Status parseErrorStatus(InvalidProtocolBufferException e) {
+    String detail = String.valueOf(e.getMessage());
+    if (detail.contains("too many levels of nesting")) {
+      return GrpcErrors.statusOf(ValidationError.TOO_MANY_OPERATIONS);
     }
-    return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + text);
+    return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + detail);
   }
 
   /// Only used by in-process clients, since a server never serializes requests.
@@ -172,7 +172,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
       case Decoded.Message<Message>(var message, var chargedBytes) ->
           new ByteArrayInputStream(message.toByteArray());
       case Decoded.Compressed<Message>(var inflate) -> stream(inflate.get());
-      case Decoded.Unreadable<Message>(var status) -> throw status.asRuntimeException();
+      case Decoded.Invalid<Message>(var status) -> throw status.asRuntimeException();
     };
   }
 
@@ -190,6 +190,6 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     record Compressed<T>(Supplier<Decoded<T>> inflate) implements Decoded<T> {}
 
     /// A message that could not be decoded, with the status to return to the client.
-    record Unreadable<T>(Status status) implements Decoded<T> {}
+    record Invalid<T>(Status status) implements Decoded<T> {}
   }
 }

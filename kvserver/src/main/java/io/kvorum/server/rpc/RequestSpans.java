@@ -27,48 +27,48 @@ final class RequestSpans {
   /// Returns the span for a request, or empty if it is covered only by the call's span.
   ///
   /// @param method the full gRPC method name
-  /// @param named creates a span builder with the given name
+  /// @param spanFactory creates a span builder with the given name
   static Optional<SpanBuilder> of(
-      String method, Object request, Function<String, SpanBuilder> named) {
+      String method, Object request, Function<String, SpanBuilder> spanFactory) {
     return switch (request) {
       case RangeRequest range when method.endsWith("/RangeStream") ->
-          Optional.of(described(named.apply("range_streaming"), range));
+          Optional.of(withAttributes(spanFactory.apply("range_streaming"), range));
       case RangeRequest range ->
           Optional.of(
-              described(named.apply("range"), range)
+              withAttributes(spanFactory.apply("range"), range)
                   .setAttribute("keys_only", range.getKeysOnly()));
       case PutRequest put ->
-          Optional.of(named.apply("put").setAttribute("key", put.getKey().toStringUtf8()));
+          Optional.of(spanFactory.apply("put").setAttribute("key", put.getKey().toStringUtf8()));
       case DeleteRangeRequest deletion ->
           Optional.of(
-              named
+              spanFactory
                   .apply("delete_range")
                   .setAttribute("range_begin", deletion.getKey().toStringUtf8())
                   .setAttribute("range_end", deletion.getRangeEnd().toStringUtf8()));
-      case TxnRequest txn -> Optional.of(described(named.apply("txn"), txn));
+      case TxnRequest txn -> Optional.of(withAttributes(spanFactory.apply("txn"), txn));
       case CompactionRequest compaction ->
           Optional.of(
-              named
+              spanFactory
                   .apply("compact")
                   .setAttribute("is_physical", compaction.getPhysical())
                   .setAttribute("rev", compaction.getRevision()));
       case LeaseGrantRequest grant ->
           Optional.of(
-              named
+              spanFactory
                   .apply("lease_grant")
                   .setAttribute("id", grant.getID())
                   .setAttribute("ttl", grant.getTTL()));
       case LeaseRevokeRequest revocation ->
-          Optional.of(named.apply("lease_revoke").setAttribute("id", revocation.getID()));
+          Optional.of(spanFactory.apply("lease_revoke").setAttribute("id", revocation.getID()));
       case LeaseKeepAliveRequest renewal ->
-          Optional.of(named.apply("lease_renew").setAttribute("id", renewal.getID()));
+          Optional.of(spanFactory.apply("lease_renew").setAttribute("id", renewal.getID()));
       case WatchRequest watch when watch.hasCreateRequest() ->
-          Optional.of(described(named.apply("watch"), watch.getCreateRequest()));
+          Optional.of(withAttributes(spanFactory.apply("watch"), watch.getCreateRequest()));
       default -> Optional.empty();
     };
   }
 
-  private static SpanBuilder described(SpanBuilder span, RangeRequest range) {
+  private static SpanBuilder withAttributes(SpanBuilder span, RangeRequest range) {
     return span.setAttribute("range_begin", range.getKey().toStringUtf8())
         .setAttribute("range_end", range.getRangeEnd().toStringUtf8())
         .setAttribute("rev", range.getRevision())
@@ -76,7 +76,7 @@ final class RequestSpans {
         .setAttribute("count_only", range.getCountOnly());
   }
 
-  private static SpanBuilder described(SpanBuilder span, WatchCreateRequest watch) {
+  private static SpanBuilder withAttributes(SpanBuilder span, WatchCreateRequest watch) {
     return span.setAttribute("key", watch.getKey().toStringUtf8())
         .setAttribute("range_end", watch.getRangeEnd().toStringUtf8())
         .setAttribute("start_rev", watch.getStartRevision())
@@ -85,7 +85,7 @@ final class RequestSpans {
         .setAttribute("fragment", watch.getFragment());
   }
 
-  private static SpanBuilder described(SpanBuilder span, TxnRequest txn) {
+  private static SpanBuilder withAttributes(SpanBuilder span, TxnRequest txn) {
     List<RequestOp> success = txn.getSuccessList();
     boolean isReadOnly =
         Stream.concat(success.stream(), txn.getFailureList().stream())

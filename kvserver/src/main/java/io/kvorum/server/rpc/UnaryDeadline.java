@@ -16,21 +16,22 @@ import java.util.function.BooleanSupplier;
 final class UnaryDeadline {
   private final CallStream stream;
   private final BooleanSupplier hasResponded;
-  private final Runnable requestTimedOut;
-  private final Optional<Context.CancellableContext> resettable = CallResets.ofCurrentCall();
+  private final Runnable onRequestTimeout;
+  private final Optional<Context.CancellableContext> resettable =
+      StreamResetTracer.currentContext();
   private boolean hasRequest;
   private int incompleteTicks;
   private int unreadTicks;
 
   /// Starts the deadline for the call being opened on the current thread.
-  UnaryDeadline(CallStream stream, BooleanSupplier hasResponded, Runnable requestTimedOut) {
+  UnaryDeadline(CallStream stream, BooleanSupplier hasResponded, Runnable onRequestTimeout) {
     this.stream = stream;
     this.hasResponded = hasResponded;
-    this.requestTimedOut = requestTimedOut;
+    this.onRequestTimeout = onRequestTimeout;
     stream.onTick(this::tick);
   }
 
-  void requestArrived() {
+  void onRequestReceived() {
     hasRequest = true;
   }
 
@@ -39,10 +40,10 @@ final class UnaryDeadline {
       if (!stream.account().connection().hasPrepaidBuffers()
           && ++unreadTicks == CallStream.DEADLINE_TICKS) {
         stream.reset();
-        resettable.ifPresent(CallResets::reset);
+        resettable.ifPresent(StreamResetTracer::reset);
       }
     } else if (!hasRequest && ++incompleteTicks == CallStream.DEADLINE_TICKS) {
-      requestTimedOut.run();
+      onRequestTimeout.run();
     }
   }
 }

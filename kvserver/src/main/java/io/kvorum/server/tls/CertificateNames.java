@@ -35,8 +35,10 @@ record CertificateNames(
   public static CertificateNames of(X509Certificate certificate) {
     return new CertificateNames(
         commonNameOf(certificate),
-        alternatives(certificate, DNS_NAME).map(name -> name.toLowerCase(Locale.ROOT)).toList(),
-        alternatives(certificate, IP_ADDRESS).flatMap(ip -> literal(ip).stream()).toList());
+        subjectAltNames(certificate, DNS_NAME).map(name -> name.toLowerCase(Locale.ROOT)).toList(),
+        subjectAltNames(certificate, IP_ADDRESS)
+            .flatMap(ip -> parseIpLiteral(ip).stream())
+            .toList());
   }
 
   /// If the subject has several common names, the last one wins, as in etcd. If the order is
@@ -45,8 +47,8 @@ record CertificateNames(
     Optional<String> last = Optional.empty();
     try {
       // The RDN list is in certificate order; the string representation is reversed.
-      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        Attribute names = part.toAttributes().get("CN");
+      for (Rdn rdn : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+        Attribute names = rdn.toAttributes().get("CN");
         if (names != null) {
           last =
               names.size() == 1 && names.get() instanceof String name
@@ -60,7 +62,7 @@ record CertificateNames(
     }
   }
 
-  private static Stream<String> alternatives(X509Certificate certificate, int kind) {
+  private static Stream<String> subjectAltNames(X509Certificate certificate, int kind) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
       return names == null
@@ -87,7 +89,7 @@ record CertificateNames(
 
   /// Returns whether the certificate is valid for a hostname or IP address.
   public boolean isValidFor(String host) {
-    Optional<InetAddress> address = literal(host);
+    Optional<InetAddress> address = parseIpLiteral(host);
     if (address.isPresent()) {
       return addresses.contains(address.get());
     }
@@ -95,7 +97,7 @@ record CertificateNames(
   }
 
   /// Parses an IP address without a DNS lookup. Empty if `host` is a name.
-  static Optional<InetAddress> literal(String host) {
+  static Optional<InetAddress> parseIpLiteral(String host) {
     return Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(host));
   }
 }

@@ -24,11 +24,11 @@ final class EngineFallback {
   private static final int MAX_HOSTS = 4_096;
 
   /// Longer than gRPC's maximum reconnect backoff, which is two minutes.
-  private static final Duration TRIAL = Duration.ofMinutes(3);
+  private static final Duration TRIAL_PERIOD = Duration.ofMinutes(3);
 
   /// BoringSSL's errors for such certificates. A client whose key matches none of the offered
   /// signature algorithms sends either an alert or no certificate.
-  private static final List<String> SYMPTOMS =
+  private static final List<String> BORINGSSL_ERRORS =
       List.of(
           "KEY_USAGE_BIT_INCORRECT",
           "WRONG_SIGNATURE_TYPE",
@@ -42,15 +42,15 @@ final class EngineFallback {
   private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
 
   /// Returns whether a handshake with this host starting at `nowNanos` should use the JDK's engine.
-  boolean selectsJdk(String host, long nowNanos) {
+  boolean shouldUseJdk(String host, long nowNanos) {
     Long startNanos = trialStartNanos.get(host);
     return confirmed.contains(host)
-        || (startNanos != null && nowNanos - startNanos < TRIAL.toNanos());
+        || (startNanos != null && nowNanos - startNanos < TRIAL_PERIOD.toNanos());
   }
 
   void onFailure(String host, Throwable failure, long nowNanos) {
-    if (pointsToBoringSsl(failure)) {
-      makeRoom(trialStartNanos.keySet());
+    if (isBoringSslLimitation(failure)) {
+      clearIfFull(trialStartNanos.keySet());
       trialStartNanos.put(host, nowNanos);
     } else if (!(failure instanceof ClosedChannelException)) { // such as a TCP health check
       trialStartNanos.remove(host);
@@ -59,7 +59,7 @@ final class EngineFallback {
 
   void onSuccess(String host, X509Certificate[] chain) {
     if (chain.length > 0 && needsJdkEngine(chain[0])) {
-      makeRoom(confirmed);
+      clearIfFull(confirmed);
       confirmed.add(host);
     }
   }
@@ -79,16 +79,16 @@ final class EngineFallback {
         || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() == P_521_BITS);
   }
 
-  private static boolean pointsToBoringSsl(Throwable failure) {
+  private static boolean isBoringSslLimitation(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (SYMPTOMS.stream().anyMatch(String.valueOf(cause.getMessage())::contains)) {
+      if (BORINGSSL_ERRORS.stream().anyMatch(String.valueOf(cause.getMessage())::contains)) {
         return true;
       }
     }
     return false;
   }
 
-  private static void makeRoom(Set<String> hosts) {
+  private static void clearIfFull(Set<String> hosts) {
     if (hosts.size() >= MAX_HOSTS) {
       hosts.clear();
     }

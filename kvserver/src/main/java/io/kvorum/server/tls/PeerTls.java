@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
 /// Raft messages. Thread-safe.
 public final class PeerTls implements PeerEncryption, AutoCloseable {
   /// The maximum number of queued handshake tasks. Further handshakes fail.
-  private static final int MAX_WAITING_STEPS = 4_096;
+  private static final int MAX_QUEUED_TASKS = 4_096;
 
   private final TlsConfig config;
   private final Consumer<Tls> observer;
   private final AtomicReference<@Nullable Tls> tls = new AtomicReference<>();
-  private final ThreadPoolExecutor handshakes =
+  private final ThreadPoolExecutor handshakeExecutor =
       new ThreadPoolExecutor(
           1,
           1,
           0,
           TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(MAX_WAITING_STEPS),
+          new ArrayBlockingQueue<>(MAX_QUEUED_TASKS),
           Thread.ofPlatform().name("peer-handshake").daemon().factory());
   private volatile boolean isClosed;
 
@@ -50,22 +50,22 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   /// @param observer called once, when TLS is initialized
   /// @throws IOException if the certificates are invalid; the message names the file
   public static PeerTls start(TlsConfig config, Consumer<Tls> observer) throws IOException {
-    PeerTls members = new PeerTls(config, observer);
-    if (config.isGiven()) {
-      members.tls();
+    PeerTls peerTls = new PeerTls(config, observer);
+    if (config.isConfigured()) {
+      peerTls.getOrCreateTls();
     }
-    return members;
+    return peerTls;
   }
 
-  private Tls tls() throws IOException {
-    Tls present = tls.get();
-    if (present != null) {
-      return present;
+  private Tls getOrCreateTls() throws IOException {
+    Tls current = tls.get();
+    if (current != null) {
+      return current;
     }
     Tls created = Tls.start(Tls.Side.PEER, config);
     if (!tls.compareAndSet(null, created)) {
       created.close(); // lost the race
-      return started();
+      return requireTls();
     }
     observer.accept(created);
     if (isClosed) {
@@ -74,35 +74,37 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     return created;
   }
 
-  private Tls started() {
+  private Tls requireTls() {
     return Objects.requireNonNull(tls.get(), "no certificate is configured");
   }
 
   @Override
   public void accept(Channel channel) {
-    channel.pipeline().addLast(started().accepting(step -> runWhileOpen(channel, step)));
-    channel.pipeline().addLast(new AddressCheck(started(), config.trust()));
+    channel.pipeline().addLast(requireTls().newServerHandler(task -> runWhileOpen(channel, task)));
+    channel.pipeline().addLast(new PeerAddressVerifier(requireTls(), config.trust()));
   }
 
   /// Queues a handshake task, and drops it if the connection closes first. The limit on half-open
   /// connections thus also bounds the queue and the TLS state that its tasks retain.
-  private void runWhileOpen(Channel channel, Runnable step) {
-    handshakes.execute(step);
-    channel.closeFuture().addListener(future -> handshakes.remove(step));
+  private void runWhileOpen(Channel channel, Runnable task) {
+    handshakeExecutor.execute(task);
+    channel.closeFuture().addListener(future -> handshakeExecutor.remove(task));
   }
 
   @Override
   public Consumer<Channel> dial(PeerAddress address) throws IOException {
-    Tls present = tls();
+    Tls current = getOrCreateTls();
     int port = address.socket() instanceof InetSocketAddress network ? network.getPort() : 0;
     return channel ->
-        channel.pipeline().addLast(present.dialling(channel, address.host(), port, handshakes));
+        channel
+            .pipeline()
+            .addLast(current.newClientHandler(channel, address.host(), port, handshakeExecutor));
   }
 
   @Override
-  public boolean speaksFor(Channel channel, List<PeerAddress> addresses) {
-    Optional<X509Certificate> certificate = Tls.presentedOn(channel);
-    if (certificate.isEmpty() || addresses.isEmpty() || !config.trust().checksAddresses()) {
+  public boolean verifyPeer(Channel channel, List<PeerAddress> addresses) {
+    Optional<X509Certificate> certificate = Tls.remoteCertificate(channel);
+    if (certificate.isEmpty() || addresses.isEmpty() || !config.trust().verifiesClientSan()) {
       return true;
     }
     CertificateNames names = CertificateNames.of(certificate.get());
@@ -110,8 +112,8 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     if (!names.hasHosts() || hosts.stream().anyMatch(names::isValidFor)) {
       return true;
     }
-    started()
-        .rejected(
+    requireTls()
+        .recordRejection(
             channel,
             "the certificate of %s does not match the member's peer hosts %s"
                 .formatted(certificate.get().getSubjectX500Principal(), String.join(", ", hosts)));
@@ -121,10 +123,10 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    handshakes.shutdown();
-    Tls present = tls.get();
-    if (present != null) {
-      present.close();
+    handshakeExecutor.shutdown();
+    Tls current = tls.get();
+    if (current != null) {
+      current.close();
     }
   }
 }

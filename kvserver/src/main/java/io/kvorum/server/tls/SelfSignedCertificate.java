@@ -29,26 +29,27 @@ final class SelfSignedCertificate {
   private static final int DAYS_PER_YEAR = 365;
   private static final int SERIAL_BITS = 127;
 
-  private static final byte[] OWNER = new X500Principal("O=kvorum").getEncoded();
+  private static final byte[] SUBJECT = new X500Principal("O=kvorum").getEncoded();
   private static final byte[] ECDSA_WITH_SHA256 = Der.sequence(Der.oid("1.2.840.10045.4.3.2"));
-  private static final byte[] SERVERS_AND_CLIENTS =
+  private static final byte[] SERVER_AND_CLIENT_AUTH =
       Der.sequence(Der.oid("1.3.6.1.5.5.7.3.1"), Der.oid("1.3.6.1.5.5.7.3.2"));
   private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
-  private static final String ALTERNATIVE_NAMES = "2.5.29.17";
+  private static final String SUBJECT_ALT_NAME = "2.5.29.17";
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
 
   private SelfSignedCertificate() {}
 
   /// Generates the certificate and key, unless both files exist.
-  static void ensure(TlsConfig.KeyPair files, TlsConfig.SelfSigned wanted) throws IOException {
+  static void generateIfMissing(TlsConfig.KeyPair files, TlsConfig.SelfSigned options)
+      throws IOException {
     if (Files.exists(files.certificate()) && Files.exists(files.key())) {
       return;
     }
-    Instant begin = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    Instant end = begin.plus((long) DAYS_PER_YEAR * wanted.years(), ChronoUnit.DAYS);
+    Instant notBefore = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    Instant notAfter = notBefore.plus((long) DAYS_PER_YEAR * options.years(), ChronoUnit.DAYS);
     log.atWarn()
-        .addKeyValue("certificate-validity-bound-not-after", end)
+        .addKeyValue("certificate-validity-bound-not-after", notAfter)
         .log("automatically generate certificates");
     PrivateFiles.createDirectories(
         Objects.requireNonNull(files.certificate().toAbsolutePath().getParent()));
@@ -60,37 +61,40 @@ final class SelfSignedCertificate {
       PrivateFiles.writeString(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
       PrivateFiles.writeString(
           files.certificate(),
-          pem("CERTIFICATE", signed(pair, Der.sequence(Der.time(begin), Der.time(end)), wanted)));
+          pem(
+              "CERTIFICATE",
+              buildCertificate(
+                  pair, Der.sequence(Der.time(notBefore), Der.time(notAfter)), options)));
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot generate a certificate", e);
     }
   }
 
   /// Returns the TBSCertificate followed by its signature.
-  private static byte[] signed(KeyPair pair, byte[] validity, TlsConfig.SelfSigned wanted)
-      throws GeneralSecurityException {
+  private static byte[] buildCertificate(
+      KeyPair pair, byte[] validity, TlsConfig.SelfSigned options) throws GeneralSecurityException {
     byte[] content =
         Der.sequence(
-            Der.tagged(0, Der.integer(BigInteger.TWO)), // version 3
+            Der.explicit(0, Der.integer(BigInteger.TWO)), // version 3
             Der.integer(new BigInteger(SERIAL_BITS, new SecureRandom())),
             ECDSA_WITH_SHA256,
-            OWNER,
+            SUBJECT,
             validity,
-            OWNER,
+            SUBJECT,
             pair.getPublic().getEncoded(),
-            Der.tagged(
+            Der.explicit(
                 3,
                 Der.sequence(
-                    extension(EXTENDED_KEY_USAGE, SERVERS_AND_CLIENTS),
-                    extension(ALTERNATIVE_NAMES, alternativeNames(wanted.hosts())))));
+                    extension(EXTENDED_KEY_USAGE, SERVER_AND_CLIENT_AUTH),
+                    extension(SUBJECT_ALT_NAME, alternativeNames(options.hosts())))));
     Signature signature = Signature.getInstance("SHA256withECDSA");
     signature.initSign(pair.getPrivate());
     signature.update(content);
-    return Der.sequence(content, ECDSA_WITH_SHA256, Der.bits(signature.sign()));
+    return Der.sequence(content, ECDSA_WITH_SHA256, Der.bitString(signature.sign()));
   }
 
   private static byte[] extension(String oid, byte[] value) {
-    return Der.sequence(Der.oid(oid), Der.octets(value));
+    return Der.sequence(Der.oid(oid), Der.octetString(value));
   }
 
   private static byte[] alternativeNames(List<String> hosts) {
@@ -99,7 +103,7 @@ final class SelfSignedCertificate {
   }
 
   private static byte[] alternativeName(String host) {
-    return CertificateNames.literal(host)
+    return CertificateNames.parseIpLiteral(host)
         .map(address -> Der.implicit(IP_ADDRESS, address.getAddress()))
         .orElseGet(() -> Der.implicit(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII)));
   }

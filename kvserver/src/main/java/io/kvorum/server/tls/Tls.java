@@ -3,7 +3,7 @@ package io.kvorum.server.tls;
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.CertificateRule.Presenter;
+import io.kvorum.server.tls.PolicyTrustManager.TlsRole;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -45,9 +45,9 @@ import org.slf4j.LoggerFactory;
 public final class Tls implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Tls.class);
 
-  private static final Duration HANDSHAKE = Duration.ofSeconds(10);
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final long RENEWAL_MILLIS = 1_000;
+  private static final long RELOAD_INTERVAL_MILLIS = 1_000;
 
   /// The names in the remote certificate, extracted by the handshake thread.
   private static final AttributeKey<CertificateNames> NAMES = AttributeKey.valueOf("names");
@@ -55,11 +55,11 @@ public final class Tls implements AutoCloseable {
   private final Side side;
   private final TlsConfig config;
   private final List<String> protocols;
-  private final ScheduledExecutorService renewals;
-  private final Map<Channel, Identified> identified = new ConcurrentHashMap<>();
+  private final ScheduledExecutorService reloadExecutor;
+  private final Map<Channel, RemoteIdentity> remoteIdentities = new ConcurrentHashMap<>();
   private final AtomicLong rejectedConnections = new AtomicLong();
   private final EngineFallback fallback = new EngineFallback();
-  private volatile Credentials credentials;
+  private volatile TlsCredentials tlsCredentials;
   private volatile boolean hasUnusableFiles;
 
   // Confined to the `certificates` thread.
@@ -88,19 +88,19 @@ public final class Tls implements AutoCloseable {
 
   /// The certificate chain presented by the remote end of an open connection.
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Identified(X509Certificate[] chain, Presenter presenter) {}
+  private record RemoteIdentity(X509Certificate[] chain, TlsRole tlsRole) {}
 
   private Tls(Side side, TlsConfig config, List<String> protocols) throws IOException {
     this.side = side;
     this.config = config;
     this.protocols = protocols;
-    this.credentials = credentials(side, config, protocols);
-    this.renewals =
+    this.tlsCredentials = loadCredentials(side, config, protocols);
+    this.reloadExecutor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("certificates").daemon().factory());
     var unused =
-        renewals.scheduleWithFixedDelay(
-            this::renew, RENEWAL_MILLIS, RENEWAL_MILLIS, TimeUnit.MILLISECONDS);
+        reloadExecutor.scheduleWithFixedDelay(
+            this::reload, RELOAD_INTERVAL_MILLIS, RELOAD_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /// Loads the certificates, generating them first if auto-TLS is enabled.
@@ -120,15 +120,16 @@ public final class Tls implements AutoCloseable {
   /// thread-safe: call it before several threads use `config`.
   public static void generateCertificate(TlsConfig config) throws IOException {
     if (config.selfSigned().isPresent()) {
-      SelfSignedCertificate.ensure(config.presented().orElseThrow(), config.selfSigned().get());
+      SelfSignedCertificate.generateIfMissing(
+          config.serverCertificate().orElseThrow(), config.selfSigned().get());
     }
   }
 
-  private static Credentials credentials(Side side, TlsConfig config, List<String> protocols)
+  private static TlsCredentials loadCredentials(Side side, TlsConfig config, List<String> protocols)
       throws IOException {
     generateCertificate(config);
     try {
-      return Credentials.of(Credentials.read(config), config, protocols);
+      return TlsCredentials.of(TlsCredentials.read(config), config, protocols);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the certificates for " + side + " connections", e);
     }
@@ -136,53 +137,56 @@ public final class Tls implements AutoCloseable {
 
   /// Returns the first pipeline handler for an inbound connection.
   ///
-  /// @param handshakes runs handshake cryptography, which can take milliseconds
-  public ChannelHandler accepting(Executor handshakes) {
-    return new HandshakeOrPlainText(this, handshakes);
+  /// @param handshakeExecutor runs handshake cryptography, which can take milliseconds
+  public ChannelHandler newServerHandler(Executor handshakeExecutor) {
+    return new RequireTlsHandler(this, handshakeExecutor);
   }
 
   /// Returns the first pipeline handler for an outbound connection. The server's certificate must
   /// be valid for `host`.
-  ChannelHandler dialling(Channel channel, String host, int port, Executor handshakes) {
-    Credentials used = credentials;
-    return watched(
-        used,
-        onEngineFor(host, used).dialling().newHandler(channel.alloc(), host, port, handshakes),
+  ChannelHandler newClientHandler(
+      Channel channel, String host, int port, Executor handshakeExecutor) {
+    TlsCredentials snapshot = tlsCredentials;
+    return monitorHandshake(
+        snapshot,
+        selectEngine(host, snapshot)
+            .clientContext()
+            .newHandler(channel.alloc(), host, port, handshakeExecutor),
         channel,
         host,
-        Presenter.SERVER);
+        TlsRole.SERVER);
   }
 
   /// Returns the TLS handler for a one-off connection to a peer, which must present a certificate
   /// for `host`. It uses the JDK's engine, which supports every key type without a fallback.
   public static SslHandler peerClientHandler(TlsConfig config, Channel channel, String host)
       throws IOException {
-    return credentials(Side.PEER, config, Side.PEER.protocols())
+    return loadCredentials(Side.PEER, config, Side.PEER.protocols())
         .onJdkEngine()
-        .dialling()
+        .clientContext()
         .newHandler(channel.alloc(), host, 0);
   }
 
   /// Returns the `SslHandler` for an inbound connection.
-  SslHandler handshake(Channel channel, Executor handshakes) {
-    Credentials used = credentials;
+  SslHandler newServerSslHandler(Channel channel, Executor handshakeExecutor) {
+    TlsCredentials snapshot = tlsCredentials;
     String host =
         channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getHostString() : "";
-    return watched(
-        used,
-        onEngineFor(host, used).accepting().newHandler(channel.alloc(), handshakes),
+    return monitorHandshake(
+        snapshot,
+        selectEngine(host, snapshot).serverContext().newHandler(channel.alloc(), handshakeExecutor),
         channel,
         host,
-        Presenter.CLIENT);
+        TlsRole.CLIENT);
   }
 
-  private Credentials onEngineFor(String host, Credentials used) {
-    return fallback.selectsJdk(host, System.nanoTime()) ? used.onJdkEngine() : used;
+  private TlsCredentials selectEngine(String host, TlsCredentials snapshot) {
+    return fallback.shouldUseJdk(host, System.nanoTime()) ? snapshot.onJdkEngine() : snapshot;
   }
 
-  private SslHandler watched(
-      Credentials used, SslHandler handler, Channel channel, String host, Presenter presenter) {
-    handler.setHandshakeTimeoutMillis(HANDSHAKE.toMillis());
+  private SslHandler monitorHandshake(
+      TlsCredentials snapshot, SslHandler handler, Channel channel, String host, TlsRole tlsRole) {
+    handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT.toMillis());
     handler
         .handshakeFuture()
         .addListener(
@@ -192,12 +196,12 @@ public final class Tls implements AutoCloseable {
                 if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
                   fallback.onSuccess(host, chain);
                 }
-                remember(channel, new Identified(chain, presenter), used);
+                trackConnection(channel, new RemoteIdentity(chain, tlsRole), snapshot);
                 return;
               }
               fallback.onFailure(host, done.cause(), System.nanoTime());
-              if (presenter == Presenter.CLIENT) {
-                rejected(channel, reasonOf(done.cause()));
+              if (tlsRole == TlsRole.CLIENT) {
+                recordRejection(channel, reasonOf(done.cause()));
               } else if (channel.isRegistered()) { // otherwise it never connected
                 // Downstream handlers report the error, and must see it before the channel closes.
                 channel.pipeline().fireExceptionCaught(new IOException(reasonOf(done.cause())));
@@ -220,13 +224,14 @@ public final class Tls implements AutoCloseable {
         : ErrorMessages.of(failure);
   }
 
-  private void remember(Channel channel, Identified other, Credentials used) {
-    if (other.chain().length > 0) {
-      channel.attr(NAMES).set(used.rule().namesOf(other.chain()));
-      identified.put(channel, other);
-      channel.closeFuture().addListener(future -> identified.remove(channel));
-      if (credentials != used) { // a concurrent reload may have missed this connection
-        closeUnlessAccepted(channel, other);
+  private void trackConnection(
+      Channel channel, RemoteIdentity remoteIdentity, TlsCredentials snapshot) {
+    if (remoteIdentity.chain().length > 0) {
+      channel.attr(NAMES).set(snapshot.trustManager().namesOf(remoteIdentity.chain()));
+      remoteIdentities.put(channel, remoteIdentity);
+      channel.closeFuture().addListener(future -> remoteIdentities.remove(channel));
+      if (tlsCredentials != snapshot) { // a concurrent reload may have missed this connection
+        closeIfUntrusted(channel, remoteIdentity);
       }
     }
   }
@@ -242,7 +247,7 @@ public final class Tls implements AutoCloseable {
 
   /// Returns the remote end's certificate, or empty if it presented none or the connection is
   /// plaintext.
-  public static Optional<X509Certificate> presentedOn(Channel channel) {
+  public static Optional<X509Certificate> remoteCertificate(Channel channel) {
     SslHandler handler = channel.pipeline().get(SslHandler.class);
     return handler == null ? Optional.empty() : Arrays.stream(chainOf(handler)).findFirst();
   }
@@ -250,7 +255,7 @@ public final class Tls implements AutoCloseable {
   /// Returns the common name of the client certificate, which can be an empty string. Returns empty
   /// if the client presented none, or if this member cannot verify certificates because it uses
   /// `--auto-tls`.
-  public Optional<String> commonNameOn(Channel channel) {
+  public Optional<String> clientCommonName(Channel channel) {
     return config.selfSigned().isPresent()
         ? Optional.empty()
         : Optional.ofNullable(channel.attr(NAMES).get())
@@ -260,7 +265,7 @@ public final class Tls implements AutoCloseable {
   /// Counts and logs a connection rejected for its handshake or certificate.
   ///
   /// @param reason the error to log
-  public void rejected(Channel channel, String reason) {
+  public void recordRejection(Channel channel, String reason) {
     rejectedConnections.incrementAndGet();
     log.atWarn()
         .addKeyValue("remote-addr", channel.remoteAddress())
@@ -273,29 +278,29 @@ public final class Tls implements AutoCloseable {
   }
 
   /// Reloads the files. Runs on the `certificates` thread.
-  private void renew() {
+  private void reload() {
     try {
-      Map<Path, ByteString> files = Credentials.read(config);
-      boolean isSettled = files.equals(lastSeen); // replacing several files is not atomic
+      Map<Path, ByteString> files = TlsCredentials.read(config);
+      boolean isStable = files.equals(lastSeen); // replacing several files is not atomic
       lastSeen = files;
-      if (isSettled && !credentials.areFrom(files)) {
-        credentials = Credentials.of(files, config, protocols);
+      if (isStable && !tlsCredentials.hasContents(files)) {
+        tlsCredentials = TlsCredentials.of(files, config, protocols);
         log.atInfo()
             .addKeyValue("endpoint", side)
-            .addKeyValue("expiry", credentials.expiry().map(Instant::toString).orElse("none"))
+            .addKeyValue("expiry", tlsCredentials.expiry().map(Instant::toString).orElse("none"))
             .log("reloaded certificates");
-        identified.forEach(this::closeUnlessAccepted);
+        remoteIdentities.forEach(this::closeIfUntrusted);
       }
-      if (isSettled) {
+      if (isStable) {
         hasUnusableFiles = false;
       }
       lastFailure = Optional.empty();
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      failed(ErrorMessages.of(e));
+      onReloadFailure(ErrorMessages.of(e));
     }
   }
 
-  private void failed(String reason) {
+  private void onReloadFailure(String reason) {
     hasUnusableFiles = true;
     if (!lastFailure.equals(Optional.of(reason))) {
       lastFailure = Optional.of(reason);
@@ -307,11 +312,14 @@ public final class Tls implements AutoCloseable {
   }
 
   /// Closes the connection below the HTTP/2 handler, which would wait for open streams to finish.
-  private void closeUnlessAccepted(Channel channel, Identified other) {
-    ChannelHandlerContext encryption = channel.pipeline().context(SslHandler.class);
-    if (encryption != null && !credentials.rule().stillAccepts(other.chain(), other.presenter())) {
-      rejected(channel, "its certificate is revoked or no longer trusted");
-      var unused = encryption.close();
+  private void closeIfUntrusted(Channel channel, RemoteIdentity remoteIdentity) {
+    ChannelHandlerContext sslContext = channel.pipeline().context(SslHandler.class);
+    if (sslContext != null
+        && !tlsCredentials
+            .trustManager()
+            .isStillTrusted(remoteIdentity.chain(), remoteIdentity.tlsRole())) {
+      recordRejection(channel, "its certificate is revoked or no longer trusted");
+      var unused = sslContext.close();
     }
   }
 
@@ -322,7 +330,7 @@ public final class Tls implements AutoCloseable {
   /// Returns the days until the earliest expiry among this member's certificates, or infinity if it
   /// has none.
   public double daysUntilExpiry() {
-    return credentials
+    return tlsCredentials
         .expiry()
         .map(expiry -> Duration.between(Instant.now(), expiry).toSeconds() / 86_400.0)
         .orElse(Double.POSITIVE_INFINITY);
@@ -342,6 +350,6 @@ public final class Tls implements AutoCloseable {
   /// Stops reloading certificates. Open connections remain usable.
   @Override
   public void close() {
-    renewals.shutdownNow();
+    reloadExecutor.shutdownNow();
   }
 }

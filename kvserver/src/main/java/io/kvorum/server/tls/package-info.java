@@ -1,10 +1,10 @@
 /// TLS for client and peer connections.
 ///
-/// [Tls] secures either the client or the peer endpoint. It uses the current [Credentials], which
-/// are reloaded when their files change. [CertificateRule] decides which certificates to trust.
-/// [PeerTls] also verifies that a certificate matches the member that presents it.
+/// [Tls] secures either the client or the peer endpoint. It uses the current [TlsCredentials],
+/// which are reloaded when their files change. [PolicyTrustManager] decides which certificates to
+/// trust. [PeerTls] also verifies that a certificate matches the member that presents it.
 ///
-/// `PeerTls → Tls → Credentials → CertificateRule → CertificateNames`
+/// `PeerTls → Tls → TlsCredentials → PolicyTrustManager → CertificateNames`
 @NullMarked
 package io.kvorum.server.tls;
 

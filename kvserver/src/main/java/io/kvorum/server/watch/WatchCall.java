@@ -4,17 +4,17 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.watch.WatchCreate;
+import io.kvorum.mvcc.watch.CreateWatchRequest;
 import io.kvorum.mvcc.watch.WatchMessage;
 import io.kvorum.mvcc.watch.WatchSink;
 import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.AuthError;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.rpc.GrpcErrors;
-import io.kvorum.server.rpc.ResponseMemory;
-import io.kvorum.server.rpc.StreamReader;
+import io.kvorum.server.rpc.ResponseMemoryLimiter;
+import io.kvorum.server.rpc.StreamAuthorizer;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// messages to the client as long as it is authorized to see them.
 ///
 /// The next request is read only while the call is writable, which bounds the responses queued
-/// behind a slow consumer or a [ManyEventsAnswer]. The call stays open after the client
+/// behind a slow consumer or a [LargeRevisionSender]. The call stays open after the client
 /// half-closes. Confined to the call's event loop.
 final class WatchCall extends ServerCall.Listener<WatchRequest> implements WatchSink {
   /// The heap overhead of a watch stream, excluding its call and watchers.
-  private static final int STREAM_BYTES = 1_536;
+  private static final int STREAM_OVERHEAD_BYTES = 1_536;
 
   /// Only etcd's Go client sends this header.
   private static final Metadata.Key<String> CLIENT_API_VERSION =
@@ -40,37 +40,38 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final ServerCall<WatchRequest, WatchFrame> call;
   private final boolean isGoClient;
   private final WatchService service;
-  private final StreamReader reader;
+  private final StreamAuthorizer authorizer;
   private final CallAccount account = CallAccount.current();
   private final Executor loop;
   private final WatchStream stream;
-  private final ProgressTimers.Ticking ticking;
-  private final PacedWrites writes;
-  private final ResponseMemory memory;
-  private final ArrayDeque<WatchMessage> heldBack = new ArrayDeque<>();
-  private final Set<Long> ending = new TreeSet<>(); // watchers that have missed an event
-  private @Nullable ManyEventsAnswer sending; // null unless a large revision is being sent
-  private @Nullable Status reauthentication; // null unless the credentials have become invalid
+  private final ProgressNotifyScheduler.Ticker ticker;
+  private final WatchEventWriter writer;
+  private final ResponseMemoryLimiter memory;
+  private final ArrayDeque<WatchMessage> pendingMessages = new ArrayDeque<>();
+  private final Set<Long> revokedWatchers = new TreeSet<>(); // watchers that have missed an event
+  private @Nullable LargeRevisionSender activeSender; // null unless a large revision is being sent
+  private @Nullable Status
+      reauthenticationStatus; // null unless the credentials have become invalid
   private @Nullable AuthState authorizedAt; // null until the first reauthorization
   private long chargedBytes;
   private boolean readWhenReady;
-  private boolean ended;
+  private boolean closed;
 
   WatchCall(
       ServerCall<WatchRequest, WatchFrame> call,
       Metadata headers,
       WatchService service,
-      StreamReader reader,
+      StreamAuthorizer authorizer,
       Executor loop) {
     this.call = call;
     this.isGoClient = headers.containsKey(CLIENT_API_VERSION);
     this.service = service;
-    this.reader = reader;
+    this.authorizer = authorizer;
     this.loop = loop;
-    this.writes = new PacedWrites(service.patience);
-    this.memory = new ResponseMemory(service.budget, loop, this::onReady, this::fail);
+    this.writer = new WatchEventWriter(service.slowConsumerPolicy);
+    this.memory = new ResponseMemoryLimiter(service.budget, loop, this::onReady, this::fail);
     this.stream = service.hub.open(this, loop);
-    this.ticking = service.timers.start(loop, stream::tick);
+    this.ticker = service.timers.start(loop, stream::tick);
     chargeWatchers();
     call.sendHeaders(new Metadata());
     call.request(1);
@@ -78,7 +79,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public void onMessage(WatchRequest request) {
-    if (ended) {
+    if (closed) {
       return;
     }
     switch (request.getRequestUnionCase()) {
@@ -95,14 +96,15 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
   }
 
-  private void create(WatchCreate request) {
-    boolean isValid = !(request.start() instanceof WatchCreate.Start.At(long start) && start < 0);
-    Optional<AuthRefusal> refusal =
-        isValid ? reader.refusalToBegin(request.range()) : Optional.empty();
-    if (refusal.isPresent()) {
-      reject(refusal.get());
+  private void create(CreateWatchRequest request) {
+    boolean isValid =
+        !(request.start() instanceof CreateWatchRequest.Start.At(long start) && start < 0);
+    Optional<AuthError> rejection =
+        isValid ? authorizer.authorize(request.range()) : Optional.empty();
+    if (rejection.isPresent()) {
+      reject(rejection.get());
     } else if (!account.connection().admits(WatchStream.heapBytesOf(request.range()))) {
-      stream.deny(GrpcErrors.inGo(GrpcErrors.TOO_MANY_REQUESTS));
+      stream.deny(GrpcErrors.toGoErrorString(GrpcErrors.TOO_MANY_REQUESTS));
     } else {
       stream.create(request);
     }
@@ -110,70 +112,70 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   /// Denies a create request, unless the client has to reopen the stream anyway. Clients resend the
   /// request on the new stream, but never retry a denied watcher.
-  private void reject(AuthRefusal refusal) {
-    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(refusal));
-    if (refusal == AuthRefusal.OLD_REVISION && isGoClient && reader.hasJustIssuedToken()) {
+  private void reject(AuthError rejection) {
+    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(rejection));
+    if (rejection == AuthError.OLD_REVISION && isGoClient && authorizer.hasFreshToken()) {
       // The Go client authenticates before each stream, so this token raced with an auth change.
       // The age check bounds the retries of a client that cannot get a new token.
-      reauthentication = retryable.orElseThrow();
+      reauthenticationStatus = retryable.orElseThrow();
       closeForReauthentication();
     } else if (retryable.isPresent()) {
       reauthorizeWatchers(); // the next tick may be about to close the stream
     }
-    if (reauthentication == null) {
-      stream.deny(reason(refusal));
+    if (reauthenticationStatus == null) {
+      stream.deny(reason(rejection));
     }
   }
 
   private void chargeWatchers() {
-    long bytes = STREAM_BYTES + stream.heapBytes();
+    long bytes = STREAM_OVERHEAD_BYTES + stream.heapBytes();
     account.charge(bytes - chargedBytes);
     chargedBytes = bytes;
   }
 
-  private static String reason(AuthRefusal refusal) {
-    return GrpcErrors.inGo(GrpcErrors.statusOf(refusal));
+  private static String reason(AuthError rejection) {
+    return GrpcErrors.toGoErrorString(GrpcErrors.statusOf(rejection));
   }
 
   /// Cancels watchers whose ranges the client can no longer read, even if they are idle. Can be
   /// called from any thread.
-  void judgeAgain() {
+  void scheduleReauthorization() {
     loop.execute(this::reauthorizeWatchers);
   }
 
   /// Checks all watchers, at most once per auth state because clients can trigger this.
   private void reauthorizeWatchers() {
     AuthState state = service.access.state();
-    if (!ended && !state.equals(authorizedAt)) {
+    if (!closed && !state.equals(authorizedAt)) {
       authorizedAt = state;
-      stream.end(range -> reader.refusalToGoOn(range).flatMap(this::cancelReason));
+      stream.terminate(range -> authorizer.reauthorize(range).flatMap(this::cancelReason));
     }
   }
 
   /// Returns the cancel reason for a watcher that is no longer authorized. If the client only needs
   /// to reauthenticate, closes the stream instead: clients resume the watchers of a closed stream,
   /// but never a canceled watcher.
-  private Optional<String> cancelReason(AuthRefusal refusal) {
-    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(refusal));
+  private Optional<String> cancelReason(AuthError rejection) {
+    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(rejection));
     if (retryable.isEmpty()) {
-      return Optional.of(reason(refusal));
+      return Optional.of(reason(rejection));
     }
-    reauthentication = retryable.get();
+    reauthenticationStatus = retryable.get();
     closeForReauthentication();
     return Optional.empty();
   }
 
   /// Deferred while a large revision is being sent, so that no message is truncated.
   private void closeForReauthentication() {
-    if (reauthentication != null && sending == null && !ended) {
-      fail(reauthentication);
+    if (reauthenticationStatus != null && activeSender == null && !closed) {
+      fail(reauthenticationStatus);
     }
   }
 
   @Override
   public void onReady() {
     if (call.isReady()) {
-      memory.sent();
+      memory.onDrained();
     }
     if (!isReady()) {
       return;
@@ -182,32 +184,32 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       readWhenReady = false;
       call.request(1);
     }
-    stream.ready();
+    stream.onReady();
   }
 
   @Override
   public void onCancel() {
-    end();
+    close();
   }
 
   @Override
   public void onComplete() {
-    end();
+    close();
   }
 
   private void fail(Status status) {
     call.close(status, new Metadata());
-    end();
+    close();
   }
 
-  private void end() {
-    if (!ended) {
-      ended = true;
-      service.ended(this);
-      ticking.stop();
+  private void close() {
+    if (!closed) {
+      closed = true;
+      service.onCallClosed(this);
+      ticker.stop();
       memory.release();
-      if (sending != null) {
-        sending.abandon();
+      if (activeSender != null) {
+        activeSender.abort();
       }
       stream.close();
     }
@@ -215,39 +217,40 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public boolean isReady() {
-    return !ended && sending == null && !memory.isWaiting() && call.isReady();
+    return !closed && activeSender == null && !memory.isWaiting() && call.isReady();
   }
 
   @Override
-  public boolean makeRoom(long eventBytes) {
-    return memory.take(eventBytes);
+  public boolean tryReserve(long eventBytes) {
+    return memory.tryAcquire(eventBytes);
   }
 
   @Override
   public void send(WatchMessage message) {
-    if (sending != null) {
-      heldBack.add(message);
+    if (activeSender != null) {
+      pendingMessages.add(message);
       return;
     }
     if (isForbidden(message)) {
       return;
     }
-    for (WatchFrame frame : service.answers.frames(message)) {
-      if (ended) {
+    for (WatchFrame frame : service.encoder.frames(message)) {
+      if (closed) {
         break;
       }
       if (frame.sizeBytes() > WatchFrame.MAX_BYTES) {
-        fail(GrpcErrors.responseTooLarge(frame.sizeBytes()));
+        fail(GrpcErrors.watchResponseTooLarge(frame.sizeBytes()));
       } else {
         call.sendMessage(frame);
       }
     }
-    if (message instanceof WatchMessage.ManyEvents many) {
-      if (ended) {
+    if (message instanceof WatchMessage.ChunkedEvents many) {
+      if (closed) {
         many.events().close();
       } else {
-        sending = new ManyEventsAnswer(many, service.answers, call, writes, this::sent);
-        sending.begin();
+        activeSender =
+            new LargeRevisionSender(many, service.encoder, call, writer, this::onLargeRevisionSent);
+        activeSender.start();
       }
     }
   }
@@ -256,26 +259,26 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// them.
   private boolean isForbidden(WatchMessage message) {
     return switch (message) {
-      case WatchMessage.Events events -> isForbidden(events.to().watchId());
-      case WatchMessage.ManyEvents many -> {
-        boolean isForbidden = isForbidden(many.to().watchId());
+      case WatchMessage.Events events -> isForbidden(events.recipient().watchId());
+      case WatchMessage.ChunkedEvents many -> {
+        boolean isForbidden = isForbidden(many.recipient().watchId());
         if (isForbidden) {
           many.events().close();
         }
         yield isForbidden;
       }
-      case WatchMessage.Progress(long watchId, var revision) -> ending.contains(watchId);
-      case WatchMessage.StreamProgress streamProgress -> !ending.isEmpty();
+      case WatchMessage.Progress(long watchId, var revision) -> revokedWatchers.contains(watchId);
+      case WatchMessage.StreamProgress streamProgress -> !revokedWatchers.isEmpty();
       case WatchMessage.Denied(OptionalLong watchId, var reason, var revision) -> {
-        watchId.ifPresent(ending::remove);
+        watchId.ifPresent(revokedWatchers::remove);
         yield false;
       }
-      case WatchMessage.Cancelled(long watchId, var revision) -> {
-        ending.remove(watchId);
+      case WatchMessage.Canceled(long watchId, var revision) -> {
+        revokedWatchers.remove(watchId);
         yield false;
       }
       case WatchMessage.Created created -> false;
-      case WatchMessage.Refused refused -> false;
+      case WatchMessage.Rejected rejected -> false;
       case WatchMessage.Compacted compacted -> false;
     };
   }
@@ -283,29 +286,29 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// Returns whether the client is denied a watcher's events. The first denied event cancels the
   /// watcher, even if the permission is restored immediately, because no event may follow a gap.
   private boolean isForbidden(long watchId) {
-    if (!ending.isEmpty() && ending.contains(watchId)) {
+    if (!revokedWatchers.isEmpty() && revokedWatchers.contains(watchId)) {
       return true;
     }
-    if (!service.access.isOn()) {
+    if (!service.access.isEnabled()) {
       return false;
     }
     Optional<KeyRange> range = stream.rangeOf(watchId);
     if (range.isEmpty()) {
       return true; // the watcher was canceled while this message was queued
     }
-    Optional<AuthRefusal> refusal = reader.refusalToGoOn(range.get());
-    if (refusal.isPresent()) {
-      ending.add(watchId);
-      cancelReason(refusal.get()).ifPresent(reason -> stream.end(watchId, reason));
+    Optional<AuthError> rejection = authorizer.reauthorize(range.get());
+    if (rejection.isPresent()) {
+      revokedWatchers.add(watchId);
+      cancelReason(rejection.get()).ifPresent(reason -> stream.terminate(watchId, reason));
     }
-    return refusal.isPresent();
+    return rejection.isPresent();
   }
 
-  private void sent() {
-    sending = null;
+  private void onLargeRevisionSent() {
+    activeSender = null;
     closeForReauthentication();
-    while (sending == null && !heldBack.isEmpty()) {
-      send(heldBack.remove());
+    while (activeSender == null && !pendingMessages.isEmpty()) {
+      send(pendingMessages.remove());
     }
     onReady();
   }

@@ -41,7 +41,7 @@ final class WatchFrame extends InputStream
   private @Nullable InputStream bytes;
 
   WatchFrame(ByteString head, List<WatchEvent> events, boolean withPrevious) {
-    this(head, events, withPrevious, head.size() + elementBytes(events, withPrevious), 0);
+    this(head, events, withPrevious, head.size() + encodedSize(events, withPrevious), 0);
   }
 
   private WatchFrame(
@@ -63,17 +63,17 @@ final class WatchFrame extends InputStream
 
   /// Returns the prefix of a response whose events are written directly to the HTTP/2 stream. The
   /// frame reports the full response length to gRPC but contains only the head.
-  static WatchFrame beginning(ByteString head, WatchMessage.ManyEvents message) {
+  static WatchFrame prefix(ByteString head, WatchMessage.ChunkedEvents message) {
     return new WatchFrame(
         head,
         List.of(),
         false,
-        head.size() + message.events().elementBytes(),
-        keyValues(message.events().count(), message.to().withPrevious()));
+        head.size() + message.events().serializedSize(),
+        keyValues(message.events().count(), message.recipient().withPrevious()));
   }
 
-  /// Returns the prefix of this response. The caller must write [#elements()] after it.
-  WatchFrame beginning() {
+  /// Returns the prefix of this response. The caller must write [#eventBytes()] after it.
+  WatchFrame prefix() {
     return new WatchFrame(
         head, List.of(), false, sizeBytes, keyValues(events.size(), withPrevious));
   }
@@ -93,7 +93,7 @@ final class WatchFrame extends InputStream
   }
 
   /// Returns the encoded size of the events.
-  private static long elementBytes(List<WatchEvent> events, boolean withPrevious) {
+  private static long encodedSize(List<WatchEvent> events, boolean withPrevious) {
     long bytes = 0;
     for (WatchEvent event : events) {
       bytes += event.elementSize(withPrevious);
@@ -102,7 +102,7 @@ final class WatchFrame extends InputStream
   }
 
   /// Returns the events in wire format.
-  byte[] elements() {
+  byte[] eventBytes() {
     try {
       return encodedEvents();
     } catch (IOException e) {
@@ -111,7 +111,7 @@ final class WatchFrame extends InputStream
   }
 
   private byte[] encodedEvents() throws IOException {
-    byte[] bytes = new byte[Math.toIntExact(elementBytes(events, withPrevious))];
+    byte[] bytes = new byte[Math.toIntExact(encodedSize(events, withPrevious))];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     for (WatchEvent event : events) {
       out.writeUInt32NoTag(EVENT_TAG);

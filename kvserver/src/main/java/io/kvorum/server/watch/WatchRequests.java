@@ -2,8 +2,8 @@ package io.kvorum.server.watch;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.watch.WatchCreate;
-import io.kvorum.mvcc.watch.WatchCreate.Option;
+import io.kvorum.mvcc.watch.CreateWatchRequest;
+import io.kvorum.mvcc.watch.CreateWatchRequest.Option;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import java.util.EnumSet;
 import java.util.Set;
@@ -16,15 +16,15 @@ public final class WatchRequests {
   private WatchRequests() {}
 
   /// Converts a create request.
-  public static WatchCreate create(WatchCreateRequest request) {
-    return new WatchCreate(
+  public static CreateWatchRequest create(WatchCreateRequest request) {
+    return new CreateWatchRequest(
         request.getWatchId() == 0
-            ? new WatchCreate.WatcherId.Next()
-            : new WatchCreate.WatcherId.Chosen(request.getWatchId()),
+            ? new CreateWatchRequest.WatcherId.Auto()
+            : new CreateWatchRequest.WatcherId.Explicit(request.getWatchId()),
         range(request),
         request.getStartRevision() == 0
-            ? new WatchCreate.Start.Now()
-            : new WatchCreate.Start.At(request.getStartRevision()),
+            ? new CreateWatchRequest.Start.Now()
+            : new CreateWatchRequest.Start.At(request.getStartRevision()),
         options(request));
   }
 
@@ -42,19 +42,19 @@ public final class WatchRequests {
     Set<Option> options = EnumSet.noneOf(Option.class);
     for (WatchCreateRequest.FilterType filter : request.getFiltersList()) {
       switch (filter) {
-        case NOPUT -> options.add(Option.NO_PUTS);
-        case NODELETE -> options.add(Option.NO_DELETES);
+        case NOPUT -> options.add(Option.NO_PUT);
+        case NODELETE -> options.add(Option.NO_DELETE);
         case UNRECOGNIZED -> {}
       }
     }
     if (request.getPrevKv()) {
-      options.add(Option.PREVIOUS_PAIR);
+      options.add(Option.PREV_KV);
     }
     if (request.getProgressNotify()) {
-      options.add(Option.PROGRESS_NOTICES);
+      options.add(Option.PROGRESS_NOTIFY);
     }
     if (request.getFragment()) {
-      options.add(Option.FRAGMENTS);
+      options.add(Option.FRAGMENT);
     }
     return options;
   }

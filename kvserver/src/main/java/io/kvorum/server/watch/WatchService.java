@@ -15,7 +15,7 @@ import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.StreamReader;
+import io.kvorum.server.rpc.StreamAuthorizer;
 import java.io.InputStream;
 import java.util.Optional;
 import java.util.Set;
@@ -34,25 +34,28 @@ public final class WatchService implements BindableService {
           .build();
 
   final WatchHub hub;
-  final WatchAnswers answers;
-  final ProgressTimers timers;
-  final PacedWrites.Patience patience;
+  final WatchResponseEncoder encoder;
+  final ProgressNotifyScheduler timers;
+  final WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy;
   final ReadBudget budget;
   final AccessControl access;
   private final EventLoops loops;
-  private final Set<WatchCall> open = ConcurrentHashMap.newKeySet();
-  private Optional<AuthState> judgedBy = Optional.empty(); // confined to the tick thread
+  private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
+  private Optional<AuthState> lastAuthState = Optional.empty(); // confined to the tick thread
 
   /// Options for sending responses.
   ///
-  /// @param fragmentBytes see [WatchAnswers]
+  /// @param fragmentBytes see [WatchResponseEncoder]
   /// @param budget the memory shared by the large responses of all calls
-  public record Sending(int fragmentBytes, PacedWrites.Patience patience, ReadBudget budget) {
-    public static Sending of(MemberConfig.Requests requests, LongSupplier nanoClock) {
-      return new Sending(
+  public record SendOptions(
+      int fragmentBytes,
+      WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy,
+      ReadBudget budget) {
+    public static SendOptions of(MemberConfig.Requests requests, LongSupplier nanoClock) {
+      return new SendOptions(
           requests.sizes().watchFragmentBytes(),
-          PacedWrites.Patience.USUAL,
-          new ReadBudget(ReadBudget.Limits.ofWatches(requests.watchMemoryBytes()), nanoClock));
+          WatchEventWriter.SlowConsumerPolicy.DEFAULT,
+          new ReadBudget(ReadBudget.Limits.forWatches(requests.watchMemoryBytes()), nanoClock));
     }
   }
 
@@ -60,15 +63,15 @@ public final class WatchService implements BindableService {
       WatchHub hub,
       ResponseHeaders headers,
       EventLoops loops,
-      ProgressTimers timers,
-      Sending sending,
+      ProgressNotifyScheduler timers,
+      SendOptions sendOptions,
       AccessControl access) {
     this.hub = hub;
-    this.answers = new WatchAnswers(headers, sending.fragmentBytes());
+    this.encoder = new WatchResponseEncoder(headers, sendOptions.fragmentBytes());
     this.loops = loops;
     this.timers = timers;
-    this.patience = sending.patience();
-    this.budget = sending.budget();
+    this.slowConsumerPolicy = sendOptions.slowConsumerPolicy();
+    this.budget = sendOptions.budget();
     this.access = access;
   }
 
@@ -85,14 +88,14 @@ public final class WatchService implements BindableService {
 
   private ServerCall.Listener<WatchRequest> start(
       ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
-    StreamReader reader = StreamReader.ofCurrentCall(access);
+    StreamAuthorizer reader = StreamAuthorizer.ofCurrentCall(access);
     WatchCall started = new WatchCall(call, headers, this, reader, loops.current());
-    open.add(started);
+    openCalls.add(started);
     return started;
   }
 
-  void ended(WatchCall call) {
-    open.remove(call);
+  void onCallClosed(WatchCall call) {
+    openCalls.remove(call);
   }
 
   /// Cancels watchers whose clients have lost read permission, and preempts calls that starve
@@ -100,9 +103,9 @@ public final class WatchService implements BindableService {
   public void tick() {
     budget.tick();
     Optional<AuthState> now = Optional.of(access.state());
-    if (!now.equals(judgedBy)) {
-      judgedBy = now;
-      open.forEach(WatchCall::judgeAgain);
+    if (!now.equals(lastAuthState)) {
+      lastAuthState = now;
+      openCalls.forEach(WatchCall::scheduleReauthorization);
     }
   }
 

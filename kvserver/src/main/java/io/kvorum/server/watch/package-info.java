@@ -1,7 +1,7 @@
 /// Implements the Watch service. [WatchService] creates a [WatchCall] per call, which connects the
-/// client to a stream of the store's `WatchHub`. [WatchAnswers] encodes responses,
-/// [ManyEventsAnswer] streams the events of a large revision in chunks, and `ResponseMemory` bounds
-/// the memory buffered for slow consumers.
+/// client to a stream of the store's `WatchHub`. [WatchResponseEncoder] encodes responses,
+/// [LargeRevisionSender] streams the events of a large revision in chunks, and
+/// `ResponseMemoryLimiter` bounds the memory buffered for slow consumers.
 @NullMarked
 package io.kvorum.server.watch;
 

@@ -14,7 +14,7 @@ class ClientBudgetTest {
   private final List<String> evicted = new ArrayList<>();
 
   @Test
-  void heaviestUserAtTheSoftLimit_bothAsk_onlyTheOtherIsAdmitted() {
+  void heaviestUserAtSoftLimit_bothRequest_onlyOtherIsAdmitted() {
     ConnectionAccount greedy = user("greedy");
     ConnectionAccount modest = user("modest");
 
@@ -26,7 +26,7 @@ class ClientBudgetTest {
   }
 
   @Test
-  void budgetFull_newcomerAllocates_heaviestTenantLosesItsLargestConnection() {
+  void budgetFull_newClientAllocates_heaviestTenantLosesItsLargestConnection() {
     user("single").chargeHeap(12 * MIB);
     user("spread", "spread-small").chargeHeap(9 * MIB);
     user("spread", "spread-large").chargeBuffer(10 * MIB);
@@ -37,7 +37,7 @@ class ClientBudgetTest {
   }
 
   @Test
-  void budgetFullOfUsers_anonymousClientAllocates_paysItself() {
+  void budgetFullOfUsers_anonymousClientAllocates_isEvictedItself() {
     user("alice").chargeHeap(31 * MIB);
 
     anonymous("10.0.0.1").chargeBuffer(5 * MIB);
@@ -55,7 +55,7 @@ class ClientBudgetTest {
   }
 
   @Test
-  void anonymousClientsBeyondTheirReserve_userAllocates_payEvenIfTheUserHoldsMore() {
+  void anonymousClientsOverReserve_userAllocates_areEvictedEvenIfUserHoldsMore() {
     anonymous("10.0.0.1").chargeHeap(5 * MIB);
     ConnectionAccount alice = user("alice");
     alice.chargeHeap(26 * MIB);
@@ -106,7 +106,7 @@ class ClientBudgetTest {
     for (int i = 0; i < 6; i++) {
       budget.open("10.0.0.1", () -> evicted.add("busy")).openCall();
     }
-    budget.open("10.0.0.1", () -> evicted.add("idle")).openCall().end();
+    budget.open("10.0.0.1", () -> evicted.add("idle")).openCall().finish();
 
     anonymous("10.0.0.3");
 
@@ -139,7 +139,7 @@ class ClientBudgetTest {
   }
 
   @Test
-  void randomUse_always_staysWithinTheLimitAndEndsEmpty() {
+  void randomOperations_stayWithinLimitAndEndEmpty() {
     SplittableRandom random = new SplittableRandom(17);
     List<CallAccount> calls = new ArrayList<>();
 
@@ -147,13 +147,13 @@ class ClientBudgetTest {
       String name = "10.0.0." + random.nextInt(3);
       calls.add((random.nextBoolean() ? user(name) : anonymous(name)).openCall());
       calls.get(random.nextInt(calls.size())).charge(random.nextLong(12 * MIB));
-      calls.stream().filter(call -> call.connection().isClosed()).forEach(CallAccount::end);
-      calls.removeIf(CallAccount::hasEnded);
+      calls.stream().filter(call -> call.connection().isClosed()).forEach(CallAccount::finish);
+      calls.removeIf(CallAccount::isFinished);
       assertThat(budget.usedBytes()).isBetween(0L, 36 * MIB);
       assertThat(calls).hasSizeLessThanOrEqualTo(8);
     }
 
-    calls.forEach(CallAccount::end);
+    calls.forEach(CallAccount::finish);
     assertThat(budget.usedBytes()).isZero();
   }
 

@@ -39,7 +39,7 @@ class FairLimiterTest {
   }
 
   @Test
-  void waitingOperations_turnComesTooLate_areRejectedWithoutTakingCapacity() {
+  void queuedOperations_timeOut_areRejectedWithoutTakingCapacity() {
     submit(greedy, "running", 100);
     submit(greedy, "late", 100);
     clock.advance(Duration.ofSeconds(7));
@@ -51,12 +51,12 @@ class FairLimiterTest {
   }
 
   @Test
-  void waitingOperation_callIsCancelled_staysChargedUntilItIsRejected() {
+  void queuedOperation_callCanceled_staysChargedUntilRejected() {
     submit(greedy, "running", 100);
     modest.charge(3_000);
     submit(modest, "cancelled", 100);
 
-    modest.end();
+    modest.finish();
     assertThat(budget.usedBytes()).isEqualTo(3_000);
     limiter.release(100);
 

@@ -12,7 +12,7 @@ class FairQueueTest {
   private final FairQueue<String> queue = new FairQueue<>();
 
   @Test
-  void longBacklog_anotherTenantArrives_isServedAtOnce() {
+  void longBacklog_anotherTenantArrives_isServedImmediately() {
     add("greedy", 1, 100);
     serve(10, Map.of("greedy", 7L));
 

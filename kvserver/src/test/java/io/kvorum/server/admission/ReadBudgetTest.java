@@ -3,7 +3,7 @@ package io.kvorum.server.admission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.ManualClock;
-import io.kvorum.server.admission.ReadBudget.Refusal;
+import io.kvorum.server.admission.ReadBudget.RejectionCause;
 import io.kvorum.server.admission.ReadBudget.Reservation;
 import io.kvorum.server.admission.ReadBudget.Size;
 import java.time.Duration;
@@ -18,13 +18,13 @@ class ReadBudgetTest {
 
   private final ManualClock clock = new ManualClock();
   private final ReadBudget budget = new ReadBudget(LIMITS, clock);
-  private final List<String> told = new ArrayList<>();
+  private final List<String> notifications = new ArrayList<>();
   private final ClientBudget clients = new ClientBudget(1L << 30, 100_000);
   private final CallAccount alice = callOf("alice");
   private final CallAccount bob = callOf("bob");
 
   @Test
-  void backlogOfOneClient_anotherArrives_goesNextButOne() {
+  void oneClientHasBacklog_anotherArrives_isServedSecond() {
     Reservation first = reserve("first", 100);
     Reservation second = reserve("second", 100);
     Reservation other = reserve(bob, "other", 100);
@@ -35,7 +35,8 @@ class ReadBudgetTest {
     second.release();
     other.release();
 
-    assertThat(told).containsSubsequence("second granted", "other granted", "third granted");
+    assertThat(notifications)
+        .containsSubsequence("second granted", "other granted", "third granted");
   }
 
   @Test
@@ -46,17 +47,17 @@ class ReadBudgetTest {
 
     reserve(bob, "other", 1);
 
-    assertThat(told).containsExactly("a granted", "c refused Overloaded[]");
+    assertThat(notifications).containsExactly("a granted", "c refused Overloaded[]");
   }
 
   @Test
-  void sortedResponses_heapUsedUp_wait() {
+  void sortedResponses_heapExhausted_wait() {
     budget.reserve(alice, new Size(10, 30), new Listener("first"));
 
     budget.reserve(alice, new Size(10, 30), new Listener("second"));
     budget.reserve(alice, new Size(10, 51), new Listener("third"));
 
-    assertThat(told)
+    assertThat(notifications)
         .containsExactly("first granted", "third refused NeverFits[bytes=51, limitBytes=50]");
   }
 
@@ -69,7 +70,7 @@ class ReadBudgetTest {
     clock.advance(Duration.ofSeconds(2));
     budget.tick();
 
-    assertThat(told).containsExactly("unread granted", "unread overdue");
+    assertThat(notifications).containsExactly("unread granted", "unread overdue");
   }
 
   @Test
@@ -81,11 +82,11 @@ class ReadBudgetTest {
 
     clock.advance(Duration.ofSeconds(10));
     large.tick();
-    assertThat(told).containsExactly("paused granted");
+    assertThat(notifications).containsExactly("paused granted");
     var _ = large.reserve(bob, new Size(300 << 20, 0), new Listener("other"));
     large.tick();
 
-    assertThat(told).containsExactly("paused granted", "paused overdue");
+    assertThat(notifications).containsExactly("paused granted", "paused overdue");
   }
 
   @Test
@@ -100,7 +101,7 @@ class ReadBudgetTest {
       budget.tick();
     }
 
-    assertThat(told).containsExactly("slow granted");
+    assertThat(notifications).containsExactly("slow granted");
   }
 
   @Test
@@ -112,7 +113,7 @@ class ReadBudgetTest {
     clock.advance(Duration.ofSeconds(1));
     budget.tick();
 
-    assertThat(told).containsExactly("slow granted", "other granted");
+    assertThat(notifications).containsExactly("slow granted", "other granted");
   }
 
   @Test
@@ -123,7 +124,7 @@ class ReadBudgetTest {
     clock.advance(Duration.ofSeconds(4));
     budget.tick();
 
-    assertThat(told).containsExactly("huge granted", "huge overdue");
+    assertThat(notifications).containsExactly("huge granted", "huge overdue");
   }
 
   @Test
@@ -135,18 +136,20 @@ class ReadBudgetTest {
     clock.advance(Duration.ofSeconds(4));
     budget.tick();
 
-    assertThat(told).containsExactly("oldest granted", "newest granted", "oldest overdue");
+    assertThat(notifications).containsExactly("oldest granted", "newest granted", "oldest overdue");
   }
 
   @Test
-  void budgetUsedUp_released_isGivenToTheNextInLine() {
+  void budgetExhausted_released_isGivenToTheNextInLine() {
     Reservation first = reserve("first", 60);
     Reservation second = reserve("second", 70);
     reserve("third", 30);
-    assertThat(told).as("the third must not pass the second").containsExactly("first granted");
+    assertThat(notifications)
+        .as("the third must not pass the second")
+        .containsExactly("first granted");
 
     first.release();
-    assertThat(told).containsExactly("first granted", "second granted", "third granted");
+    assertThat(notifications).containsExactly("first granted", "second granted", "third granted");
     assertThat(budget.reservedBytes()).isEqualTo(100);
 
     second.release();
@@ -154,45 +157,45 @@ class ReadBudgetTest {
   }
 
   @Test
-  void answerLargerThanTheBudget_requested_isRefusedImmediately() {
+  void responseLargerThanTheBudget_requested_isRejectedImmediately() {
     reserve("whole", 100);
 
     budget.reserve(alice, new Size(101, 1), new Listener("more"));
 
-    assertThat(told)
+    assertThat(notifications)
         .containsExactly("whole granted", "more refused NeverFits[bytes=101, limitBytes=100]");
   }
 
   /// A 1,000-byte response can hold memory for 130 s: a 30 s grace period plus 100 s at 10 bytes
   /// per second.
   @Test
-  void threeAnswersInSlices_requested_thirdWaitsForTheFirstTwo() {
+  void threeResponsesInSlices_requested_thirdWaitsForTheFirstTwo() {
     for (String name : List.of("first", "second", "third")) {
       var _ = reserve(name, 1_000);
     }
-    assertThat(told).containsExactly("first granted", "second granted");
+    assertThat(notifications).containsExactly("first granted", "second granted");
 
     clock.advance(Duration.ofSeconds(129));
     budget.tick();
 
-    assertThat(told)
+    assertThat(notifications)
         .containsExactly("first granted", "second granted", "third refused Overloaded[]");
   }
 
   @Test
-  void queueFull_nextAnswer_isRefused() {
+  void queueFull_nextResponse_isRejected() {
     reserve("a", 100);
     reserve("b", 1);
     reserve("c", 1);
 
     reserve("d", 1);
 
-    assertThat(told).containsExactly("a granted", "d refused Overloaded[]");
+    assertThat(notifications).containsExactly("a granted", "d refused Overloaded[]");
     assertThat(budget.waitingCount()).isEqualTo(2);
   }
 
   @Test
-  void waitingRequest_timeLimitPasses_isRefused() {
+  void waitingRequest_timeoutElapses_isRejected() {
     reserve("holder", 100);
     reserve("early", 1);
     clock.advance(Duration.ofSeconds(4));
@@ -201,7 +204,7 @@ class ReadBudgetTest {
 
     budget.tick();
 
-    assertThat(told).containsExactly("holder granted", "early refused Overloaded[]");
+    assertThat(notifications).containsExactly("holder granted", "early refused Overloaded[]");
     assertThat(budget.waitingCount()).isEqualTo(1);
   }
 
@@ -216,7 +219,7 @@ class ReadBudgetTest {
 
     budget.tick();
 
-    assertThat(told)
+    assertThat(notifications)
         .containsExactly("holder granted", "large refused Overloaded[]", "small granted");
   }
 
@@ -227,10 +230,10 @@ class ReadBudgetTest {
     reserve("next", 20);
 
     gone.release();
-    assertThat(told).containsExactly("holder granted");
+    assertThat(notifications).containsExactly("holder granted");
     holder.release();
 
-    assertThat(told).containsExactly("holder granted", "next granted");
+    assertThat(notifications).containsExactly("holder granted", "next granted");
     assertThat(budget.reservedBytes()).isEqualTo(20);
   }
 
@@ -253,11 +256,11 @@ class ReadBudgetTest {
 
     clock.advance(Duration.ofSeconds(39));
     budget.tick();
-    assertThat(told).containsExactly("slow granted");
+    assertThat(notifications).containsExactly("slow granted");
     clock.advance(Duration.ofSeconds(1));
     budget.tick();
 
-    assertThat(told).containsExactly("slow granted", "slow overdue");
+    assertThat(notifications).containsExactly("slow granted", "slow overdue");
     assertThat(budget.reservedBytes()).as("until its call has ended").isEqualTo(100);
   }
 
@@ -305,7 +308,7 @@ class ReadBudgetTest {
     return connection.openCall();
   }
 
-  private final class Listener implements ReadBudget.Holder {
+  private final class Listener implements ReadBudget.Callback {
     private final String name;
 
     Listener(String name) {
@@ -313,18 +316,18 @@ class ReadBudgetTest {
     }
 
     @Override
-    public void granted(Reservation reservation) {
-      told.add(name + " granted");
+    public void onGranted(Reservation reservation) {
+      notifications.add(name + " granted");
     }
 
     @Override
-    public void refused(Refusal refusal) {
-      told.add(name + " refused " + refusal);
+    public void onRejected(RejectionCause rejectionCause) {
+      notifications.add(name + " refused " + rejectionCause);
     }
 
     @Override
-    public void overdue() {
-      told.add(name + " overdue");
+    public void onPreempted() {
+      notifications.add(name + " overdue");
     }
   }
 }

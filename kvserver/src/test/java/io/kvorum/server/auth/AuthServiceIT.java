@@ -2,7 +2,7 @@ package io.kvorum.server.auth;
 
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.replica.auth.AuthRecords.REVISION;
-import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -21,15 +21,15 @@ import io.kvorum.proto.etcd.AuthUserListRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.replica.auth.AuthRecords;
-import io.kvorum.replica.auth.Passwords;
-import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.auth.PasswordHasher;
+import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.Login;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -42,15 +42,15 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the Auth service (spec/api.md §3.7): what clients can see of users and roles, and what is
 /// written to the Raft log.
 class AuthServiceIT {
-  private static final Passwords PASSWORDS = new Passwords(Runnable::run, 4);
+  private static final PasswordHasher PASSWORDS = new PasswordHasher(Runnable::run, 4);
 
   @TempDir private Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
   private AuthBlockingStub auth;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     auth = AuthGrpc.newBlockingStub(served.channel());
   }
 
@@ -60,16 +60,16 @@ class AuthServiceIT {
   }
 
   /// Enables auth. Alice's password is `letmein`.
-  private void turnOn() throws Exception {
+  private void enableAuth() throws Exception {
     ByteString hash = PASSWORDS.hash("letmein", () -> false).get();
     served.apply(
         new AuthRecords()
-                .withRole("reader", may(READ, "a", "b"))
+                .withRole("reader", allow(READ, "a", "b"))
                 .withUserAndPassword("alice", hash, "reader")
             ::store);
   }
 
-  private static AuthenticateRequest login(String name, String password) {
+  private static AuthenticateRequest authenticateRequest(String name, String password) {
     return AuthenticateRequest.newBuilder().setName(name).setPassword(password).build();
   }
 
@@ -121,7 +121,7 @@ class AuthServiceIT {
   }
 
   @Test
-  void passwordThatBcryptWouldCut_added_isRefused() {
+  void passwordTooLongForBcrypt_added_isRejected() {
     assertThat(
             Calls.failureOf(
                 () ->
@@ -136,8 +136,8 @@ class AuthServiceIT {
 
   /// Only callers allowed to add users can trigger password hashing.
   @Test
-  void userAddedBySomebodyElseThanRoot_isRefusedBeforeItsPasswordIsHashed() throws Exception {
-    turnOn();
+  void userAddedByNonRoot_isRejectedBeforeHashing() throws Exception {
+    enableAuth();
 
     assertThat(
             Calls.failureOf(
@@ -155,11 +155,11 @@ class AuthServiceIT {
   }
 
   @Test
-  void login_withTheRightPassword_getsATokenWhoseSecretIsNotLogged() throws Exception {
-    turnOn();
+  void authenticate_correctPassword_returnsTokenWithoutLoggingSecret() throws Exception {
+    enableAuth();
     served.commands.apply(AuthenticateResponse.newBuilder().setToken(".42").build(), 3);
 
-    String token = auth.authenticate(login("alice", "letmein")).getToken();
+    String token = auth.authenticate(authenticateRequest("alice", "letmein")).getToken();
 
     Login logged = served.commands.proposed().getFirst().getLogin();
     assertThat(token).matches("[a-zA-Z]{16}\\.42");
@@ -168,43 +168,50 @@ class AuthServiceIT {
             Login.newBuilder()
                 .setName("alice")
                 .setAuthRevision(REVISION)
-                .setSecretHash(SimpleTokens.hashOf(token.substring(0, 16)))
+                .setSecretHash(SimpleTokenProvider.hashOf(token.substring(0, 16)))
                 .build());
   }
 
   @Test
-  void logins_thatCannotSucceed_areRefusedWithTheReason() throws Exception {
-    assertThat(Calls.failureOf(() -> auth.authenticate(login("alice", "letmein"))).getDescription())
+  void authenticate_invalidAttempts_areRejectedWithReason() throws Exception {
+    assertThat(
+            Calls.failureOf(() -> auth.authenticate(authenticateRequest("alice", "letmein")))
+                .getDescription())
         .isEqualTo("etcdserver: authentication is not enabled");
-    turnOn();
+    enableAuth();
 
-    assertThat(Calls.failureOf(() -> auth.authenticate(login("alice", "wrong"))).getDescription())
+    assertThat(
+            Calls.failureOf(() -> auth.authenticate(authenticateRequest("alice", "wrong")))
+                .getDescription())
         .isEqualTo("etcdserver: authentication failed, invalid user ID or password");
-    assertThat(Calls.failureOf(() -> auth.authenticate(login("bob", "letmein"))).getDescription())
+    assertThat(
+            Calls.failureOf(() -> auth.authenticate(authenticateRequest("bob", "letmein")))
+                .getDescription())
         .isEqualTo("etcdserver: authentication failed, invalid user ID or password");
     assertThat(served.commands.proposed()).isEmpty();
   }
 
   /// The password may have been changed since it was checked.
   @Test
-  void login_usersChangeMeanwhile_passwordIsCheckedAgain() throws Exception {
-    turnOn();
+  void authenticate_usersChangeConcurrently_passwordIsRechecked() throws Exception {
+    enableAuth();
     AtomicInteger attempts = new AtomicInteger();
-    served.commands.handTo(
+    served.commands.delegateTo(
         callback ->
-            callback.applied(
+            callback.onApplied(
                 attempts.incrementAndGet() < 3
-                    ? new ApplyResult.Rejected(new Rejection.Auth(AuthRefusal.OLD_REVISION))
+                    ? new ApplyResult.Rejected(new Rejection.Auth(AuthError.OLD_REVISION))
                     : new ApplyResult.Applied(
                         AuthenticateResponse.newBuilder().setToken(".9").build(), 3)));
 
-    assertThat(auth.authenticate(login("alice", "letmein")).getToken()).endsWith(".9");
+    assertThat(auth.authenticate(authenticateRequest("alice", "letmein")).getToken())
+        .endsWith(".9");
     assertThat(attempts).hasValue(3);
   }
 
   @Test
-  void usersAndRoles_asked_areShownToThoseWhoMaySeeThem() throws Exception {
-    turnOn();
+  void usersAndRoles_queried_areVisibleOnlyToAuthorizedCallers() throws Exception {
+    enableAuth();
     AuthBlockingStub root = served.as("root", auth);
     AuthBlockingStub alice = served.as("alice", auth);
 
@@ -213,7 +220,7 @@ class AuthServiceIT {
     assertThat(root.roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList())
         .containsExactly("reader");
     assertThat(alice.userGet(user("alice")).getRolesList()).containsExactly("reader");
-    assertThat(alice.roleGet(role("reader")).getPermList()).containsExactly(may(READ, "a", "b"));
+    assertThat(alice.roleGet(role("reader")).getPermList()).containsExactly(allow(READ, "a", "b"));
     assertThat(Calls.failureOf(() -> alice.userGet(user("root"))).getCode())
         .isEqualTo(Status.Code.PERMISSION_DENIED);
     assertThat(
@@ -235,8 +242,8 @@ class AuthServiceIT {
   }
 
   @Test
-  void status_askedByAnybody_isAnswered() throws Exception {
-    turnOn();
+  void status_anyCaller_succeeds() throws Exception {
+    enableAuth();
 
     AuthStatusResponse status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
 

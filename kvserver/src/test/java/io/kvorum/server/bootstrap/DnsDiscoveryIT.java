@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class DnsDiscoveryIT {
   private static final String PLAIN = "_etcd-server._tcp.example.com";
   private static final String ENCRYPTED = "_etcd-server-ssl._tcp.example.com";
-  private static final SrvRecord OWN = new SrvRecord("localhost", 2380);
+  private static final SrvRecord LOCAL = new SrvRecord("localhost", 2380);
   private static final SrvRecord SECOND = new SrvRecord("127.0.0.2", 2380);
   private static final SrvRecord THIRD = new SrvRecord("127.0.0.1", 2381);
 
@@ -42,21 +42,21 @@ class DnsDiscoveryIT {
     return new TreeSet<>(records.get(name));
   }
 
-  private InitialCluster find() throws DiscoveryFailure {
+  private InitialCluster find() throws DiscoveryException {
     MemberConfig.Identity identity = EmbeddedMember.resolve(member).identity();
-    return DnsDiscovery.find(
+    return DnsDiscovery.discover(
         identity, (MemberConfig.Discovery.Dns) identity.discovery(), this::lookUp);
   }
 
-  private void assertRefused(String message) {
+  private void assertRejected(String message) {
     assertThatThrownBy(this::find)
-        .isInstanceOf(DiscoveryFailure.class)
+        .isInstanceOf(DiscoveryException.class)
         .hasMessageContaining(message);
   }
 
   @Test
   void recordsOfHttpMembers_found_areTheClusterWithItsToken() throws Exception {
-    records.put(PLAIN, List.of(SECOND, OWN, THIRD));
+    records.put(PLAIN, List.of(SECOND, LOCAL, THIRD));
 
     InitialCluster cluster = find();
 
@@ -67,7 +67,7 @@ class DnsDiscoveryIT {
 
   @Test
   void recordsOfHttpsMembers_found_areTheCluster() throws Exception {
-    records.put(ENCRYPTED, List.of(SECOND, OWN));
+    records.put(ENCRYPTED, List.of(SECOND, LOCAL));
     member.initialAdvertisePeerUrls(URI.create("https://127.0.0.1:2380"));
 
     assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
@@ -75,7 +75,7 @@ class DnsDiscoveryIT {
 
   @Test
   void recordsOfBothServices_found_areOneCluster() throws Exception {
-    records.put(PLAIN, List.of(OWN));
+    records.put(PLAIN, List.of(LOCAL));
     records.put(ENCRYPTED, List.of(SECOND));
 
     assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=http://localhost:2380");
@@ -83,7 +83,7 @@ class DnsDiscoveryIT {
 
   @Test
   void serviceName_given_isAppendedToBothServices() throws Exception {
-    records.put("_etcd-server-blue._tcp.example.com", List.of(OWN));
+    records.put("_etcd-server-blue._tcp.example.com", List.of(LOCAL));
     member.discoverySrv("example.com", "blue");
 
     assertThat(find()).hasToString("a=http://localhost:2380");
@@ -92,39 +92,39 @@ class DnsDiscoveryIT {
   // An operator who publishes records for both schemes lists this member twice.
   @Test
   void ownRecordForBothSchemes_found_onlyTheAdvertisedSchemeIsUsed() throws Exception {
-    records.put(PLAIN, List.of(OWN));
-    records.put(ENCRYPTED, List.of(OWN));
+    records.put(PLAIN, List.of(LOCAL));
+    records.put(ENCRYPTED, List.of(LOCAL));
 
     assertThat(find()).hasToString("a=http://localhost:2380");
   }
 
   @Test
-  void memberWhoseNameIsANumber_found_sharesItWithNobody() throws Exception {
-    records.put(PLAIN, List.of(OWN, SECOND));
+  void numericMemberName_found_doesNotCollide() throws Exception {
+    records.put(PLAIN, List.of(LOCAL, SECOND));
     member.name("0");
 
     assertThat(find()).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
   }
 
   @Test
-  void recordsWithoutThisMember_areRefused() {
+  void recordsWithoutThisMember_areRejected() {
     records.put(PLAIN, List.of(SECOND));
 
-    assertRefused("cannot find local etcd member \"a\" in SRV records");
+    assertRejected("cannot find local etcd member \"a\" in SRV records");
   }
 
   @Test
-  void ownRecordOnlyForTheOtherScheme_isRefused() {
-    records.put(ENCRYPTED, List.of(OWN));
+  void ownRecordOnlyForTheOtherScheme_isRejected() {
+    records.put(ENCRYPTED, List.of(LOCAL));
 
-    assertRefused(
+    assertRejected(
         "bootstrap at https://localhost:2380 from DNS for _etcd-server-ssl has scheme mismatch with"
             + " expected peer http://127.0.0.1:2380");
   }
 
   @Test
-  void noRecords_areRefused() {
-    assertRefused("error querying DNS SRV records for _etcd-server: " + PLAIN);
+  void noRecords_areRejected() {
+    assertRejected("error querying DNS SRV records for _etcd-server: " + PLAIN);
   }
 
   @Test

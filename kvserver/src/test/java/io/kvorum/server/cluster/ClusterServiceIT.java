@@ -20,12 +20,12 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.replica.auth.AuthRecords;
-import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,12 +40,12 @@ class ClusterServiceIT {
   private static final String URL = "http://10.0.0.9:2380";
 
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
   private ClusterBlockingStub cluster;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     cluster = ClusterGrpc.newBlockingStub(served.channel());
     served.commands.apply(MemberChange.getDefaultInstance(), 8);
   }
@@ -56,17 +56,17 @@ class ClusterServiceIT {
   }
 
   @Test
-  void removal_ofAMemberThatIsDown_isProposedAndAnswersWithTheMembers() {
-    var answer = cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(-5).build());
+  void removal_ofAMemberThatIsDown_isProposedAndReturnsTheMembers() {
+    var response = cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(-5).build());
 
     assertThat(served.commands.proposed().getFirst().getMemberChange().getRemoved()).isEqualTo(-5);
-    assertThat(answer.getMembersList()).isEqualTo(ServedStore.MEMBERS);
-    assertThat(answer.getHeader()).isEqualTo(served.headers.withoutRevision());
+    assertThat(response.getMembersList()).isEqualTo(ApiServerFixture.MEMBERS);
+    assertThat(response.getHeader()).isEqualTo(served.headers.withoutRevision());
   }
 
   @Test
-  void addition_ofALearner_answersWithItsIdAndSortedUrls() {
-    MemberAddResponse answer =
+  void addition_ofALearner_returnsItsIdAndSortedUrls() {
+    MemberAddResponse response =
         cluster.memberAdd(
             MemberAddRequest.newBuilder()
                 .addPeerURLs(URL)
@@ -79,14 +79,14 @@ class ClusterServiceIT {
     assertThat(proposed.getPeerUrlsList()).containsExactly("http://10.0.0.8:2380", URL);
     assertThat(proposed.getLearner()).isTrue();
     assertThat(proposed.getMaxLearners()).isEqualTo(1);
-    assertThat(answer.getMember().getID()).isEqualTo(proposed.getId()).isNotZero();
-    assertThat(answer.getMember().getIsLearner()).isTrue();
-    assertThat(answer.getMembersList()).isEqualTo(ServedStore.MEMBERS);
+    assertThat(response.getMember().getID()).isEqualTo(proposed.getId()).isNotZero();
+    assertThat(response.getMember().getIsLearner()).isTrue();
+    assertThat(response.getMembersList()).isEqualTo(ApiServerFixture.MEMBERS);
   }
 
   /// The member list must be authorized against equally recent auth state.
   @Test
-  void members_accessControlTurnedOnWhileTheyAreListed_areNotShownToEverybody() {
+  void memberList_authEnabledConcurrently_requiresAuthentication() {
     served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);
 
     Status status =
@@ -98,7 +98,7 @@ class ClusterServiceIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "10.0.0.9:2380", "ftp://10.0.0.9:2380", "http://h", "http://h:1/x"})
-  void addition_withInvalidPeerUrl_isRefused(String url) {
+  void addition_withInvalidPeerUrl_isRejected(String url) {
     Status status =
         Calls.failureOf(
             () -> cluster.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build()));
@@ -108,7 +108,7 @@ class ClusterServiceIT {
   }
 
   @Test
-  void changes_ofAnUnknownMember_areRefused() {
+  void changes_ofAnUnknownMember_areRejected() {
     for (Runnable call :
         new Runnable[] {
           () -> cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(99).build()),
@@ -121,11 +121,11 @@ class ClusterServiceIT {
   }
 
   @ParameterizedTest
-  @EnumSource(MembershipRefusal.class)
-  void refusal_byTheStateMachineOrTheLeader_hasTheSameStatus(MembershipRefusal refusal) {
-    served.commands.reject(new Rejection.Membership(refusal));
+  @EnumSource(MembershipError.class)
+  void rejection_byTheStateMachineOrTheLeader_hasTheSameStatus(MembershipError rejection) {
+    served.commands.reject(new Rejection.Membership(rejection));
     Status ofMachine = Calls.failureOf(this::updateUrls);
-    served.commands.fail(new ProposalFailure.ChangeRefused(refusal));
+    served.commands.fail(new ProposalFailure.ChangeRejected(rejection));
     Status ofLeader = Calls.failureOf(this::updateUrls);
 
     assertThat(ofMachine.getDescription()).startsWith("etcdserver: ");
@@ -160,7 +160,7 @@ class ClusterServiceIT {
   }
 
   @Test
-  void leadership_movedByAFollowerOrToAnUnknownMember_isRefused() {
+  void leadership_movedByAFollowerOrToAnUnknownMember_isRejected() {
     var maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
 
     Status atFollower =

@@ -10,17 +10,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the first row of spec/operations.md §5.1.
 class InitialClusterTest {
-  private static final String OWN = "http://10.0.0.1:2380";
+  private static final String LOCAL_URL = "http://10.0.0.1:2380";
 
   private static InitialCluster cluster(String text, InitialCluster.State state) throws Exception {
     return new InitialCluster(InitialCluster.parse(text), state, "token");
   }
 
   @Test
-  void ownEntryAlone_newCluster_isNotRefused() throws Exception {
-    InitialCluster cluster = cluster("n1=" + OWN, InitialCluster.State.NEW);
+  void onlyLocalEntry_newCluster_isAccepted() throws Exception {
+    InitialCluster cluster = cluster("n1=" + LOCAL_URL, InitialCluster.State.NEW);
 
-    assertThat(cluster.refusal("n1", List.of(ListenUrl.of(OWN)))).isEmpty();
+    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.of(LOCAL_URL)))).isEmpty();
   }
 
   @ParameterizedTest
@@ -34,37 +34,40 @@ class InitialClusterTest {
         "n1=http://10.0.0.1:2380,n2=http://10.0.0.1:2380|initial cluster"
             + " n1=http://10.0.0.1:2380,n2=http://10.0.0.1:2380 has duplicate url",
       })
-  void clusterThatCannotStart_newCluster_isRefusedWithItsReason(String text, String reason)
+  void clusterThatCannotStart_newCluster_isRejectedWithItsReason(String text, String reason)
       throws Exception {
     InitialCluster cluster = cluster(text, InitialCluster.State.NEW);
 
-    assertThat(cluster.refusal("n1", List.of(ListenUrl.of(OWN)))).contains(reason);
+    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.of(LOCAL_URL)))).contains(reason);
   }
 
   @Test
-  void advertisedUrlMissingFromTheEntry_newCluster_isRefused() throws Exception {
-    InitialCluster cluster = cluster("n1=" + OWN, InitialCluster.State.NEW);
+  void advertisedUrlMissingFromTheEntry_newCluster_isRejected() throws Exception {
+    InitialCluster cluster = cluster("n1=" + LOCAL_URL, InitialCluster.State.NEW);
 
-    assertThat(cluster.refusal("n1", ListenUrl.listOf(OWN + ",http://10.0.0.5:2380")))
+    assertThat(
+            cluster.verifyBootstrap("n1", ListenUrl.parseList(LOCAL_URL + ",http://10.0.0.5:2380")))
         .contains(
             "--initial-advertise-peer-urls has http://10.0.0.5:2380 but missing from"
                 + " --initial-cluster=n1=http://10.0.0.1:2380");
   }
 
   @Test
-  void ownEntryWithAnotherHostName_newCluster_isNotRefused() throws Exception {
+  void localEntryWithOtherHostName_newCluster_isAccepted() throws Exception {
     InitialCluster cluster = cluster("n1=http://127.0.0.1:2380", InitialCluster.State.NEW);
 
-    assertThat(cluster.refusal("n1", ListenUrl.listOf("http://localhost:2380"))).isEmpty();
-    assertThat(cluster.refusal("n1", ListenUrl.listOf("http://localhost:2381"))).isPresent();
+    assertThat(cluster.verifyBootstrap("n1", ListenUrl.parseList("http://localhost:2380")))
+        .isEmpty();
+    assertThat(cluster.verifyBootstrap("n1", ListenUrl.parseList("http://localhost:2381")))
+        .isPresent();
   }
 
   @Test
-  void severalMembers_newCluster_areNotRefused() throws Exception {
+  void severalMembers_newCluster_areAccepted() throws Exception {
     InitialCluster cluster =
-        cluster("n1=" + OWN + ",n2=http://10.0.0.2:2380", InitialCluster.State.NEW);
+        cluster("n1=" + LOCAL_URL + ",n2=http://10.0.0.2:2380", InitialCluster.State.NEW);
 
-    assertThat(cluster.refusal("n1", List.of(ListenUrl.of(OWN)))).isEmpty();
+    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.of(LOCAL_URL)))).isEmpty();
   }
 
   @Test

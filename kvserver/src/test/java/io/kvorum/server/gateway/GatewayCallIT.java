@@ -13,7 +13,7 @@ import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.ClientPort;
-import io.kvorum.server.net.ListenPoint;
+import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.NettyEventLoops;
 import io.kvorum.server.net.PortLimits;
 import java.io.IOException;
@@ -33,27 +33,27 @@ import org.junit.jupiter.api.Test;
 
 /// Tests how errors and cancellation propagate between a gateway client and the handler.
 class GatewayCallIT {
-  private static final int PATIENCE_SECONDS = 30;
+  private static final int TIMEOUT_SECONDS = 30;
 
   private final NettyEventLoops loops = NettyEventLoops.start(1);
-  private final CompletableFuture<Long> sentBeforeTheEnd = new CompletableFuture<>();
+  private final CompletableFuture<Long> sentBeforeCancel = new CompletableFuture<>();
   private ClientPort port;
 
-  private static final class Failing extends KVGrpc.KVImplBase {
+  private static final class FailingKvService extends KVGrpc.KVImplBase {
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answers) {
+    public void put(PutRequest request, StreamObserver<PutResponse> responses) {
       throw new IllegalStateException("a fault for a test");
     }
   }
 
   /// Sends responses while the call is ready.
-  private final class Endless extends WatchGrpc.WatchImplBase {
+  private final class EndlessWatchService extends WatchGrpc.WatchImplBase {
     private long sent; // owned by the event loop
 
     @Override
-    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
-      var call = (ServerCallStreamObserver<WatchResponse>) answers;
-      call.setOnCancelHandler(() -> sentBeforeTheEnd.complete(sent));
+    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
+      var call = (ServerCallStreamObserver<WatchResponse>) responses;
+      call.setOnCancelHandler(() -> sentBeforeCancel.complete(sent));
       call.setOnReadyHandler(
           () -> {
             while (call.isReady()) {
@@ -75,9 +75,9 @@ class GatewayCallIT {
 
   @BeforeEach
   void open() throws Exception {
-    ListenPoint.GrpcCalls calls =
-        new ListenPoint.GrpcCalls(
-            List.of(new Failing().bindService(), new Endless().bindService()),
+    ListenerSpec.GrpcServices calls =
+        new ListenerSpec.GrpcServices(
+            List.of(new FailingKvService().bindService(), new EndlessWatchService().bindService()),
             List.of(),
             List.of(),
             UnaryOperator.identity());
@@ -97,7 +97,7 @@ class GatewayCallIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(new ListenPoint(url, calls, new Gateway(calls, () -> false))));
+            List.of(new ListenerSpec(url, calls, new Gateway(calls, () -> false))));
   }
 
   @AfterEach
@@ -126,12 +126,12 @@ class GatewayCallIT {
 
   /// The handler pauses under backpressure and stops when the client disconnects.
   @Test
-  void client_readsALittleAndLeaves_handlerIsTold() throws Exception {
+  void client_readsBrieflyAndDisconnects_handlerIsNotified() throws Exception {
     try (Socket socket = post("/v3/watch")) {
-      InputStream answers = socket.getInputStream();
-      answers.skipNBytes(100_000);
+      InputStream responses = socket.getInputStream();
+      responses.skipNBytes(100_000);
     }
 
-    assertThat(sentBeforeTheEnd.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isPositive();
+    assertThat(sentBeforeCancel.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isPositive();
   }
 }

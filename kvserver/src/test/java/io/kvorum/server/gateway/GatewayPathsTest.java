@@ -15,7 +15,7 @@ class GatewayPathsTest {
 
   @Test
   void methodsOfTheApi_lookedUp_haveAPath() {
-    assertThat(JsonFormsTest.methods().map(GatewayPathsTest::nameOf))
+    assertThat(JsonMappingTest.methods().map(GatewayPathsTest::nameOf))
         .hasSize(49)
         .filteredOn(name -> GatewayPaths.of(name).isEmpty())
         .containsExactly("etcdserverpb.KV/RangeStream"); // as in etcd
@@ -24,10 +24,10 @@ class GatewayPathsTest {
   @Test
   void paths_ofAllMethods_differAndBelongToTheGateway() {
     List<String> paths =
-        JsonFormsTest.methods()
+        JsonMappingTest.methods()
             .flatMap(method -> GatewayPaths.of(nameOf(method)).stream())
             .collect(Collectors.toList());
 
-    assertThat(paths).doesNotHaveDuplicates().hasSize(51).allMatch(Gateway::owns);
+    assertThat(paths).doesNotHaveDuplicates().hasSize(51).allMatch(Gateway::handles);
   }
 }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
-import io.kvorum.server.metrics.Observations;
 import io.kvorum.server.metrics.ServerMetrics;
+import io.kvorum.server.metrics.TestObservability;
 import io.kvorum.server.net.ClientPort;
 import io.kvorum.server.net.HttpExchange;
-import io.kvorum.server.net.ListenPoint;
+import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.NettyEventLoops;
 import io.kvorum.server.net.PortLimits;
 import java.io.ByteArrayInputStream;
@@ -34,10 +34,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the HTTP endpoints on a real port (spec/operations.md §2).
 class HttpEndpointsIT {
-  private static final Executor ELSEWHERE = task -> Thread.ofVirtual().start(task);
+  private static final Executor ASYNC_EXECUTOR = task -> Thread.ofVirtual().start(task);
 
   /// Health probes with settable results.
-  private static final class Condition implements HealthProbes {
+  private static final class FakeHealthProbes implements HealthProbes {
     private List<String> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
@@ -61,28 +61,29 @@ class HttpEndpointsIT {
     }
 
     @Override
-    public Optional<String> diskReadinessProblem() {
+    public Optional<String> checkDiskReadiness() {
       return longStall;
     }
 
     @Override
-    public Optional<String> diskLivenessProblem() {
+    public Optional<String> checkDiskLiveness() {
       return longStall;
     }
 
     @Override
-    public void readLocally(Consumer<Optional<String>> outcome) {
+    public void checkSerializableRead(Consumer<Optional<String>> outcome) {
       outcome.accept(localProblem);
     }
 
     @Override
-    public void readLinearizably(Consumer<Optional<String>> outcome) {
-      ELSEWHERE.execute(() -> outcome.accept(leaderProblem));
+    public void checkLinearizableRead(Consumer<Optional<String>> outcome) {
+      ASYNC_EXECUTOR.execute(() -> outcome.accept(leaderProblem));
     }
   }
 
-  private final Condition condition = new Condition();
-  private final ServerMetrics metrics = new ServerMetrics(Observations.BASIC, System::nanoTime);
+  private final FakeHealthProbes probes = new FakeHealthProbes();
+  private final ServerMetrics metrics =
+      new ServerMetrics(TestObservability.BASIC, System::nanoTime);
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private NettyEventLoops loops;
@@ -98,11 +99,11 @@ class HttpEndpointsIT {
     HttpEndpoints endpoints =
         new HttpEndpoints(
             new MemberConfig.HttpAccess(origins, hosts, true),
-            condition,
+            probes,
             metrics,
-            new HttpEndpoints.Facts(() -> "{\"v\":1}", () -> "{\"d\":2}", metrics::text),
-            Optional.of(new Gateway(ListenPoint.GrpcCalls.none(), () -> false)),
-            ELSEWHERE);
+            new HttpEndpoints.BodySuppliers(() -> "{\"v\":1}", () -> "{\"d\":2}", metrics::scrape),
+            Optional.of(new Gateway(ListenerSpec.GrpcServices.none(), () -> false)),
+            ASYNC_EXECUTOR);
     PortLimits limits =
         new PortLimits(
             100,
@@ -118,12 +119,12 @@ class HttpEndpointsIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(point(endpoints), point(HttpEndpoints.ofMetricsUrl(endpoints))));
+            List.of(listenerSpec(endpoints), listenerSpec(HttpEndpoints.forMetricsUrl(endpoints))));
   }
 
-  private static ListenPoint point(HttpExchange.Handler handler) {
+  private static ListenerSpec listenerSpec(HttpExchange.Handler handler) {
     ListenUrl url = new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0");
-    return new ListenPoint(url, ListenPoint.GrpcCalls.none(), handler);
+    return new ListenerSpec(url, ListenerSpec.GrpcServices.none(), handler);
   }
 
   @AfterEach
@@ -133,12 +134,12 @@ class HttpEndpointsIT {
     loops.close();
   }
 
-  private HttpResponse<String> ask(String method, String target, String... headers)
+  private HttpResponse<String> send(String method, String target, String... headers)
       throws Exception {
-    return ask(0, method, target, headers);
+    return send(0, method, target, headers);
   }
 
-  private HttpResponse<String> ask(int listener, String method, String target, String... headers)
+  private HttpResponse<String> send(int listener, String method, String target, String... headers)
       throws Exception {
     InetSocketAddress address = (InetSocketAddress) port.addresses().get(listener);
     URI uri = URI.create("http://127.0.0.1:" + address.getPort() + target);
@@ -168,12 +169,12 @@ class HttpEndpointsIT {
         "/debug/vars|200|{\"d\":2}",
         "/nowhere|404|404 page not found\\n",
       })
-  void healthyMember_asked_answers(String target, int status, String body) throws Exception {
-    HttpResponse<String> answer = ask("GET", target);
+  void healthyMember_queried_responds(String target, int status, String body) throws Exception {
+    HttpResponse<String> response = send("GET", target);
 
-    assertThat(answer.statusCode()).isEqualTo(status);
-    assertThat(answer.body()).isEqualTo(body.replace("\\n", "\n"));
-    assertThat(answer.headers().firstValue("access-control-allow-origin")).contains("*");
+    assertThat(response.statusCode()).isEqualTo(status);
+    assertThat(response.body()).isEqualTo(body.replace("\\n", "\n"));
+    assertThat(response.headers().firstValue("access-control-allow-origin")).contains("*");
   }
 
   @ParameterizedTest
@@ -188,21 +189,21 @@ class HttpEndpointsIT {
         "CORRUPT|/readyz|503|[-]data_corruption failed: alarm activated: CORRUPT",
         "CORRUPT|/readyz?exclude=data_corruption|200|ok",
       })
-  void alarm_asked_failsWhereItMatters(String alarm, String target, int status, String part)
+  void activeAlarm_queried_failsAffectedChecks(String alarm, String target, int status, String part)
       throws Exception {
-    condition.alarms = List.of(alarm);
+    probes.alarms = List.of(alarm);
 
-    HttpResponse<String> answer = ask("GET", target);
+    HttpResponse<String> response = send("GET", target);
 
-    assertThat(answer.statusCode()).isEqualTo(status);
-    assertThat(answer.body()).contains(part);
+    assertThat(response.statusCode()).isEqualTo(status);
+    assertThat(response.body()).contains(part);
   }
 
   @Test
   void diskStalledForLong_livez_fails() throws Exception {
-    condition.longStall = Optional.of("stalled");
+    probes.longStall = Optional.of("stalled");
 
-    HttpResponse<String> response = ask("GET", "/livez");
+    HttpResponse<String> response = send("GET", "/livez");
 
     assertThat(response.statusCode()).isEqualTo(503);
     assertThat(response.body()).contains("[-]disk failed: stalled");
@@ -210,27 +211,27 @@ class HttpEndpointsIT {
 
   @Test
   void noLeader_health_failsUnlessSerializable() throws Exception {
-    condition.hasLeader = false;
+    probes.hasLeader = false;
 
-    HttpResponse<String> refused = ask("GET", "/health");
+    HttpResponse<String> refused = send("GET", "/health");
 
     assertThat(refused.statusCode()).isEqualTo(503);
     assertThat(refused.body()).isEqualTo("{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n");
     assertThat(refused.headers().firstValue("content-type").orElseThrow()).startsWith("text/plain");
-    assertThat(ask("GET", "/health?serializable=true").statusCode()).isEqualTo(200);
+    assertThat(send("GET", "/health?serializable=true").statusCode()).isEqualTo(200);
   }
 
   @Test
-  void failingReads_asked_areListedWithTheOthers() throws Exception {
-    condition.leaderProblem = Optional.of("etcdserver: request timed out");
-    condition.isLearner = true;
+  void failingReads_requested_areListedWithTheOthers() throws Exception {
+    probes.leaderProblem = Optional.of("etcdserver: request timed out");
+    probes.isLearner = true;
 
-    assertThat(ask("GET", "/readyz").body())
+    assertThat(send("GET", "/readyz").body())
         .isEqualTo(
             "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed:"
                 + " etcdserver: request timed out\n[-]non_learner failed: not supported for"
                 + " learner\n[+]disk ok\n");
-    assertThat(ask("GET", "/health").body()).contains("RANGE ERROR:etcdserver: request timed out");
+    assertThat(send("GET", "/health").body()).contains("RANGE ERROR:etcdserver: request timed out");
   }
 
   @ParameterizedTest
@@ -241,33 +242,33 @@ class HttpEndpointsIT {
     "DELETE, /livez",
     "POST, /readyz/non_learner"
   })
-  void wrongMethod_asked_isRefusedWithAllow(String method, String target) throws Exception {
-    HttpResponse<String> answer = ask(method, target);
+  void wrongMethod_requested_isRejectedWithAllow(String method, String target) throws Exception {
+    HttpResponse<String> response = send(method, target);
 
-    assertThat(answer.statusCode()).isEqualTo(405);
-    assertThat(answer.headers().firstValue("allow")).contains("GET");
-    assertThat(answer.body()).isEqualTo(method.equals("HEAD") ? "" : "Method Not Allowed\n");
+    assertThat(response.statusCode()).isEqualTo(405);
+    assertThat(response.headers().firstValue("allow")).contains("GET");
+    assertThat(response.body()).isEqualTo(method.equals("HEAD") ? "" : "Method Not Allowed\n");
   }
 
   @Test
-  void options_anywhere_areAnsweredEmpty() throws Exception {
-    HttpResponse<String> answer = ask("OPTIONS", "/v3/kv/range");
+  void options_anyPath_returnsEmptyResponse() throws Exception {
+    HttpResponse<String> response = send("OPTIONS", "/v3/kv/range");
 
-    assertThat(answer.statusCode()).isEqualTo(200);
-    assertThat(answer.body()).isEmpty();
-    assertThat(answer.headers().firstValue("access-control-allow-methods"))
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(response.body()).isEmpty();
+    assertThat(response.headers().firstValue("access-control-allow-methods"))
         .contains("POST, GET, OPTIONS, PUT, DELETE");
   }
 
   @Test
-  void restrictedAccess_foreignHostOrOrigin_isRefusedOrNotBlessed() throws Exception {
+  void restrictedAccess_foreignHostOrOrigin_isRejectedOrGetsNoCorsHeaders() throws Exception {
     port.close();
     listen(List.of("http://ok"), List.of("127.0.0.1"));
 
-    assertThat(ask("GET", "/health", "Origin", "http://evil").headers().map())
+    assertThat(send("GET", "/health", "Origin", "http://evil").headers().map())
         .doesNotContainKey("access-control-allow-origin");
     assertThat(
-            ask("GET", "/health", "Origin", "http://ok")
+            send("GET", "/health", "Origin", "http://ok")
                 .headers()
                 .firstValue("access-control-allow-origin"))
         .contains("http://ok");
@@ -276,7 +277,7 @@ class HttpEndpointsIT {
 
     port.close();
     listen(List.of("*"), List.of("example.com"));
-    assertThat(ask("GET", "/health").statusCode()).isEqualTo(421);
+    assertThat(send("GET", "/health").statusCode()).isEqualTo(421);
   }
 
   /// Browsers let a page open a WebSocket to any server and leave the origin check to the server.
@@ -296,14 +297,14 @@ class HttpEndpointsIT {
 
   @Test
   void metrics_scraped_haveTheNamesThatDashboardsUse() throws Exception {
-    metrics.calls().of("unary", "etcdserverpb.KV", "Range").handled("OK", 17);
-    ask("GET", "/health");
+    metrics.calls().forMethod("unary", "etcdserverpb.KV", "Range").handled("OK", 17);
+    send("GET", "/health");
 
-    HttpResponse<String> answer = ask("GET", "/metrics");
+    HttpResponse<String> response = send("GET", "/metrics");
 
-    assertThat(answer.headers().firstValue("content-type"))
+    assertThat(response.headers().firstValue("content-type"))
         .contains("text/plain; version=0.0.4; charset=utf-8");
-    assertThat(answer.body())
+    assertThat(response.body())
         .contains(
             "# TYPE grpc_server_handled_total counter\n",
             "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Range\","
@@ -315,10 +316,10 @@ class HttpEndpointsIT {
 
   @Test
   void metrics_scrapedWithGzip_areCompressed() throws Exception {
-    HttpResponse<String> answer = ask("GET", "/metrics", "Accept-Encoding", "gzip");
+    HttpResponse<String> response = send("GET", "/metrics", "Accept-Encoding", "gzip");
 
-    assertThat(answer.headers().firstValue("content-encoding")).contains("gzip");
-    byte[] body = answer.body().getBytes(StandardCharsets.ISO_8859_1);
+    assertThat(response.headers().firstValue("content-encoding")).contains("gzip");
+    byte[] body = response.body().getBytes(StandardCharsets.ISO_8859_1);
     try (GZIPInputStream plain = new GZIPInputStream(new ByteArrayInputStream(body))) {
       assertThat(new String(plain.readAllBytes(), StandardCharsets.UTF_8))
           .contains("etcd_server_leader_changes_seen_total 0\n");
@@ -334,7 +335,8 @@ class HttpEndpointsIT {
     "/debug/vars, 404",
     "/v3/watch, 404"
   })
-  void metricsUrl_asked_servesMetricsAndHealthAlone(String target, int status) throws Exception {
-    assertThat(ask(1, "GET", target).statusCode()).isEqualTo(status);
+  void metricsUrl_requested_servesMetricsAndHealthAlone(String target, int status)
+      throws Exception {
+    assertThat(send(1, "GET", target).statusCode()).isEqualTo(status);
   }
 }

@@ -10,7 +10,7 @@ import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
 import io.kvorum.replica.state.Alarms;
-import io.kvorum.server.rpc.FixedStanding;
+import io.kvorum.server.rpc.FixedServingState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class MemberProbesTest {
   private Duration diskLatency = Duration.ZERO;
   private final DiskMonitor disk =
       new DiskMonitor(
-          new DiskMonitor.Raft(() -> diskLatency, () -> {}, () -> {}),
+          new DiskMonitor.RaftHooks(() -> diskLatency, () -> {}, () -> {}),
           OptionalLong::empty,
           Duration.ofSeconds(1));
 
@@ -39,10 +39,11 @@ class MemberProbesTest {
   void stalledDisk_linearizableRead_failsWithoutWaiting(@TempDir Path directory) {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       MemberProbes probes =
-          new MemberProbes(store, new FixedStanding(false, false), () -> Alarms.NONE, reads, disk);
+          new MemberProbes(
+              store, new FixedServingState(false, false), () -> Alarms.NONE, reads, disk);
       diskLatency = Duration.ofSeconds(3);
 
-      probes.readLinearizably(outcomes::add);
+      probes.checkLinearizableRead(outcomes::add);
 
       assertThat(outcomes)
           .containsExactly(Optional.of("disk is stalled: a write has waited for 3000 ms"));
@@ -50,11 +51,12 @@ class MemberProbesTest {
   }
 
   @Test
-  void readThatNoLeaderConfirms_timesOut_reportsEtcdsError(@TempDir Path directory) {
+  void unconfirmedRead_timesOut_withEtcdError(@TempDir Path directory) {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       MemberProbes probes =
-          new MemberProbes(store, new FixedStanding(false, false), () -> Alarms.NONE, reads, disk);
-      probes.readLinearizably(outcomes::add);
+          new MemberProbes(
+              store, new FixedServingState(false, false), () -> Alarms.NONE, reads, disk);
+      probes.checkLinearizableRead(outcomes::add);
 
       clock.advance(TIMEOUT);
       reads.tick(clock.getAsLong());

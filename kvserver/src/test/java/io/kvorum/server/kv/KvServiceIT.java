@@ -26,11 +26,11 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
 import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -42,12 +42,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the KV service over a real connection (spec/api.md §3.1, §4.1).
 class KvServiceIT {
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
   private KVBlockingStub kv;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     kv = KVGrpc.newBlockingStub(served.channel());
   }
 
@@ -105,7 +105,7 @@ class KvServiceIT {
 
   /// Cases 3, 4 and 5.
   @Test
-  void compactedStore_rangedAroundTheCompactRevision_refusesBelowOnly() {
+  void compactedStore_rangedAroundTheCompactRevision_rejectsBelowOnly() {
     served.put("a", "1");
     served.put("a", "2");
     served.put("a", "3");
@@ -147,7 +147,7 @@ class KvServiceIT {
   }
 
   @Test
-  void putApplied_answered_carriesHeaderOfItsRevision() {
+  void putApplied_completed_carriesHeaderOfItsRevision() {
     served.commands.apply(
         PutResponse.newBuilder()
             .setPrevKv(io.kvorum.proto.mvcc.KeyValue.getDefaultInstance())
@@ -164,7 +164,7 @@ class KvServiceIT {
   }
 
   @Test
-  void putRejectedOrWithoutLeader_answered_failsWithTheReason() {
+  void putRejectedOrWithoutLeader_completed_failsWithTheReason() {
     PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).setLease(7).build();
 
     served.commands.reject(new Rejection.LeaseNotFound(new LeaseId(7)));
@@ -176,7 +176,7 @@ class KvServiceIT {
   }
 
   @Test
-  void requestWithFlaw_sent_isNotProposed() {
+  void invalidRequest_sent_isNotProposed() {
     assertThat(failure(() -> kv.put(PutRequest.getDefaultInstance())))
         .isEqualTo("INVALID_ARGUMENT: etcdserver: key is not provided");
     assertThat(failure(() -> kv.deleteRange(DeleteRangeRequest.getDefaultInstance())))
@@ -187,7 +187,7 @@ class KvServiceIT {
   }
 
   @Test
-  void deleteRangeApplied_answered_carriesHeader() {
+  void deleteRangeApplied_completed_carriesHeader() {
     served.commands.apply(DeleteRangeResponse.newBuilder().setDeleted(4).build(), 11);
 
     DeleteRangeResponse response =
@@ -200,8 +200,8 @@ class KvServiceIT {
   /// spec/api.md §4.1 step 6: the quota is checked before the empty key. spec/api.md §3.6: the
   /// member raises the alarm for itself.
   @Test
-  void quotaUsedUp_put_isRefusedFirstAndRaisesTheAlarm() {
-    served.quotaUsed(ServedStore.QUOTA_BYTES - 256);
+  void quotaExhausted_put_isRejectedFirstAndRaisesTheAlarm() {
+    served.quotaUsed(ApiServerFixture.QUOTA_BYTES - 256);
     served.commands.apply(AlarmResponse.getDefaultInstance(), 1);
 
     assertThat(failure(() -> kv.put(PutRequest.getDefaultInstance())))
@@ -214,17 +214,17 @@ class KvServiceIT {
                     AlarmRequest.newBuilder()
                         .setAction(AlarmAction.ACTIVATE)
                         .setAlarm(AlarmType.NOSPACE)
-                        .setMemberID(ServedStore.MEMBER.value()))
+                        .setMemberID(ApiServerFixture.MEMBER.value()))
                 .build());
   }
 
   /// The put and the range share a connection, so if the put had already completed, its response
   /// would arrive first.
   @Test
-  void quotaUsedUp_put_isRefusedAfterTheAlarmIsRaised() throws Exception {
-    served.quotaUsed(ServedStore.QUOTA_BYTES);
-    CompletableFuture<Proposals.Callback> alarm = new CompletableFuture<>();
-    served.commands.handTo(alarm::complete);
+  void quotaExhausted_put_isRejectedAfterTheAlarmIsRaised() throws Exception {
+    served.quotaUsed(ApiServerFixture.QUOTA_BYTES);
+    CompletableFuture<ProposalTracker.Callback> alarm = new CompletableFuture<>();
+    served.commands.delegateTo(alarm::complete);
     CompletableFuture<PutResponse> refused = new CompletableFuture<>();
 
     KVGrpc.newStub(served.channel())
@@ -248,14 +248,14 @@ class KvServiceIT {
     assertThat(refused.isDone()).isFalse();
     alarm
         .get(20, TimeUnit.SECONDS)
-        .applied(new ApplyResult.Applied(AlarmResponse.getDefaultInstance(), 1));
+        .onApplied(new ApplyResult.Applied(AlarmResponse.getDefaultInstance(), 1));
 
     assertThatThrownBy(refused::get).hasMessageContaining("mvcc: database space exceeded");
   }
 
   @Test
-  void quotaUsedUp_deleteAndRange_stillPass() {
-    served.quotaUsed(2 * ServedStore.QUOTA_BYTES);
+  void quotaExhausted_deleteAndRange_stillPass() {
+    served.quotaUsed(2 * ApiServerFixture.QUOTA_BYTES);
     served.commands.apply(DeleteRangeResponse.getDefaultInstance(), 1);
 
     kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("a")).build());
@@ -265,7 +265,7 @@ class KvServiceIT {
   }
 
   @Test
-  void physicalCompaction_applied_isAnsweredAfterRemoval() {
+  void physicalCompaction_applied_respondsAfterRemoval() {
     served.put("a", "1");
     served.put("a", "2");
     served.compact(3);
@@ -295,9 +295,9 @@ class KvServiceIT {
 
   private static ResponseHeader header(long revision) {
     return ResponseHeader.newBuilder()
-        .setClusterId(ServedStore.CLUSTER)
-        .setMemberId(ServedStore.MEMBER.value())
-        .setRaftTerm(ServedStore.TERM)
+        .setClusterId(ApiServerFixture.CLUSTER)
+        .setMemberId(ApiServerFixture.MEMBER.value())
+        .setRaftTerm(ApiServerFixture.TERM)
         .setRevision(revision)
         .build();
   }

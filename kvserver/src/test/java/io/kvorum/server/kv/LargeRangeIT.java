@@ -18,8 +18,8 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.kv.TxnRequests;
 import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,17 +38,17 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeRangeIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int KEYS = 128;
-  private static final long ANSWER_BYTES = (long) KEYS * VALUE_BYTES;
-  private static final long BUDGET_BYTES = 5 * ANSWER_BYTES / 2;
+  private static final long RESPONSE_BYTES = (long) KEYS * VALUE_BYTES;
+  private static final long BUDGET_BYTES = 5 * RESPONSE_BYTES / 2;
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();
 
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
 
   @BeforeEach
   void serve() throws Exception {
-    served = new ServedStore(directory.resolve("db"), ReadBudget.Limits.ofBytes(BUDGET_BYTES));
+    served = new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(BUDGET_BYTES));
     SplittableRandom random = new SplittableRandom(5);
     byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < KEYS; i++) {
@@ -60,46 +60,46 @@ class LargeRangeIT {
   @AfterEach
   void stop() {
     served.awaitRangeThreads();
-    int keptAfterwards = served.buffers.lentCount();
+    int keptAfterwards = served.buffers.inUseCount();
     served.close();
     assertThat(keptAfterwards).as("buffers held by completed calls").isZero();
   }
 
   @Test
-  void tenAnswersAtOnce_servedWithRoomForTwo_queueAndStayWithinTheBudget() throws Exception {
-    List<Future<RangeResponse>> answers = new ArrayList<>();
+  void tenConcurrentResponses_budgetForTwo_queueAndStayWithinBudget() throws Exception {
+    List<Future<RangeResponse>> responses = new ArrayList<>();
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       ManagedChannel channel = served.newChannel();
       channels.add(channel);
-      answers.add(Calls.start(() -> KVGrpc.newBlockingStub(channel).range(ALL)));
+      responses.add(Calls.start(() -> KVGrpc.newBlockingStub(channel).range(ALL)));
     }
 
     long highestReserved = 0;
-    for (Future<RangeResponse> answer : answers) {
-      while (!answer.isDone()) {
+    for (Future<RangeResponse> response : responses) {
+      while (!response.isDone()) {
         highestReserved = Math.max(highestReserved, served.budget.reservedBytes());
         Thread.onSpinWait();
       }
-      assertThat(answer.get().getKvsCount()).isEqualTo(KEYS);
-      assertThat(answer.get().getCount()).isEqualTo(KEYS);
-      assertThat(answer.get().getMore()).isFalse();
+      assertThat(response.get().getKvsCount()).isEqualTo(KEYS);
+      assertThat(response.get().getCount()).isEqualTo(KEYS);
+      assertThat(response.get().getMore()).isFalse();
     }
     channels.forEach(ManagedChannel::shutdownNow);
 
-    assertThat(highestReserved).isBetween(ANSWER_BYTES, BUDGET_BYTES);
-    assertThat(answers.getFirst().get()).isEqualTo(answers.getLast().get());
+    assertThat(highestReserved).isBetween(RESPONSE_BYTES, BUDGET_BYTES);
+    assertThat(responses.getFirst().get()).isEqualTo(responses.getLast().get());
   }
 
   @Test
-  void largeAnswer_served_equalsTheStore() {
-    RangeResponse answer = KVGrpc.newBlockingStub(served.channel()).range(ALL);
+  void largeResponse_served_equalsTheStore() {
+    RangeResponse response = KVGrpc.newBlockingStub(served.channel()).range(ALL);
 
-    assertThat(answer).isEqualTo(Answers.expected(served, ALL));
+    assertThat(response).isEqualTo(ExpectedResponses.expected(served, ALL));
   }
 
   @Test
-  void sortedLargeAnswer_served_equalsTheStore() {
+  void sortedLargeResponse_served_equalsTheStore() {
     RangeRequest sorted =
         ALL.toBuilder()
             .setSortOrder(SortOrder.DESCEND)
@@ -107,9 +107,9 @@ class LargeRangeIT {
             .setLimit(100)
             .build();
 
-    RangeResponse answer = KVGrpc.newBlockingStub(served.channel()).range(sorted);
+    RangeResponse response = KVGrpc.newBlockingStub(served.channel()).range(sorted);
 
-    assertThat(answer).isEqualTo(Answers.expected(served, sorted));
+    assertThat(response).isEqualTo(ExpectedResponses.expected(served, sorted));
   }
 
   @Test
@@ -117,24 +117,24 @@ class LargeRangeIT {
     RequestOp all = RequestOp.newBuilder().setRequestRange(ALL).build();
     RequestOp one = TxnRequests.range("key-000");
 
-    TxnResponse answer =
+    TxnResponse response =
         KVGrpc.newBlockingStub(served.channel())
             .txn(TxnRequest.newBuilder().addSuccess(one).addSuccess(all).addSuccess(one).build());
 
-    assertThat(answer.getSucceeded()).isTrue();
-    assertThat(answer.getHeader().getRevision()).isEqualTo(KEYS + 1);
-    assertThat(answer.getResponsesList()).hasSize(3);
-    RangeResponse inner = answer.getResponses(1).getResponseRange();
+    assertThat(response.getSucceeded()).isTrue();
+    assertThat(response.getHeader().getRevision()).isEqualTo(KEYS + 1);
+    assertThat(response.getResponsesList()).hasSize(3);
+    RangeResponse inner = response.getResponses(1).getResponseRange();
     assertThat(inner.getHeader().getRevision()).isEqualTo(KEYS + 1);
     assertThat(inner.getHeader().getMemberId()).as("only the revision is set").isZero();
-    assertThat(inner.getKvsList()).isEqualTo(Answers.expected(served, ALL).getKvsList());
-    assertThat(answer.getResponses(0)).isEqualTo(answer.getResponses(2));
+    assertThat(inner.getKvsList()).isEqualTo(ExpectedResponses.expected(served, ALL).getKvsList());
+    assertThat(response.getResponses(0)).isEqualTo(response.getResponses(2));
   }
 
   /// Only responses in key order can be sent in slices. Any other order requires all key-values in
   /// memory.
   @Test
-  void sortedAnswerBeyondTheBudget_requested_isRefused() {
+  void sortedResponseBeyondTheBudget_requested_isRejected() {
     RequestOp all = RequestOp.newBuilder().setRequestRange(ALL).build();
     RequestOp sorted =
         RequestOp.newBuilder()
@@ -151,10 +151,10 @@ class LargeRangeIT {
   }
 
   @Test
-  void clientsThatDoNotRead_othersWait_untilTheLimitResetsThem() throws Exception {
+  void slowConsumers_blockOthersUntilResetByTimeout() throws Exception {
     StalledCall first = new StalledCall(served.newChannel());
     StalledCall second = new StalledCall(served.newChannel());
-    awaitReserved(2 * ANSWER_BYTES);
+    awaitReserved(2 * RESPONSE_BYTES);
     Future<RangeResponse> waiting =
         Calls.start(() -> KVGrpc.newBlockingStub(served.channel()).range(ALL));
     awaitWaiting(1);
@@ -175,10 +175,10 @@ class LargeRangeIT {
   }
 
   @Test
-  void stalledClient_cancels_givesItsMemoryToTheNext() throws Exception {
+  void stalledClient_cancels_freesMemoryForNext() throws Exception {
     StalledCall first = new StalledCall(served.newChannel());
     StalledCall second = new StalledCall(served.newChannel());
-    awaitReserved(2 * ANSWER_BYTES);
+    awaitReserved(2 * RESPONSE_BYTES);
     Future<RangeResponse> waiting =
         Calls.start(() -> KVGrpc.newBlockingStub(served.channel()).range(ALL));
     awaitWaiting(1);
@@ -193,20 +193,20 @@ class LargeRangeIT {
   }
 
   @Test
-  void answerThatWaitsForMemory_cancelled_givesItsBuffersBack() throws Exception {
+  void responseWaitingForMemory_canceled_releasesBuffers() throws Exception {
     StalledCall first = new StalledCall(served.newChannel());
     StalledCall second = new StalledCall(served.newChannel());
-    awaitReserved(2 * ANSWER_BYTES);
+    awaitReserved(2 * RESPONSE_BYTES);
     // Both responses must have released their buffers, or the third might not get enough.
-    Calls.await(() -> served.buffers.lentCount() == 0);
+    Calls.await(() -> served.buffers.inUseCount() == 0);
     StalledCall waiting = new StalledCall(served.newChannel());
     awaitWaiting(1);
-    assertThat(served.buffers.lentCount()).isEqualTo(1 + KEYS);
+    assertThat(served.buffers.inUseCount()).isEqualTo(1 + KEYS);
 
     waiting.call.cancel("no longer wanted", null);
 
     awaitWaiting(0);
-    assertThat(served.buffers.lentCount()).isZero();
+    assertThat(served.buffers.inUseCount()).isZero();
     List.of(first, second, waiting).forEach(stalled -> stalled.channel.shutdownNow());
     awaitNothingReserved();
   }
@@ -223,9 +223,9 @@ class LargeRangeIT {
     Calls.await(() -> served.budget.waitingCount() == count);
   }
 
-  private static void join(Future<RangeResponse> answer) {
+  private static void join(Future<RangeResponse> response) {
     try {
-      answer.get(20, TimeUnit.SECONDS);
+      response.get(20, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw Status.fromThrowable(e).asRuntimeException();
     } catch (InterruptedException | TimeoutException e) {

@@ -1,7 +1,7 @@
 package io.kvorum.server.kv;
 
 import static io.kvorum.proto.auth.Permission.Type.READ;
-import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.auth.AuthRecords.allow;
 import static io.kvorum.replica.kv.TxnRequests.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,7 +20,7 @@ import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.replica.kv.TxnRequests;
 import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.rpc.ServedStore;
+import io.kvorum.server.rpc.ApiServerFixture;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,11 +40,11 @@ class RangeStreamIT {
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();
 
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
   }
 
   @AfterEach
@@ -88,12 +88,14 @@ class RangeStreamIT {
   }
 
   @Test
-  void clientWithToken_streamed_isTheCallerOfEveryRead() {
+  void clientWithToken_streamed_isPrincipalOfEveryRead() {
     fill(100, 10);
 
     new SlowReader(ALL, "abc.7").rest();
 
-    assertThat(served.streamReaders).hasSize(4).allMatch(caller -> caller.token().isPresent());
+    assertThat(served.streamReaders)
+        .hasSize(4)
+        .allMatch(clientCredentials -> clientCredentials.token().isPresent());
   }
 
   @Test
@@ -107,10 +109,10 @@ class RangeStreamIT {
   }
 
   @Test
-  void rightsLostBetweenChunks_streamed_endsAsDenied() {
+  void permissionRevokedBetweenChunks_streamed_failsAsDenied() {
     fill(100, 100_000);
     served.apply(
-        new AuthRecords().withRole("reader", may(READ, "\0", "\0")).withUser("alice", "reader")
+        new AuthRecords().withRole("reader", allow(READ, "\0", "\0")).withUser("alice", "reader")
             ::store);
     SlowReader reader = new SlowReader(ALL, served.tokenOf("alice"));
     reader.next();
@@ -125,7 +127,7 @@ class RangeStreamIT {
     fill(50, 100_000);
     SlowReader reader = new SlowReader(ALL);
     RangeResponse first = reader.next();
-    long started = served.store.head();
+    long started = served.store.currentRevision();
 
     served.put("key-00000-new", "later");
     served.put("key-00049", "later");
@@ -139,13 +141,13 @@ class RangeStreamIT {
   }
 
   @Test
-  void compactionBetweenChunks_streamed_endsAsCompactedAfterPartOfTheData() {
+  void compactionBetweenChunks_streamed_failsAsCompactedAfterPartOfTheData() {
     fill(100, 100_000);
     SlowReader reader = new SlowReader(ALL);
     reader.next();
 
     served.put("other", "1");
-    served.compact(served.store.head());
+    served.compact(served.store.currentRevision());
     Status end = reader.drainToEnd();
 
     assertThat(end.getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
@@ -172,7 +174,7 @@ class RangeStreamIT {
   }
 
   @Test
-  void unservedOrRefusedRequests_streamed_failWithTheirStatus() {
+  void unservedOrRejectedRequests_streamed_failWithTheirStatus() {
     served.put("a", "1");
 
     assertThat(new SlowReader(ALL.toBuilder().setSortOrder(SortOrder.DESCEND).build()).end())

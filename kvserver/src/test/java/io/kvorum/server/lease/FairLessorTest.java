@@ -16,7 +16,7 @@ class FairLessorTest {
   private final FairLessor lessor = new FairLessor(leader, Duration.ofSeconds(7), clock);
 
   @Test
-  void allPlacesHeldByStuckKeepAlives_aMomentPasses_nextOneIsSent() {
+  void allSlotsHeldByStuckKeepAlives_afterShortDelay_nextIsSent() {
     for (int i = 0; i < 1_024; i++) {
       lessor.keepAlive(new LeaseId(13), loop, new LeaseOutcomes<>());
     }

@@ -27,9 +27,9 @@ import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.server.lease.ScriptedLessor.Asked;
+import io.kvorum.server.lease.ScriptedLessor.PendingRequest;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -44,12 +44,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the Lease service (spec/api.md §3.4 and §8 cases 37 to 40).
 class LeaseServiceIT {
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
   private LeaseBlockingStub leases;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     leases = LeaseGrpc.newBlockingStub(served.channel());
   }
 
@@ -76,7 +76,7 @@ class LeaseServiceIT {
 
     LeaseGrantRequest logged = served.commands.proposed().getFirst().getLeaseGrant();
     assertThat(logged.getID()).isPositive();
-    assertThat(logged.getTTL()).isEqualTo(ServedStore.MIN_TTL_SECONDS);
+    assertThat(logged.getTTL()).isEqualTo(ApiServerFixture.MIN_TTL_SECONDS);
     assertThat(response.getID()).isEqualTo(9);
     assertThat(response.getTTL()).isEqualTo(2);
     assertThat(response.getHeader()).isEqualTo(served.headers.at(4));
@@ -128,18 +128,18 @@ class LeaseServiceIT {
   }
 
   @Test
-  void keepAlives_answeredOutOfOrder_areSentInOrder() {
-    KeepAlives stream = new KeepAlives();
-    stream.ask(7);
-    stream.ask(8);
-    stream.ask(9);
-    Asked<KeepAliveResult> first = served.lessor.next();
-    Asked<KeepAliveResult> second = served.lessor.next();
-    Asked<KeepAliveResult> third = served.lessor.next();
+  void keepAlives_completedOutOfOrder_areSentInOrder() {
+    KeepAliveClient stream = new KeepAliveClient();
+    stream.send(7);
+    stream.send(8);
+    stream.send(9);
+    PendingRequest<KeepAliveResult> first = served.lessor.next();
+    PendingRequest<KeepAliveResult> second = served.lessor.next();
+    PendingRequest<KeepAliveResult> third = served.lessor.next();
 
-    third.answer(new KeepAliveResult.Renewed(90));
-    second.answer(new KeepAliveResult.NotFound());
-    first.answer(new KeepAliveResult.Renewed(70));
+    third.respond(new KeepAliveResult.Renewed(90));
+    second.respond(new KeepAliveResult.NotFound());
+    first.respond(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, 1));
     assertThat(stream.next()).as("case 39").isEqualTo(response(8, 0, 1));
@@ -150,14 +150,14 @@ class LeaseServiceIT {
 
   /// A concurrent revoke then has a higher revision, so the client can order the two.
   @Test
-  void keepAlive_answered_hasTheRevisionFromBeforeTheRenewal() {
-    KeepAlives stream = new KeepAlives();
+  void keepAlive_completed_hasTheRevisionFromBeforeTheRenewal() {
+    KeepAliveClient stream = new KeepAliveClient();
     long before = served.put("a", "1");
-    stream.ask(7);
-    Asked<KeepAliveResult> asked = served.lessor.next();
+    stream.send(7);
+    PendingRequest<KeepAliveResult> pending = served.lessor.next();
 
     served.put("a", "2");
-    asked.answer(new KeepAliveResult.Renewed(70));
+    pending.respond(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, before));
   }
@@ -165,21 +165,21 @@ class LeaseServiceIT {
   /// etcd's `KeepAliveOnce` sends one request, half-closes the stream and then waits for the
   /// response.
   @Test
-  void keepAlive_clientHalfClosesBeforeTheAnswer_endsAfterIt() {
-    KeepAlives stream = new KeepAlives();
-    stream.ask(7);
+  void keepAlive_clientHalfClosesBeforeTheResponse_endsAfterIt() {
+    KeepAliveClient stream = new KeepAliveClient();
+    stream.send(7);
     stream.requests.onCompleted();
 
-    served.lessor.<KeepAliveResult>next().answer(new KeepAliveResult.Renewed(70));
+    served.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, 1));
     assertThat(stream.next()).isEqualTo(Status.OK);
   }
 
   @Test
-  void keepAlive_lessorFails_endsTheStream() {
-    KeepAlives stream = new KeepAlives();
-    stream.ask(7);
+  void keepAlive_lessorFails_closesTheStream() {
+    KeepAliveClient stream = new KeepAliveClient();
+    stream.send(7);
 
     served.lessor.<KeepAliveResult>next().fail(LeaseFailure.NO_LEADER);
 
@@ -187,17 +187,17 @@ class LeaseServiceIT {
   }
 
   @Test
-  void manyKeepAlives_sentAtOnce_areAllAnswered() {
-    KeepAlives stream = new KeepAlives();
-    int count = 3 * KeepAliveStream.MAX_OPEN_REQUESTS;
+  void manyKeepAlives_sentInBurst_allGetResponses() {
+    KeepAliveClient stream = new KeepAliveClient();
+    int count = 3 * KeepAliveStream.MAX_IN_FLIGHT;
     for (int i = 1; i <= count; i++) {
-      stream.ask(i);
+      stream.send(i);
     }
 
     for (int i = 1; i <= count; i++) {
-      Asked<KeepAliveResult> asked = served.lessor.next();
-      assertThat(asked.about()).isEqualTo(new LeaseId(i));
-      asked.answer(new KeepAliveResult.Renewed(5));
+      PendingRequest<KeepAliveResult> pending = served.lessor.next();
+      assertThat(pending.subject()).isEqualTo(new LeaseId(i));
+      pending.respond(new KeepAliveResult.Renewed(5));
     }
 
     for (int i = 1; i <= count; i++) {
@@ -207,18 +207,18 @@ class LeaseServiceIT {
 
   @Test
   void timeToLive_leaseAlive_hasRemainingTimeAndKeys() throws Exception {
-    Future<LeaseTimeToLiveResponse> answer =
+    Future<LeaseTimeToLiveResponse> response =
         Calls.start(
             () ->
                 leases.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
-    Asked<TimeToLiveResult> asked = served.lessor.next();
+    PendingRequest<TimeToLiveResult> pending = served.lessor.next();
 
     long revision = served.lease(7, "b", "a");
-    asked.answer(new TimeToLiveResult.Alive(41, 60));
+    pending.respond(new TimeToLiveResult.Alive(41, 60));
 
-    assertThat(asked.about()).isEqualTo(new LeaseId(7));
-    assertThat(answer.get())
+    assertThat(pending.subject()).isEqualTo(new LeaseId(7));
+    assertThat(response.get())
         .isEqualTo(
             LeaseTimeToLiveResponse.newBuilder()
                 .setHeader(served.headers.at(revision))
@@ -238,7 +238,7 @@ class LeaseServiceIT {
                 leases.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
 
-    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(41, 60));
+    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(response.get().getTTL()).isEqualTo(-1);
     assertThat(response.get().getGrantedTTL()).isZero();
@@ -247,13 +247,13 @@ class LeaseServiceIT {
   /// Cases 39 and 40.
   @Test
   void timeToLive_leaseAbsent_isMinusOneWithoutGrantedTtl() throws Exception {
-    Future<LeaseTimeToLiveResponse> answer =
+    Future<LeaseTimeToLiveResponse> response =
         Calls.start(
             () -> leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
 
-    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.NotFound());
+    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.NotFound());
 
-    assertThat(answer.get())
+    assertThat(response.get())
         .isEqualTo(
             LeaseTimeToLiveResponse.newBuilder()
                 .setHeader(served.headers.at(1))
@@ -264,9 +264,9 @@ class LeaseServiceIT {
 
   /// The leader may have enabled auth before this member applies that entry.
   @Test
-  void timeToLive_accessControlTurnedOnByTheLeader_isNotShownToEverybody() throws Exception {
+  void timeToLive_authEnabledOnLeader_requiresAuthentication() throws Exception {
     served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);
-    Future<Status> answer =
+    Future<Status> response =
         Calls.start(
             () ->
                 Calls.failureOf(
@@ -274,25 +274,25 @@ class LeaseServiceIT {
                         leases.leaseTimeToLive(
                             LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
 
-    served.lessor.<TimeToLiveResult>next().answer(new TimeToLiveResult.Alive(41, 60));
+    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
 
-    assertThat(answer.get().getDescription()).isEqualTo("etcdserver: user name is empty");
+    assertThat(response.get().getDescription()).isEqualTo("etcdserver: user name is empty");
   }
 
   @Test
   void leases_listed_areOrderedByDeadline() throws Exception {
-    Future<LeaseLeasesResponse> answer =
+    Future<LeaseLeasesResponse> response =
         Calls.start(() -> leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
 
-    Asked<List<ListedLease>> asked = served.lessor.next();
+    PendingRequest<List<ListedLease>> pending = served.lessor.next();
     long revision = served.put("a", "1");
-    asked.answer(
+    pending.respond(
         List.of(new ListedLease(new LeaseId(-1), 70), new ListedLease(new LeaseId(9), 30)));
 
-    assertThat(answer.get().getLeasesList())
+    assertThat(response.get().getLeasesList())
         .containsExactly(
             LeaseStatus.newBuilder().setID(9).build(), LeaseStatus.newBuilder().setID(-1).build());
-    assertThat(answer.get().getHeader()).isEqualTo(served.headers.at(revision));
+    assertThat(response.get().getHeader()).isEqualTo(served.headers.at(revision));
   }
 
   private LeaseKeepAliveResponse response(long id, long ttlSeconds, long revision) {
@@ -303,12 +303,12 @@ class LeaseServiceIT {
         .build();
   }
 
-  private final class KeepAlives implements StreamObserver<LeaseKeepAliveResponse> {
+  private final class KeepAliveClient implements StreamObserver<LeaseKeepAliveResponse> {
     private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
     private final StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(served.channel()).leaseKeepAlive(this);
 
-    void ask(long lease) {
+    void send(long lease) {
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
     }
 

@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 
 /// A lessor whose requests the test completes, in any order.
 public final class ScriptedLessor implements Lessor {
-  private final BlockingQueue<Asked<?>> asked = new LinkedBlockingQueue<>();
+  private final BlockingQueue<PendingRequest<?>> pending = new LinkedBlockingQueue<>();
 
   /// A request awaiting its response.
-  public record Asked<T>(Object about, Executor loop, Callback<T> callback) {
-    public void answer(T answer) {
-      loop.execute(() -> callback.answered(answer));
+  public record PendingRequest<T>(Object subject, Executor loop, Callback<T> callback) {
+    public void respond(T response) {
+      loop.execute(() -> callback.answered(response));
     }
 
     void fail(LeaseFailure failure) {
@@ -29,32 +29,32 @@ public final class ScriptedLessor implements Lessor {
 
   @Override
   public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
-    asked.add(new Asked<>(lease, loop, callback));
+    pending.add(new PendingRequest<>(lease, loop, callback));
   }
 
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
-    asked.add(new Asked<>(lease, loop, callback));
+    pending.add(new PendingRequest<>(lease, loop, callback));
   }
 
   @Override
   public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-    asked.add(new Asked<>(List.of(), loop, callback));
+    pending.add(new PendingRequest<>(List.of(), loop, callback));
   }
 
   int waitingCount() {
-    return asked.size();
+    return pending.size();
   }
 
   /// Waits for the next request and returns it. The caller must know its type.
   @SuppressWarnings("unchecked")
-  public <T> Asked<T> next() {
+  public <T> PendingRequest<T> next() {
     try {
-      Asked<?> next = asked.poll(20, TimeUnit.SECONDS);
+      PendingRequest<?> next = pending.poll(20, TimeUnit.SECONDS);
       if (next == null) {
         throw new AssertionError("nothing was asked");
       }
-      return (Asked<T>) next;
+      return (PendingRequest<T>) next;
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }

@@ -28,8 +28,8 @@ import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -46,12 +46,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests member listing (spec/api.md §3.5) and the Maintenance service (spec/api.md §3.6).
 class MaintenanceServiceIT {
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
   private MaintenanceBlockingStub maintenance;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
   }
 
@@ -67,12 +67,12 @@ class MaintenanceServiceIT {
     assertThat(status.getHeader()).isEqualTo(served.headers.at(1));
     assertThat(status.getVersion()).isEqualTo("3.7.4");
     assertThat(status.getStorageVersion()).isEqualTo("3.7.0");
-    assertThat(status.getLeader()).isEqualTo(ServedStore.LEADER.value());
+    assertThat(status.getLeader()).isEqualTo(ApiServerFixture.LEADER.value());
     assertThat(status.getRaftIndex()).isEqualTo(1_000);
-    assertThat(status.getRaftTerm()).isEqualTo(ServedStore.TERM);
+    assertThat(status.getRaftTerm()).isEqualTo(ApiServerFixture.TERM);
     assertThat(status.getDbSize()).isPositive();
     assertThat(status.getDbSizeInUse()).isBetween(0L, status.getDbSize());
-    assertThat(status.getDbSizeQuota()).isEqualTo(ServedStore.QUOTA_BYTES);
+    assertThat(status.getDbSizeQuota()).isEqualTo(ApiServerFixture.QUOTA_BYTES);
     assertThat(status.hasDowngradeInfo()).isTrue();
     assertThat(status.getIsLearner()).isFalse();
     assertThat(status.getErrorsList()).isEmpty();
@@ -111,7 +111,7 @@ class MaintenanceServiceIT {
 
   /// etcd crashes on such a request.
   @Test
-  void alarmRequest_unknownAction_isRefused() {
+  void alarmRequest_unknownAction_isRejected() {
     AlarmRequest unknown =
         AlarmRequest.newBuilder().setActionValue(9).setAlarm(AlarmType.NOSPACE).build();
     AlarmRequest unknownAlarm =
@@ -148,10 +148,10 @@ class MaintenanceServiceIT {
   void manyHashes_requested_leaveTheRangeThreadsFree() throws Exception {
     served.put("a", "1");
     CountDownLatch longHash = new CountDownLatch(1);
-    served.hashes.execute(() -> ServedStore.await(longHash));
+    served.hashes.execute(() -> ApiServerFixture.await(longHash));
 
     List<CompletableFuture<HashKVResponse>> hashes =
-        Stream.generate(this::hashLater).limit(8).toList();
+        Stream.generate(this::hashAsync).limit(8).toList();
     var _ = maintenance.status(StatusRequest.getDefaultInstance()); // hash requests have arrived
     served.awaitRangeThreads();
     var _ =
@@ -165,7 +165,7 @@ class MaintenanceServiceIT {
     }
   }
 
-  private CompletableFuture<HashKVResponse> hashLater() {
+  private CompletableFuture<HashKVResponse> hashAsync() {
     CompletableFuture<HashKVResponse> hash = new CompletableFuture<>();
     MaintenanceGrpc.newStub(served.channel())
         .hashKV(
@@ -188,7 +188,7 @@ class MaintenanceServiceIT {
   }
 
   @Test
-  void hashKv_outsideTheKeptRevisions_isRefused() {
+  void hashKv_outsideTheRetainedRevisions_isRejected() {
     served.put("a", "1");
     served.put("a", "2");
     served.compact(3);
@@ -210,7 +210,7 @@ class MaintenanceServiceIT {
   }
 
   @Test
-  void defragment_requested_startsOneAndAnswers() {
+  void defragment_requested_runsAndResponds() {
     served.put("a", "1");
 
     DefragmentResponse response = maintenance.defragment(DefragmentRequest.getDefaultInstance());
@@ -231,7 +231,8 @@ class MaintenanceServiceIT {
     "ENABLE, 3.8, etcdserver: invalid downgrade target version",
     "CANCEL, '', OK",
   })
-  void downgrade_requested_isJudgedAsInEtcd(DowngradeAction action, String target, String outcome) {
+  void downgrade_requested_isValidatedAsInEtcd(
+      DowngradeAction action, String target, String outcome) {
     DowngradeRequest request =
         DowngradeRequest.newBuilder().setAction(action).setVersion(target).build();
 
@@ -246,18 +247,18 @@ class MaintenanceServiceIT {
   }
 
   @Test
-  void downgrade_enabled_isRefusedWithAWayToGoBack() {
+  void downgrade_enabled_isRejectedWithRollbackHint() {
     DowngradeRequest request =
         DowngradeRequest.newBuilder().setAction(DowngradeAction.ENABLE).setVersion("3.6").build();
 
-    Status refusal = Calls.failureOf(() -> maintenance.downgrade(request));
+    Status rejection = Calls.failureOf(() -> maintenance.downgrade(request));
 
-    assertThat(refusal.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
-    assertThat(refusal.getDescription()).contains("start a new one").contains("make-mirror");
+    assertThat(rejection.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+    assertThat(rejection.getDescription()).contains("start a new one").contains("make-mirror");
   }
 
   @Test
-  void downgrade_ofAClusterWithoutVersion_isRefused() {
+  void downgrade_ofAClusterWithoutVersion_isRejected() {
     served.version = Optional.empty();
     DowngradeRequest request = DowngradeRequest.newBuilder().setVersion("3.6").build();
 

@@ -12,8 +12,8 @@ import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
-import io.kvorum.server.rpc.ServedStore;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -33,14 +33,14 @@ class SnapshotDownloadIT {
   private static final int DIGEST_BYTES = 32;
 
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
 
   /// Stores more data than the server and the connection can buffer for a stalled client.
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     served.apply(
-        batch -> ClusterState.found(batch, List.of(Member.newBuilder().setId(17).build())));
+        batch -> ClusterState.bootstrap(batch, List.of(Member.newBuilder().setId(17).build())));
     for (int i = 0; i < 24; i++) {
       byte[] value = new byte[1 << 20];
       new Random(i).nextBytes(value);
@@ -112,7 +112,7 @@ class SnapshotDownloadIT {
   }
 
   @Test
-  void thirdClient_whileTwoAreServed_isRefusedUntilOneLeaves() {
+  void thirdClient_whileTwoAreServed_isRejectedUntilOneLeaves() {
     IdleClient one = new IdleClient();
     IdleClient two = new IdleClient();
     var _ = one.first.join();
@@ -125,7 +125,7 @@ class SnapshotDownloadIT {
   }
 
   @Test
-  void clientsThatReadNothing_forAMinute_makeRoomForOthers() {
+  void clientsStalledForAMinute_areEvicted() {
     var _ = new IdleClient().first.join();
     var _ = new IdleClient().first.join();
 

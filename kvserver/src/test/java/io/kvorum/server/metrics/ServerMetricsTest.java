@@ -22,18 +22,18 @@ import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.ExpiredLease;
 import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.rpc.CallMeters;
+import io.kvorum.server.rpc.CallRecorder;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -45,11 +45,11 @@ import org.junit.jupiter.api.Test;
 class ServerMetricsTest {
   private static final ApplyResult.Applied APPLIED =
       new ApplyResult.Applied(PutResponse.getDefaultInstance(), 7);
-  private static final ApplyResult.Rejected REFUSED =
+  private static final ApplyResult.Rejected REJECTED =
       new ApplyResult.Rejected(new Rejection.NoSpace());
 
   private final AtomicLong clock = new AtomicLong();
-  private final ServerMetrics metrics = new ServerMetrics(Observations.BASIC, clock::get);
+  private final ServerMetrics metrics = new ServerMetrics(TestObservability.BASIC, clock::get);
 
   private static LogCommand put(String key, String value) {
     return LogCommand.newBuilder().setPut(putRequest(key, value)).build();
@@ -62,13 +62,13 @@ class ServerMetricsTest {
   }
 
   private void assertSample(String sample) {
-    assertThat(metrics.text().lines()).contains(sample);
+    assertThat(metrics.scrape().lines()).contains(sample);
   }
 
   @Test
-  void puts_appliedAndRefused_areTimedApartAndOnlyTheAppliedCount() {
-    metrics.applied().executed(put("a", "four"), APPLIED, 150_000);
-    metrics.applied().executed(put("b", "x"), REFUSED, 90_000);
+  void puts_appliedAndRejected_areTimedSeparatelyAndOnlyAppliedAreCounted() {
+    metrics.applied().recordExecution(put("a", "four"), APPLIED, 150_000);
+    metrics.applied().recordExecution(put("b", "x"), REJECTED, 90_000);
 
     assertSample("etcd_mvcc_put_total 1");
     assertSample("etcd_debugging_mvcc_total_put_size_in_bytes 5");
@@ -82,8 +82,8 @@ class ServerMetricsTest {
 
   @Test
   void command_slowerThanAllowed_countsAsSlow() {
-    metrics.applied().executed(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(100));
-    metrics.applied().executed(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(101));
+    metrics.applied().recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(100));
+    metrics.applied().recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(101));
 
     assertSample("etcd_server_slow_apply_total 1");
   }
@@ -113,7 +113,7 @@ class ServerMetricsTest {
 
     metrics
         .applied()
-        .executed(
+        .recordExecution(
             LogCommand.newBuilder().setTxn(outer).build(),
             new ApplyResult.Applied(response, 8),
             1_000);
@@ -129,7 +129,7 @@ class ServerMetricsTest {
   void leases_grantedRenewedRevokedExpired_areCounted() {
     metrics
         .applied()
-        .executed(
+        .recordExecution(
             LogCommand.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setTTL(60))
                 .build(),
@@ -137,13 +137,13 @@ class ServerMetricsTest {
             1);
     metrics
         .applied()
-        .executed(
+        .recordExecution(
             LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.getDefaultInstance()).build(),
             APPLIED,
             1);
     metrics
         .applied()
-        .executed(
+        .recordExecution(
             LogCommand.newBuilder()
                 .setLeaseExpiry(
                     LeaseExpiry.newBuilder()
@@ -162,11 +162,11 @@ class ServerMetricsTest {
   }
 
   @Test
-  void keepAlive_ofALivingLease_countsAsRenewed() {
+  void keepAlive_ofLiveLease_countsAsRenewed() {
     Lessor lessor =
         metrics
             .requests()
-            .around(
+            .instrument(
                 new Lessor() {
                   @Override
                   public void keepAlive(
@@ -185,46 +185,46 @@ class ServerMetricsTest {
                   public void leases(Executor loop, Callback<List<ListedLease>> callback) {}
                 });
 
-    lessor.keepAlive(new LeaseId(1), Runnable::run, new Ignored<>());
-    lessor.keepAlive(new LeaseId(2), Runnable::run, new Ignored<>());
+    lessor.keepAlive(new LeaseId(1), Runnable::run, new NoopCallback<>());
+    lessor.keepAlive(new LeaseId(2), Runnable::run, new NoopCallback<>());
 
     assertSample("etcd_debugging_lease_renewed_total 1");
   }
 
-  private record Ignored<T>() implements Lessor.Callback<T> {
+  private record NoopCallback<T>() implements Lessor.Callback<T> {
     @Override
-    public void answered(T answer) {}
+    public void answered(T response) {}
 
     @Override
     public void failed(LeaseFailure failure) {}
   }
 
   @Test
-  void proposals_answeredAndFailed_areTimedAndTheFailedCount() {
-    var commands =
+  void proposals_completedAndFailed_areTimedAndTheFailedCount() {
+    var submitter =
         metrics
             .requests()
-            .around(
+            .instrument(
                 (_, command, _, callback) -> {
                   clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(3));
                   if (command.hasPut()) {
-                    callback.applied(APPLIED);
+                    callback.onApplied(APPLIED);
                   } else {
                     callback.failed(new ProposalFailure.TooManyRequests());
                   }
                 });
-    Proposals.Callback nobody =
-        new Proposals.Callback() {
+    ProposalTracker.Callback nobody =
+        new ProposalTracker.Callback() {
           @Override
-          public void applied(ApplyResult result) {}
+          public void onApplied(ApplyResult result) {}
 
           @Override
           public void failed(ProposalFailure failure) {}
         };
 
-    commands.submit(Requester.NOBODY, put("a", "b").toBuilder(), Runnable::run, nobody);
-    commands.submit(
-        Requester.NOBODY,
+    submitter.submit(Principal.ANONYMOUS, put("a", "b").toBuilder(), Runnable::run, nobody);
+    submitter.submit(
+        Principal.ANONYMOUS,
         LogCommand.newBuilder().setTxn(TxnRequest.getDefaultInstance()),
         Runnable::run,
         nobody);
@@ -242,22 +242,22 @@ class ServerMetricsTest {
     var gate =
         metrics
             .requests()
-            .aroundReads(
+            .instrumentReads(
                 (_, _, callback) -> {
                   clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(501));
                   callback.ready();
-                  callback.failed(ReadFailure.STOPPED);
+                  callback.onFailure(ReadFailure.STOPPED);
                 });
 
     gate.whenReady(
         Runnable::run,
-        LinearizableReads.Need.EFFECT,
+        LinearizableReads.Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
           public void ready() {}
 
           @Override
-          public void failed(ReadFailure failure) {}
+          public void onFailure(ReadFailure failure) {}
         });
 
     assertSample("etcd_server_slow_read_indexes_total 1");
@@ -266,8 +266,8 @@ class ServerMetricsTest {
 
   @Test
   void disk_writesSyncsAndRewrites_areMeasured() {
-    metrics.logDisk().written(4096, 2_000_000);
-    metrics.logDisk().synced(900_000);
+    metrics.logDisk().onWrite(4096, 2_000_000);
+    metrics.logDisk().onSync(900_000);
     metrics
         .timedDefragmentation(
             () -> {
@@ -286,15 +286,16 @@ class ServerMetricsTest {
 
   @Test
   void calls_extensiveDetail_haveHistogramsOfTheirTime() {
-    ServerMetrics extensive = new ServerMetrics(Observations.EXTENSIVE, clock::get);
+    ServerMetrics extensive = new ServerMetrics(TestObservability.EXTENSIVE, clock::get);
     for (ServerMetrics each : new ServerMetrics[] {metrics, extensive}) {
-      CallMeters.MethodMeter range = each.calls().of("unary", "etcdserverpb.KV", "Range");
+      CallRecorder.MethodRecorder range =
+          each.calls().forMethod("unary", "etcdserverpb.KV", "Range");
       range.handled("OK", 7_000_000);
       range.handled("OutOfRange", 300_000);
     }
 
-    assertThat(metrics.text()).doesNotContain("grpc_server_handling_seconds");
-    assertThat(extensive.text().lines())
+    assertThat(metrics.scrape()).doesNotContain("grpc_server_handling_seconds");
+    assertThat(extensive.scrape().lines())
         .contains(
             "grpc_server_handling_seconds_bucket{grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\",le=\"0.005\"} 1");
     assertSample("etcd_server_range_duration_seconds_count{success=\"true\"} 1");
@@ -316,22 +317,22 @@ class ServerMetricsTest {
 
   @Test
   void peer_connectedHeardAndLost_isCountedUnderBothDirections() {
-    PeerMetrics peers = metrics.peersOf(new MemberId(0xa1));
+    PeerMetrics peers = metrics.peerMetrics(new MemberId(0xa1));
     MemberId peer = new MemberId(0xb2);
 
-    peers.connected(peer, Direction.OUTGOING);
+    peers.onConnected(peer, Direction.OUTGOING);
     assertSample("etcd_network_active_peers{Local=\"a1\",Remote=\"b2\"} 0");
-    peers.connected(peer, Direction.INCOMING);
+    peers.onConnected(peer, Direction.INCOMING);
     assertSample("etcd_network_active_peers{Local=\"a1\",Remote=\"b2\"} 1");
-    peers.sent(peer, 100);
-    peers.sent(peer, 20);
-    peers.received(peer, 7);
-    peers.roundTrip(peer, 150_000);
-    peers.droppedOutgoing(peer);
-    peers.droppedIncoming(peer);
-    peers.droppedIncoming(peer);
-    peers.disconnected(peer, Direction.INCOMING);
-    peers.disconnected(peer, Direction.OUTGOING);
+    peers.onBytesSent(peer, 100);
+    peers.onBytesSent(peer, 20);
+    peers.onBytesReceived(peer, 7);
+    peers.onRoundTrip(peer, 150_000);
+    peers.onOutgoingDropped(peer);
+    peers.onIncomingDropped(peer);
+    peers.onIncomingDropped(peer);
+    peers.onDisconnected(peer, Direction.INCOMING);
+    peers.onDisconnected(peer, Direction.OUTGOING);
 
     assertSample("etcd_network_peer_sent_bytes_total{To=\"b2\"} 120");
     assertSample("etcd_network_peer_received_bytes_total{From=\"b2\"} 7");
@@ -348,10 +349,10 @@ class ServerMetricsTest {
   void receivedSnapshot_isTimedUntilItIsSaved_aFailedOneIsNot() {
     MemberId peer = new MemberId(0xb2);
 
-    metrics.snapshots().receiving(peer);
-    metrics.snapshots().received(peer, Delivery.FAILED, TimeUnit.SECONDS.toNanos(9));
-    metrics.snapshots().receiving(peer);
-    metrics.snapshots().received(peer, Delivery.DELIVERED, TimeUnit.SECONDS.toNanos(3));
+    metrics.snapshots().onReceiveStarted(peer);
+    metrics.snapshots().onReceiveFinished(peer, Delivery.FAILED, TimeUnit.SECONDS.toNanos(9));
+    metrics.snapshots().onReceiveStarted(peer);
+    metrics.snapshots().onReceiveFinished(peer, Delivery.DELIVERED, TimeUnit.SECONDS.toNanos(3));
 
     assertSample("etcd_snap_db_save_total_duration_seconds_count 1");
     assertSample("etcd_snap_db_save_total_duration_seconds_sum 3");
@@ -363,12 +364,12 @@ class ServerMetricsTest {
   void removedMember_isNoLongerKnown_andItsSeriesStay() {
     MemberId self = new MemberId(0xa1);
     MemberId peer = new MemberId(0xb2);
-    PeerMetrics peers = metrics.peersOf(self);
-    peers.follow(Set.of(self, peer));
-    peers.sent(peer, 100);
+    PeerMetrics peers = metrics.peerMetrics(self);
+    peers.updateMembers(Set.of(self, peer));
+    peers.onBytesSent(peer, 100);
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"b2\"} 1");
 
-    peers.follow(Set.of(self));
+    peers.updateMembers(Set.of(self));
 
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"b2\"} 0");
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"a1\"} 1");

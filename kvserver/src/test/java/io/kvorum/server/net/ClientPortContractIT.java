@@ -45,7 +45,7 @@ class ClientPortContractIT {
   private static void describe(HttpExchange exchange) {
     RequestHead request = exchange.request();
     exchange.send(
-        HttpAnswer.text(
+        SimpleHttpResponse.text(
             200, request.method() + " " + request.path() + " " + request.query() + "\n"));
   }
 
@@ -64,57 +64,57 @@ class ClientPortContractIT {
   }
 
   @Test
-  void grpcCall_sharedPort_isAnsweredOnItsEventLoop() {
+  void grpcCall_sharedPort_isHandledOnItsEventLoop() {
     assertThat(put(17)).isEqualTo(17);
   }
 
   @Test
-  void http1Get_sharedPort_isAnsweredByTheHandler() throws Exception {
-    String answer =
+  void http1Get_sharedPort_isServedByHandler() throws Exception {
+    String response =
         port.exchange(
             "GET /health?exclude=A&exclude=B HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
 
-    assertThat(answer)
+    assertThat(response)
         .startsWith("HTTP/1.1 200 OK\r\n")
         .contains("content-type: text/plain; charset=utf-8\r\n")
         .endsWith("\r\n\r\nGET /health {exclude=[A, B]}\n");
   }
 
   @Test
-  void http2Get_sharedPort_isAnsweredByTheHandler() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+  void http2Get_sharedPort_isServedByHandler() throws Exception {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "GET", "/metrics?verbose", "", RawHttp2.END_STREAM);
 
-      RawHttp2.Answer answer = client.answer(1);
+      RawHttp2.Response response = client.readResponse(1);
 
-      assertThat(answer.headers().status()).hasToString("200");
-      assertThat(answer.headers().get("content-length")).hasToString("26");
-      assertThat(answer.body()).isEqualTo("GET /metrics {verbose=[]}\n");
+      assertThat(response.headers().status()).hasToString("200");
+      assertThat(response.headers().get("content-length")).hasToString("26");
+      assertThat(response.body()).isEqualTo("GET /metrics {verbose=[]}\n");
     }
   }
 
   @Test
   void http2HeadOfResource_sharedPort_hasHeadersOnly() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "HEAD", "/health", "", RawHttp2.END_STREAM);
 
-      RawHttp2.Answer answer = client.answer(1);
+      RawHttp2.Response response = client.readResponse(1);
 
-      assertThat(answer.body()).isEmpty();
-      assertThat(answer.headers().status()).hasToString("200");
+      assertThat(response.body()).isEmpty();
+      assertThat(response.headers().status()).hasToString("200");
     }
   }
 
   @Test
-  void oneHttp2Connection_grpcAndOtherRequests_areBothAnswered() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+  void oneHttp2Connection_grpcAndOtherRequests_bothSucceed() throws Exception {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "GET", "/a", "", RawHttp2.END_STREAM);
       client.request(3, "POST", PUT, "application/grpc", 0);
       client.send(
           RawHttp2.DATA, RawHttp2.END_STREAM, 3, grpcMessage(PutRequest.getDefaultInstance()));
 
-      RawHttp2.Answer http = client.answer(1);
-      RawHttp2.Answer grpc = client.answer(3);
+      RawHttp2.Response http = client.readResponse(1);
+      RawHttp2.Response grpc = client.readResponse(3);
 
       assertThat(http.body()).isEqualTo("GET /a {}\n");
       assertThat(grpc.headers().get("content-type")).hasToString("application/grpc");
@@ -126,34 +126,34 @@ class ClientPortContractIT {
   void http2PostWithLargeBody_otherContentType_isDroppedWithoutStallingTheConnection()
       throws Exception {
     byte[] part = new byte[16_000];
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       for (int stream = 1; stream < 400; stream += 2) {
         client.request(stream, "POST", "/v3/kv/put", "application/json", 0);
         client.send(RawHttp2.DATA, RawHttp2.END_STREAM, stream, part);
-        RawHttp2.Answer answer = client.answer(stream);
-        assertThat(answer.headers().status()).hasToString("200");
+        RawHttp2.Response response = client.readResponse(stream);
+        assertThat(response.headers().status()).hasToString("200");
       }
       client.request(401, "GET", "/after", "", RawHttp2.END_STREAM);
 
-      assertThat(client.answer(401).body()).isEqualTo("GET /after {}\n");
+      assertThat(client.readResponse(401).body()).isEqualTo("GET /after {}\n");
     }
   }
 
   @Test
-  void http2RequestWithoutPath_sharedPort_isRefusedWith400() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+  void http2RequestWithoutPath_sharedPort_isRejectedWith400() throws Exception {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "GET", "*", "", RawHttp2.END_STREAM);
 
-      assertThat(client.answer(1).headers().status()).hasToString("400");
+      assertThat(client.readResponse(1).headers().status()).hasToString("400");
     }
   }
 
   @Test
-  void grpcWeb_sharedPort_isRefusedWith415() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+  void grpcWeb_sharedPort_isRejectedWith415() throws Exception {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "POST", PUT, "application/grpc-web", RawHttp2.END_STREAM);
 
-      assertThat(client.answer(1).headers().status()).hasToString("415");
+      assertThat(client.readResponse(1).headers().status()).hasToString("415");
     }
   }
 
@@ -177,8 +177,8 @@ class ClientPortContractIT {
   }
 
   @Test
-  void frameOnStreamZero_greetedConnection_closesThatConnectionOnly() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+  void frameOnStreamZero_afterPreface_closesThatConnectionOnly() throws Exception {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.send(RawHttp2.DATA, 0, 0, new byte[8]);
 
       assertThat(client.isClosedByServer()).isTrue();
@@ -187,13 +187,13 @@ class ClientPortContractIT {
   }
 
   @Test
-  void malformedHttp1_sharedPort_isRefusedWith400() throws Exception {
+  void malformedHttp1_sharedPort_isRejectedWith400() throws Exception {
     assertThat(port.exchange("GET / HTTP/1.1\r\nbad header\u0000\r\n\r\n"))
         .startsWith("HTTP/1.1 400 Bad Request\r\n");
   }
 
   @Test
-  void http1HeadInPieces_sharedPort_isAnsweredOnceItIsComplete() throws Exception {
+  void http1HeadInChunks_sharedPort_isServedOnceItIsComplete() throws Exception {
     try (Socket socket = port.connect()) {
       socket.setTcpNoDelay(true);
       for (String piece : List.of("GET /hea", "lth HTTP/1.1\r\nHost: h", "\r\n")) {
@@ -210,7 +210,7 @@ class ClientPortContractIT {
   }
 
   @Test
-  void http1HeadLargerThanOneRead_sharedPort_isAnswered() throws Exception {
+  void http1HeadLargerThanOneRead_sharedPort_isServed() throws Exception {
     String cookie = "Cookie: " + "c".repeat(7_000) + "\r\n";
 
     assertThat(
@@ -222,13 +222,13 @@ class ClientPortContractIT {
   }
 
   @Test
-  void http1HeadWithoutEnd_sharedPort_isRefusedWith400() throws Exception {
+  void http1HeadWithoutEnd_sharedPort_isRejectedWith400() throws Exception {
     assertThat(port.exchange("GET /" + "a".repeat(8_300)))
         .startsWith("HTTP/1.1 400 Bad Request\r\n");
   }
 
   @Test
-  void messageAboveTheLimit_grpc_isRefusedAndTheConnectionLives() {
+  void messageAboveTheLimit_grpc_isRejectedAndTheConnectionStaysOpen() {
     assertThatThrownBy(() -> put(3 << 20))
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContaining("RESOURCE_EXHAUSTED");
@@ -236,8 +236,8 @@ class ClientPortContractIT {
   }
 
   @Test
-  void pingsWithoutStreams_greetedConnection_areAnsweredWithTooManyPings() throws Exception {
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+  void pingsWithoutStreams_afterPreface_triggerTooManyPings() throws Exception {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.ping(5);
 
       RawHttp2.Frame goAway = client.readUntil(RawHttp2.GOAWAY);
@@ -248,20 +248,20 @@ class ClientPortContractIT {
 
   @Test
   void healthService_emptyName_isServing() {
-    HealthCheckResponse answer =
+    HealthCheckResponse response =
         HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance());
 
-    assertThat(answer.getStatus()).isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
+    assertThat(response.getStatus()).isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
   }
 
   @Test
   void healthService_whileClientsShouldGoElsewhere_isNotServing() {
     var health = HealthGrpc.newBlockingStub(channel);
 
-    port.recommend(false);
+    port.setServing(false);
     assertThat(health.check(HealthCheckRequest.getDefaultInstance()).getStatus())
         .isEqualTo(HealthCheckResponse.ServingStatus.NOT_SERVING);
-    port.recommend(true);
+    port.setServing(true);
 
     assertThat(health.check(HealthCheckRequest.getDefaultInstance()).getStatus())
         .isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
@@ -271,14 +271,14 @@ class ClientPortContractIT {
   @ValueSource(strings = {"v1", "v1alpha"})
   void reflection_bothVersions_areServed(String version) throws Exception {
     String path = "/grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo";
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "POST", path, "application/grpc", 0);
       client.send(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[] {0, 0, 0, 0, 3, 58, 1, '*'});
 
-      RawHttp2.Answer answer = client.answer(1);
+      RawHttp2.Response response = client.readResponse(1);
 
-      assertThat(answer.trailers().get("grpc-status")).hasToString("0");
-      assertThat(answer.body()).contains("etcdserverpb.KV", "grpc.health.v1.Health");
+      assertThat(response.trailers().get("grpc-status")).hasToString("0");
+      assertThat(response.body()).contains("etcdserverpb.KV", "grpc.health.v1.Health");
     }
   }
 
@@ -290,10 +290,11 @@ class ClientPortContractIT {
         "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
         "GET /health HTTP/1.1\r\nHost: h\r\n",
       })
-  void clientThatSaysTooLittle_greetingOver_isClosed(String bytes) throws Exception {
+  void incompletePreface_timeoutElapses_isClosed(String bytes) throws Exception {
     try (TestPort hasty =
             new TestPort(
-                TestPort.withGreeting(Duration.ofMillis(100)), ClientPortContractIT::describe);
+                TestPort.withPrefaceTimeout(Duration.ofMillis(100)),
+                ClientPortContractIT::describe);
         RawHttp2 client = new RawHttp2(hasty.address())) {
       client.sendRaw(bytes.getBytes(StandardCharsets.ISO_8859_1));
 
@@ -303,7 +304,7 @@ class ClientPortContractIT {
 
   @Test
   void manySilentConnections_newClient_isServed() throws Exception {
-    int silentCount = 2 * PortLimits.MAX_SILENT_CONNECTIONS;
+    int silentCount = 2 * PortLimits.MAX_PENDING_CONNECTIONS;
     Socket[] silent = new Socket[silentCount];
     try {
       for (int i = 0; i < silentCount; i++) {
@@ -312,7 +313,7 @@ class ClientPortContractIT {
 
       assertThat(put(21)).isEqualTo(21);
       assertThat(port.port().openConnections())
-          .isLessThanOrEqualTo(PortLimits.MAX_SILENT_CONNECTIONS + 1);
+          .isLessThanOrEqualTo(PortLimits.MAX_PENDING_CONNECTIONS + 1);
     } finally {
       for (Socket socket : silent) {
         closeQuietly(socket);

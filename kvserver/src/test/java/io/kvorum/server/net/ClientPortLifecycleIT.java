@@ -13,7 +13,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
@@ -48,18 +48,18 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests client port startup, connection limits and shutdown (spec/operations.md §1.7, §5.10).
 class ClientPortLifecycleIT {
   private static final HttpExchange.Handler OK =
-      exchange -> exchange.send(HttpAnswer.text(200, "ok\n"));
+      exchange -> exchange.send(SimpleHttpResponse.text(200, "ok\n"));
   private static final String GET = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
-  private static final long LIMIT_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
 
   /// Captures the first response and final status of a watch.
-  private static final class Watching implements StreamObserver<WatchResponse> {
+  private static final class WatchObserver implements StreamObserver<WatchResponse> {
     private final CompletableFuture<WatchResponse> first = new CompletableFuture<>();
     private final CompletableFuture<Status> end = new CompletableFuture<>();
 
     @Override
-    public void onNext(WatchResponse answer) {
-      first.complete(answer);
+    public void onNext(WatchResponse response) {
+      first.complete(response);
     }
 
     @Override
@@ -73,11 +73,11 @@ class ClientPortLifecycleIT {
     }
   }
 
-  private static Watching watch(ManagedChannel channel) throws Exception {
-    Watching watching = new Watching();
-    WatchGrpc.newStub(channel).watch(watching).onNext(WatchRequest.getDefaultInstance());
-    watching.first.get(LIMIT_SECONDS, TimeUnit.SECONDS);
-    return watching;
+  private static WatchObserver watch(ManagedChannel channel) throws Exception {
+    WatchObserver watchObserver = new WatchObserver();
+    WatchGrpc.newStub(channel).watch(watchObserver).onNext(WatchRequest.getDefaultInstance());
+    watchObserver.first.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    return watchObserver;
   }
 
   private static Future<PutResponse> put(ManagedChannel channel, PutRequest request) {
@@ -85,17 +85,17 @@ class ClientPortLifecycleIT {
   }
 
   /// Sends a request on an open connection and returns the status line.
-  private static String ask(Socket socket) throws Exception {
+  private static String sendRequest(Socket socket) throws Exception {
     socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
-    StringBuilder answer = new StringBuilder();
-    while (!answer.toString().endsWith("\r\n\r\nok\n")) {
+    StringBuilder response = new StringBuilder();
+    while (!response.toString().endsWith("\r\n\r\nok\n")) {
       int next = socket.getInputStream().read();
       if (next < 0) {
-        return answer.toString();
+        return response.toString();
       }
-      answer.append((char) next);
+      response.append((char) next);
     }
-    return answer.toString();
+    return response.toString();
   }
 
   @Test
@@ -111,18 +111,18 @@ class ClientPortLifecycleIT {
                       TestPort.LIMITS,
                       first.loops(),
                       Optional.empty(),
-                      List.of(new ListenPoint(url, ListenPoint.GrpcCalls.none(), OK))))
-          .isInstanceOf(PortFailure.class)
+                      List.of(new ListenerSpec(url, ListenerSpec.GrpcServices.none(), OK))))
+          .isInstanceOf(ListenException.class)
           .hasMessageContaining("cannot listen on " + url)
           .hasMessageContaining("Address already in use");
     }
   }
 
   @Test
-  void fileLimitWithoutRoomForClients_bounded_isRefused() throws Exception {
-    assertThat(PortLimits.connectionsWithin(1_024)).isEqualTo(874);
-    assertThatThrownBy(() -> PortLimits.connectionsWithin(150))
-        .isInstanceOf(PortFailure.class)
+  void fileLimitWithoutRoomForClients_bounded_isRejected() throws Exception {
+    assertThat(PortLimits.maxConnectionsForFileLimit(1_024)).isEqualTo(874);
+    assertThatThrownBy(() -> PortLimits.maxConnectionsForFileLimit(150))
+        .isInstanceOf(ListenException.class)
         .hasMessageContaining("file descriptor limit of 150 is too low");
   }
 
@@ -153,59 +153,62 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void allPlacesTakenBySpeakers_newClient_displacesTheOldestIdleOne() throws Exception {
+  void connectionLimitReached_newClient_evictsOldestIdleConnection() throws Exception {
     try (TestPort port = new TestPort(TestPort.withConnections(2), OK);
         Socket first = port.connect();
         Socket second = port.connect()) {
-      assertThat(ask(first)).startsWith("HTTP/1.1 200");
-      assertThat(ask(second)).startsWith("HTTP/1.1 200");
+      assertThat(sendRequest(first)).startsWith("HTTP/1.1 200");
+      assertThat(sendRequest(second)).startsWith("HTTP/1.1 200");
 
       try (Socket third = port.connect()) {
-        assertThat(ask(third)).startsWith("HTTP/1.1 200");
+        assertThat(sendRequest(third)).startsWith("HTTP/1.1 200");
       }
 
       assertThat(first.getInputStream().read()).isNegative();
-      assertThat(ask(second)).startsWith("HTTP/1.1 200");
+      assertThat(sendRequest(second)).startsWith("HTTP/1.1 200");
     }
   }
 
   @Test
-  void onePlaceTakenBySilentClient_newClient_takesItsPlace() throws Exception {
+  void slotHeldBySilentClient_newClient_evictsIt() throws Exception {
     try (TestPort port = new TestPort(TestPort.withConnections(1), OK);
         Socket silent = port.connect();
-        Socket speaker = port.connect()) {
+        Socket activeClient = port.connect()) {
       assertThat(silent.getInputStream().read()).isNegative();
-      assertThat(ask(speaker)).startsWith("HTTP/1.1 200");
+      assertThat(sendRequest(activeClient)).startsWith("HTTP/1.1 200");
     }
   }
 
   @Test
-  void pipelinedHttp1Requests_answeredLateAndOnOtherThreads_comeInOrder() throws Exception {
+  void pipelinedHttp1Requests_completedLateAndOnOtherThreads_comeInOrder() throws Exception {
     HttpExchange.Handler late =
         exchange ->
             Thread.ofVirtual()
-                .start(() -> exchange.send(HttpAnswer.text(200, exchange.request().path() + ";")));
+                .start(
+                    () ->
+                        exchange.send(
+                            SimpleHttpResponse.text(200, exchange.request().path() + ";")));
     try (TestPort port = new TestPort(TestPort.LIMITS, late)) {
-      String answers =
+      String responses =
           port.exchange(
               "GET /1 HTTP/1.1\r\nHost: h\r\n\r\n"
                   + "POST /2 HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nHello"
                   + "HEAD /3 HTTP/1.1\r\nHost: h\r\n\r\n"
                   + "GET /4 HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
 
-      assertThat(answers.split("HTTP/1.1 200 OK")).hasSize(5);
-      assertThat(answers).containsSubsequence("/1;", "/2;", "/4;").doesNotContain("/3;");
+      assertThat(responses.split("HTTP/1.1 200 OK")).hasSize(5);
+      assertThat(responses).containsSubsequence("/1;", "/2;", "/4;").doesNotContain("/3;");
     }
   }
 
   @Test
-  void portClosed_idleConnections_endAtOnceAndNewOnesAreRefused() throws Exception {
+  void portClosed_idleConnections_closeImmediatelyAndNewOnesAreRefused() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
     ManagedChannel channel = port.grpc();
     KVGrpc.newBlockingStub(channel).put(PutRequest.getDefaultInstance());
     InetSocketAddress address = port.address();
     try (Socket kept = port.connect()) {
-      ask(kept);
+      sendRequest(kept);
 
       port.close();
 
@@ -222,7 +225,7 @@ class ClientPortLifecycleIT {
   @Test
   void connectionEndedByTheServer_clientStillSends_isNotReset() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
-    try (RawHttp2 client = new RawHttp2(port.address()).greet()) {
+    try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.readUntil(RawHttp2.SETTINGS);
       Thread closing = Thread.ofVirtual().start(port::close);
       client.readUntil(RawHttp2.GOAWAY);
@@ -239,21 +242,21 @@ class ClientPortLifecycleIT {
 
   /// Clients resume streams on another member, so shutdown does not wait for them.
   @Test
-  void portClosed_openStream_isCutLongBeforeTheGracePeriodEnds() throws Exception {
+  void portClosed_openStream_isAbortedWellBeforeGracePeriodEnds() throws Exception {
     TestPort port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), OK);
     ManagedChannel channel = port.grpc();
-    Watching watching = watch(channel);
+    WatchObserver watchObserver = watch(channel);
 
     port.close();
 
-    assertThat(watching.end.get(LIMIT_SECONDS, TimeUnit.SECONDS).getCode())
+    assertThat(watchObserver.end.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).getCode())
         .isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(port.port().openConnections()).isZero();
     channel.shutdownNow();
   }
 
   @Test
-  void portClosed_healthIsWatched_isCutLongBeforeTheGracePeriodEnds() throws Exception {
+  void portClosed_healthWatch_isAbortedWellBeforeGracePeriodEnds() throws Exception {
     TestPort port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), OK);
     ManagedChannel channel = port.grpc();
     Iterator<HealthCheckResponse> health =
@@ -268,44 +271,45 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void portClosed_requestInProgressBesideAStream_isStillAnswered() throws Exception {
+  void portClosed_requestInProgressBesideAStream_stillCompletes() throws Exception {
     TestPort port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), OK);
     ManagedChannel channel = port.grpc();
-    Watching watching = watch(channel);
-    Future<PutResponse> answer = put(channel, TestPort.held("answered late"));
+    WatchObserver watchObserver = watch(channel);
+    Future<PutResponse> response = put(channel, TestPort.held("answered late"));
     port.awaitHeldPut();
 
     Thread closing = Thread.ofVirtual().start(port::close);
     assertThat(closing.join(Duration.ofMillis(600))).isFalse();
-    assertThat(watching.end).isNotDone();
+    assertThat(watchObserver.end).isNotDone();
     port.release();
 
-    assertThat(answer.get(LIMIT_SECONDS, TimeUnit.SECONDS).getHeader().getRevision()).isPositive();
+    assertThat(response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).getHeader().getRevision())
+        .isPositive();
     closing.join();
-    assertThat(watching.end.get(LIMIT_SECONDS, TimeUnit.SECONDS).getCode())
+    assertThat(watchObserver.end.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).getCode())
         .isEqualTo(Status.Code.UNAVAILABLE);
     channel.shutdownNow();
   }
 
   @Test
-  void portClosed_requestThatIsNeverAnswered_isCutAfterTheGracePeriod() throws Exception {
+  void portClosed_requestNeverCompletes_isAbortedAfterGracePeriod() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
     ManagedChannel channel = port.grpc();
-    Future<PutResponse> answer = put(channel, TestPort.held("never answered"));
+    Future<PutResponse> response = put(channel, TestPort.held("never answered"));
     port.awaitHeldPut();
 
     port.close();
 
-    assertThatThrownBy(() -> answer.get(LIMIT_SECONDS, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("UNAVAILABLE");
     channel.shutdownNow();
   }
 
   @Test
-  void portClosed_http1RequestInProgress_isStillAnswered() throws Exception {
+  void portClosed_http1RequestInProgress_stillCompletes() throws Exception {
     CompletableFuture<HttpExchange> asked = new CompletableFuture<>();
     TestPort port = new TestPort(TestPort.LIMITS, asked::complete);
-    CompletableFuture<String> answer =
+    CompletableFuture<String> response =
         CompletableFuture.supplyAsync(
             () -> {
               try {
@@ -314,12 +318,12 @@ class ClientPortLifecycleIT {
                 throw new UncheckedIOException(e);
               }
             });
-    HttpExchange exchange = asked.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+    HttpExchange exchange = asked.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     Thread closing = Thread.ofVirtual().start(port::close);
-    exchange.send(HttpAnswer.text(200, "late\n"));
+    exchange.send(SimpleHttpResponse.text(200, "late\n"));
 
-    assertThat(answer.get(LIMIT_SECONDS, TimeUnit.SECONDS)).endsWith("late\n");
+    assertThat(response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS)).endsWith("late\n");
     closing.join();
   }
 
@@ -331,8 +335,8 @@ class ClientPortLifecycleIT {
       loop.submit(() -> seen.set(loops.current())).sync();
 
       assertThat(seen.get()).isSameAs(loop);
-      assertThatThrownBy(loops::current).isInstanceOf(InvariantViolation.class);
-      assertThat(List.of(1, 2, 4, 32).stream().map(NettyEventLoops::loopsFor))
+      assertThatThrownBy(loops::current).isInstanceOf(InvariantViolationException.class);
+      assertThat(List.of(1, 2, 4, 32).stream().map(NettyEventLoops::loopCountFor))
           .containsExactly(1, 1, 2, 8);
     }
   }

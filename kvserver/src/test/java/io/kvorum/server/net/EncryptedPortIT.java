@@ -12,7 +12,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestAuthority;
+import io.kvorum.server.tls.TestCa;
 import io.kvorum.server.tls.Tls;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -34,24 +34,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests a client port with mutual TLS on both TLS providers (spec/operations.md §5.12).
 @ParameterizedClass
-@EnumSource(TestAuthority.Engine.class)
+@EnumSource(TestCa.Engine.class)
 class EncryptedPortIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String GET = "GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
 
-  private final TestAuthority.Engine engine;
+  private final TestCa.Engine engine;
   @TempDir Path directory;
-  private TestAuthority authority;
+  private TestCa authority;
   private Tls tls;
   private TestPort port;
 
-  EncryptedPortIT(TestAuthority.Engine engine) {
+  EncryptedPortIT(TestCa.Engine engine) {
     this.engine = engine;
   }
 
   @BeforeEach
   void open() throws Exception {
-    authority = new TestAuthority(directory, engine);
+    authority = new TestCa(directory, engine);
     tls =
         Tls.start(
             Tls.Side.CLIENT, authority.configOf(authority.issue("server", "127.0.0.1"), false));
@@ -76,7 +76,7 @@ class EncryptedPortIT {
   }
 
   @Test
-  void largeFirstRequest_followsTheHandshakeAtOnce_isComplete() throws Exception {
+  void largeFirstRequest_followsTheHandshakeImmediately_isComplete() throws Exception {
     SSLContext client = contextOf(authority.certificateOf("client"));
     String request =
         "POST /size HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 700001\r\n\r\n"
@@ -86,7 +86,7 @@ class EncryptedPortIT {
       try (SSLSocket socket = connect(client)) {
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
 
-        assertThat(answerOn(socket)).endsWith("700001 bytes;");
+        assertThat(readResponse(socket)).endsWith("700001 bytes;");
       }
     }
   }
@@ -103,7 +103,7 @@ class EncryptedPortIT {
     }
 
     assertTimeoutPreemptively(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           while (port.port().openConnections() > 0) {
             TimeUnit.MILLISECONDS.sleep(10);
@@ -113,12 +113,12 @@ class EncryptedPortIT {
 
   @Test
   void clientWithoutTrustedCertificate_connected_isRejected() throws Exception {
-    X509Bundle stranger = new TestAuthority(directory.resolve("another")).certificateOf("client");
+    X509Bundle untrusted = new TestCa(directory.resolve("another")).certificateOf("client");
 
-    assertThatThrownBy(() -> get(stranger)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> get(untrusted)).isInstanceOf(IOException.class);
     // The alert may reach the client before the server counts the rejection.
     assertTimeoutPreemptively(
-        PATIENCE,
+        TIMEOUT,
         () -> {
           while (tls.rejectedConnections() == 0) {
             TimeUnit.MILLISECONDS.sleep(10);
@@ -128,7 +128,7 @@ class EncryptedPortIT {
 
   @Test
   void frequentPings_withoutCalls_areAllAcknowledged() throws Exception {
-    try (RawHttp2 client = new RawHttp2(connect(authority.contextOf("client"))).greet()) {
+    try (RawHttp2 client = new RawHttp2(connect(authority.contextOf("client"))).sendPreface()) {
       for (int i = 0; i < 20; i++) {
         client.ping(1);
 
@@ -138,14 +138,14 @@ class EncryptedPortIT {
   }
 
   @Test
-  void plainHttp_sent_isToldToUseTls() throws Exception {
+  void plainHttp_sent_getsTlsRequiredError() throws Exception {
     assertThat(port.exchange(GET))
         .startsWith("HTTP/1.1 400 ")
         .contains("Client sent an HTTP request to an HTTPS server.");
   }
 
   @Test
-  void plainGrpc_called_isAnsweredInHttp1() {
+  void plainGrpc_called_getsHttp1Response() {
     ManagedChannel plain = port.grpc();
     try {
       assertThatThrownBy(() -> put(plain))
@@ -165,27 +165,27 @@ class EncryptedPortIT {
   }
 
   private ManagedChannel grpc() throws Exception {
-    TlsConfig.KeyPair own = authority.issue("client");
+    TlsConfig.KeyPair clientCert = authority.issue("client");
     return NettyChannelBuilder.forAddress(port.address())
         .sslContext(
             GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
                 .trustManager(authority.certificate().toFile())
-                .keyManager(own.certificate().toFile(), own.key().toFile())
+                .keyManager(clientCert.certificate().toFile(), clientCert.key().toFile())
                 .build())
         .overrideAuthority("127.0.0.1")
         .build();
   }
 
   /// Sends an HTTP/1 request with the certificate and returns the full response.
-  private String get(X509Bundle own) throws Exception {
-    try (SSLSocket socket = connect(contextOf(own))) {
+  private String get(X509Bundle clientCert) throws Exception {
+    try (SSLSocket socket = connect(contextOf(clientCert))) {
       socket.getOutputStream().write(GET.getBytes(StandardCharsets.US_ASCII));
-      return answerOn(socket);
+      return readResponse(socket);
     }
   }
 
-  private SSLContext contextOf(X509Bundle own) throws Exception {
-    KeyManagerFactory keys = own.toKeyManagerFactory();
+  private SSLContext contextOf(X509Bundle clientCert) throws Exception {
+    KeyManagerFactory keys = clientCert.toKeyManagerFactory();
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
         keys.getKeyManagers(),
@@ -200,11 +200,11 @@ class EncryptedPortIT {
             client
                 .getSocketFactory()
                 .createSocket(port.address().getAddress(), port.address().getPort());
-    socket.setSoTimeout((int) PATIENCE.toMillis());
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
     return socket;
   }
 
-  private static String answerOn(SSLSocket socket) throws IOException {
+  private static String readResponse(SSLSocket socket) throws IOException {
     return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 }

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// others   responds with 200, ignoring the body
 /// ```
 final class HttpEcho implements HttpExchange.Handler {
-  private static final ByteString PIECE = ByteString.copyFrom(new byte[10_000]);
+  private static final ByteString CHUNK = ByteString.copyFrom(new byte[10_000]);
 
   /// The latest `/wait` exchange.
   final CompletableFuture<HttpExchange> waiting = new CompletableFuture<>();
@@ -39,8 +39,8 @@ final class HttpEcho implements HttpExchange.Handler {
               .body()
               .read(
                   bytes -> {
-                    if (exchange.body().hasEnded()) {
-                      exchange.send(HttpAnswer.text(200, bytes.remaining() + " bytes;"));
+                    if (exchange.body().isComplete()) {
+                      exchange.send(SimpleHttpResponse.text(200, bytes.remaining() + " bytes;"));
                     }
                   });
       case "/lines" -> echoLines(exchange);
@@ -53,14 +53,14 @@ final class HttpEcho implements HttpExchange.Handler {
       case "/wait" -> waiting.complete(exchange);
       case "/socket", "/hello" -> {
         if (!exchange.openWebSocket("Bearer")) {
-          exchange.send(HttpAnswer.text(400, "no WebSocket\n"));
+          exchange.send(SimpleHttpResponse.text(400, "no WebSocket\n"));
         } else if (exchange.request().path().equals("/socket")) {
           echoLines(exchange);
         } else {
-          exchange.send(HttpAnswer.text(200, "hello"));
+          exchange.send(SimpleHttpResponse.text(200, "hello"));
         }
       }
-      default -> exchange.send(HttpAnswer.text(200, "ok\n"));
+      default -> exchange.send(SimpleHttpResponse.text(200, "ok\n"));
     }
   }
 
@@ -77,15 +77,15 @@ final class HttpEcho implements HttpExchange.Handler {
         return;
       }
     }
-    if (exchange.body().hasEnded()) {
+    if (exchange.body().isComplete()) {
       exchange.end();
     }
   }
 
   private void flood(HttpExchange exchange) {
     while (exchange.isReady()) {
-      exchange.write(PIECE);
-      flooded.addAndGet(PIECE.size());
+      exchange.write(CHUNK);
+      flooded.addAndGet(CHUNK.size());
     }
   }
 }

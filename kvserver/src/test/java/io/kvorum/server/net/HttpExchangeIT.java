@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests request bodies and streamed responses over HTTP/1.1 and HTTP/2.
 class HttpExchangeIT {
-  private static final long LIMIT_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
   private static final int MAX_BODY_BYTES = TestPort.LIMITS.maxMessageBytes();
 
   /// Exceeds the socket buffers of both ends of a connection.
@@ -47,7 +47,7 @@ class HttpExchangeIT {
   }
 
   /// Makes the port wait for all outstanding responses on close.
-  private void bePatient() throws Exception {
+  private void useLongGracePeriod() throws Exception {
     port.close();
     port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), echo);
   }
@@ -68,7 +68,7 @@ class HttpExchangeIT {
 
   private HttpRequest.Builder request(String path, BodyPublisher body) {
     URI uri = URI.create("http://127.0.0.1:" + port.address().getPort() + path);
-    return HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(LIMIT_SECONDS)).POST(body);
+    return HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(TIMEOUT_SECONDS)).POST(body);
   }
 
   private static void send(Socket socket, String text) throws IOException {
@@ -88,10 +88,10 @@ class HttpExchangeIT {
     return text.toString();
   }
 
-  /// Waits until `/flood` has sent `least` bytes and then stalled. Returns the total sent.
-  private long floodedUntilItPauses(long least) throws IOException {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
-    while (echo.flooded.get() < least && System.nanoTime() - deadlineNanos < 0) {
+  /// Waits until `/flood` has sent `minBytes` bytes and then stalled. Returns the total sent.
+  private long awaitFloodStalled(long minBytes) throws IOException {
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    while (echo.flooded.get() < minBytes && System.nanoTime() - deadlineNanos < 0) {
       port.awaitLoop();
     }
     long seen = 0;
@@ -104,8 +104,8 @@ class HttpExchangeIT {
     return seen;
   }
 
-  private static <T> T soon(CompletableFuture<T> result) throws Exception {
-    return result.get(LIMIT_SECONDS, TimeUnit.SECONDS);
+  private static <T> T await(CompletableFuture<T> result) throws Exception {
+    return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @ParameterizedTest
@@ -119,49 +119,49 @@ class HttpExchangeIT {
 
   @Test
   void http2Body_largerThanTheWindow_isReadWhole() throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "POST", "/size", "application/json", 0);
       http2.sendBody(1, MAX_BODY_BYTES);
 
-      assertThat(http2.answer(1).body()).isEqualTo(MAX_BODY_BYTES + " bytes;");
+      assertThat(http2.readResponse(1).body()).isEqualTo(MAX_BODY_BYTES + " bytes;");
     }
   }
 
   /// The response is sent before the body arrives, so none of the body is buffered.
   @Test
-  void http1Body_statedTooLong_isRefusedBeforeItComes() throws Exception {
-    String answer =
+  void http1Body_contentLengthTooLarge_isRejectedUpFront() throws Exception {
+    String response =
         port.exchange(
             "POST /size HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n\r\n"
                 .formatted(MAX_BODY_BYTES + 1));
 
-    assertThat(answer)
+    assertThat(response)
         .startsWith("HTTP/1.1 413 Request Entity Too Large\r\n")
         .contains("connection: close\r\n")
         .endsWith("\r\n\r\nrequest body is limited to 2097152 bytes\n");
-    assertThat(soon(echo.cancelled)).isEqualTo("/size");
+    assertThat(await(echo.cancelled)).isEqualTo("/size");
   }
 
   @Test
-  void http1Body_growsTooLong_isRefused() throws Exception {
+  void http1Body_growsTooLong_isRejected() throws Exception {
     assertThat(post("/size", chunked(new byte[MAX_BODY_BYTES + 10_000])).statusCode())
         .isEqualTo(413);
   }
 
   @Test
-  void http2Body_growsTooLong_isRefusedAndTheConnectionLives() throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+  void http2Body_growsTooLong_isRejectedAndTheConnectionStaysOpen() throws Exception {
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "POST", "/size", "application/json", 0);
-      http2.sendUnended(1, MAX_BODY_BYTES + 10_000);
+      http2.sendPartialBody(1, MAX_BODY_BYTES + 10_000);
 
-      assertThat(http2.answer(1).headers().status()).hasToString("413");
+      assertThat(http2.readResponse(1).headers().status()).hasToString("413");
       http2.request(3, "GET", "/after", "", RawHttp2.END_STREAM);
-      assertThat(http2.answer(3).body()).isEqualTo("ok\n");
+      assertThat(http2.readResponse(3).body()).isEqualTo("ok\n");
     }
   }
 
   @Test
-  void expectContinue_bodyIsWanted_clientIsToldToGoOn() throws Exception {
+  void expectContinue_bodyIsRead_sends100Continue() throws Exception {
     var request = request("/size", BodyPublishers.ofByteArray(new byte[17])).expectContinue(true);
 
     assertThat(client.send(request.build(), HttpResponse.BodyHandlers.ofString()).body())
@@ -171,28 +171,28 @@ class HttpExchangeIT {
   /// The server cannot know whether the client will still send the body, so it closes the
   /// connection.
   @Test
-  void expectContinue_bodyIsNotWanted_getsTheAnswerAlone() throws Exception {
-    String answer =
+  void expectContinue_bodyIsNotRead_sendsOnlyFinalResponse() throws Exception {
+    String response =
         port.exchange(
             "POST /other HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
 
-    assertThat(answer).startsWith("HTTP/1.1 200 OK\r\n").contains("connection: close\r\n");
+    assertThat(response).startsWith("HTTP/1.1 200 OK\r\n").contains("connection: close\r\n");
   }
 
   @Test
-  void http2ExpectContinue_bodyIsWanted_clientIsToldToGoOn() throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+  void http2ExpectContinue_bodyIsRead_sends100Continue() throws Exception {
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "POST", "/size", "application/json", 0, "expect", "100-continue");
 
       assertThat(http2.headers(1).status()).hasToString("100");
       http2.sendBody(1, 17);
-      assertThat(http2.answer(1).body()).isEqualTo("17 bytes;");
+      assertThat(http2.readResponse(1).body()).isEqualTo("17 bytes;");
     }
   }
 
   @Test
-  void pipelinedRequests_withBodies_areAnsweredInOrder() throws Exception {
-    String answers =
+  void pipelinedRequests_withBodies_areServedInOrder() throws Exception {
+    String responses =
         port.exchange(
             "POST /size HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\nabc"
                 + "POST /lines HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -202,14 +202,14 @@ class HttpExchangeIT {
                 + "fghij"
                 + "GET /never HTTP/1.1\r\nHost: h\r\n\r\n");
 
-    assertThat(answers.split("HTTP/1.1 200 OK")).hasSize(5);
-    assertThat(answers)
+    assertThat(responses.split("HTTP/1.1 200 OK")).hasSize(5);
+    assertThat(responses)
         .containsSubsequence(
             "3 bytes;", "\r\n4\r\none\n\r\n4\r\ntwo\n\r\n0\r\n\r\nHTTP", "ok\n", "5 bytes;");
   }
 
   @Test
-  void http1Stream_ofRequestsAndAnswers_goesBackAndForth() throws Exception {
+  void http1Stream_isFullDuplex() throws Exception {
     try (Socket socket = port.connect()) {
       send(socket, "POST /lines HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n");
       assertThat(readUntil(socket, "\r\n\r\n")).contains("transfer-encoding: chunked\r\n");
@@ -224,62 +224,62 @@ class HttpExchangeIT {
   }
 
   @Test
-  void http2Stream_ofRequestsAndAnswers_goesBackAndForth() throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+  void http2Stream_isFullDuplex() throws Exception {
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "POST", "/lines", "application/json", 0);
 
       http2.send(RawHttp2.DATA, 0, 1, "one\ntwo".getBytes(ISO_8859_1));
       assertThat(http2.readUntil(RawHttp2.DATA).payload().toStringUtf8()).isEqualTo("one\n");
       http2.send(RawHttp2.DATA, RawHttp2.END_STREAM, 1, "\n".getBytes(ISO_8859_1));
 
-      assertThat(http2.answer(1).body()).isEqualTo("two\n");
+      assertThat(http2.readResponse(1).body()).isEqualTo("two\n");
     }
   }
 
   /// HTTP/1.0 has no chunked encoding, so closing the connection ends the response.
   @Test
-  void http10Client_answerInPieces_getsThemBare() throws Exception {
-    String answer = port.exchange("POST /lines HTTP/1.0\r\nContent-Length: 4\r\n\r\none\n");
+  void http10Client_streamedResponse_isNotChunkEncoded() throws Exception {
+    String response = port.exchange("POST /lines HTTP/1.0\r\nContent-Length: 4\r\n\r\none\n");
 
-    assertThat(answer).doesNotContain("chunked").endsWith("\r\n\r\none\n");
+    assertThat(response).doesNotContain("chunked").endsWith("\r\n\r\none\n");
   }
 
   @Test
-  void http1Client_readsNothing_answerPausesUntilItDoes() throws Exception {
+  void http1Client_readsNothing_responsePausesUntilItDoes() throws Exception {
     try (Socket socket = port.connect()) {
       send(socket, "GET /flood HTTP/1.1\r\nHost: h\r\n\r\n");
-      assertThat(floodedUntilItPauses(1)).isLessThan(KERNEL_BYTES);
+      assertThat(awaitFloodStalled(1)).isLessThan(KERNEL_BYTES);
 
       socket.getInputStream().skipNBytes(2 * KERNEL_BYTES);
 
       assertThat(echo.flooded.get()).isGreaterThan(KERNEL_BYTES);
     }
-    assertThat(soon(echo.cancelled)).isEqualTo("/flood");
+    assertThat(await(echo.cancelled)).isEqualTo("/flood");
   }
 
   @Test
-  void http2Client_opensNoWindow_answerPausesUntilItDoes() throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+  void http2Client_opensNoWindow_responsePausesUntilItDoes() throws Exception {
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "GET", "/flood", "", RawHttp2.END_STREAM);
-      assertThat(floodedUntilItPauses(1)).isLessThan(200_000);
+      assertThat(awaitFloodStalled(1)).isLessThan(200_000);
 
       http2.openWindow(0, 1_000_000);
       http2.openWindow(1, 1_000_000);
 
-      assertThat(floodedUntilItPauses(1_000_000)).isBetween(1_000_000L, 1_200_000L);
+      assertThat(awaitFloodStalled(1_000_000)).isBetween(1_000_000L, 1_200_000L);
       http2.send(RawHttp2.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
-      assertThat(soon(echo.cancelled)).isEqualTo("/flood");
+      assertThat(await(echo.cancelled)).isEqualTo("/flood");
     }
   }
 
   @Test
-  void http1Body_nobodyReads_waitsAtTheClient() throws Exception {
+  void http1Body_notRead_appliesBackpressure() throws Exception {
     try (SocketChannel socket = SocketChannel.open(port.address())) {
       socket.write(
           ByteBuffer.wrap(
               "POST /wait HTTP/1.1\r\nHost: h\r\nContent-Length: 1000000000\r\n\r\n"
                   .getBytes(ISO_8859_1)));
-      soon(echo.waiting);
+      await(echo.waiting);
       socket.configureBlocking(false);
       long sent = 0;
       for (int rounds = 0; rounds < QUIET_ROUNDS && sent < KERNEL_BYTES; rounds++) {
@@ -295,60 +295,60 @@ class HttpExchangeIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"/stream", "/wait"})
-  void http1Client_disconnects_exchangeEndsAtOnce(String path) throws Exception {
+  void http1Client_disconnects_exchangeEndsImmediately(String path) throws Exception {
     try (Socket socket = port.connect()) {
       send(socket, "GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n");
       port.awaitLoop();
       assertThat(echo.cancelled).isNotDone();
     }
 
-    assertThat(soon(echo.cancelled)).isEqualTo(path);
+    assertThat(await(echo.cancelled)).isEqualTo(path);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/stream", "/wait"})
-  void http2Client_disconnects_exchangeEndsAtOnce(String path) throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+  void http2Client_disconnects_exchangeEndsImmediately(String path) throws Exception {
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "GET", path, "", RawHttp2.END_STREAM);
       port.awaitLoop();
       assertThat(echo.cancelled).isNotDone();
     }
 
-    assertThat(soon(echo.cancelled)).isEqualTo(path);
+    assertThat(await(echo.cancelled)).isEqualTo(path);
   }
 
   /// The client must be able to detect that the response is incomplete.
   @Test
-  void portClosed_http1AnswerInPieces_isCut() throws Exception {
-    bePatient();
+  void portClosed_streamedHttp1Response_isAborted() throws Exception {
+    useLongGracePeriod();
     try (Socket socket = port.connect()) {
       send(socket, "GET /stream HTTP/1.1\r\nHost: h\r\n\r\n");
       readUntil(socket, "\r\n\r\n");
 
       port.close();
 
-      assertThat(soon(echo.cancelled)).isEqualTo("/stream");
+      assertThat(await(echo.cancelled)).isEqualTo("/stream");
       assertThat(socket.getInputStream().read()).isNegative(); // without the last chunk
     }
   }
 
   @Test
-  void portClosed_http2RequestBesideAStream_isStillAnswered() throws Exception {
-    bePatient();
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet()) {
+  void portClosed_http2RequestBesideAStream_stillCompletes() throws Exception {
+    useLongGracePeriod();
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "GET", "/stream", "", RawHttp2.END_STREAM);
       http2.request(3, "GET", "/wait", "", RawHttp2.END_STREAM);
-      HttpExchange waiting = soon(echo.waiting);
+      HttpExchange waiting = await(echo.waiting);
 
       Thread closing = Thread.ofVirtual().start(port::close);
       assertThat(closing.join(Duration.ofMillis(600))).isFalse();
       assertThat(echo.cancelled).isNotDone();
-      waiting.send(HttpAnswer.text(200, "late\n"));
+      waiting.send(SimpleHttpResponse.text(200, "late\n"));
 
-      assertThat(http2.answer(3).body()).isEqualTo("late\n");
+      assertThat(http2.readResponse(3).body()).isEqualTo("late\n");
       closing.join();
-      assertThat(soon(echo.cancelled)).isEqualTo("/stream");
-      assertThatThrownBy(() -> http2.answer(1)).isInstanceOf(IOException.class);
+      assertThat(await(echo.cancelled)).isEqualTo("/stream");
+      assertThatThrownBy(() -> http2.readResponse(1)).isInstanceOf(IOException.class);
     }
   }
 
@@ -360,7 +360,7 @@ class HttpExchangeIT {
         "POST /size HTTP/1.1\r\nHost: h\r\nContent-Length: abc\r\n\r\n",
         "POST /size HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n{}\r\n0\r\n\r\n",
       })
-  void http1Request_makesNoSense_isRefusedAndTheConnectionEnds(String request) throws Exception {
+  void http1Request_malformed_isRejectedAndConnectionCloses(String request) throws Exception {
     assertThat(port.exchange(request))
         .startsWith("HTTP/1.1 400 Bad Request\r\n")
         .endsWith("\r\n\r\n400 Bad Request");
@@ -368,10 +368,10 @@ class HttpExchangeIT {
 
   @Test
   void headers_ofBothProtocols_areTheSame() throws Exception {
-    try (RawHttp2 http2 = new RawHttp2(port.address()).greet();
+    try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface();
         Socket http1 = port.connect()) {
       http2.request(1, "GET", "/wait", "text/x", RawHttp2.END_STREAM, "x-a", "1", "x-a", "2");
-      RequestHead one = soon(echo.waiting).request();
+      RequestHead one = await(echo.waiting).request();
 
       send(http1, "GET /wait HTTP/1.1\r\nHost: h:1\r\nX-A: 1\r\nx-a: 2\r\n");
       assertThat(one.headers())

@@ -35,7 +35,7 @@ final class RawHttp2 implements AutoCloseable {
   static final int END_HEADERS = 4;
   static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-  private static final int READ_LIMIT_MILLIS = 20_000;
+  private static final int READ_TIMEOUT_MILLIS = 20_000;
 
   /// A raw frame.
   record Frame(int type, int flags, int stream, ByteString payload) {
@@ -45,7 +45,7 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /// A complete response.
-  record Answer(Http2Headers headers, String body, Http2Headers trailers) {}
+  record Response(Http2Headers headers, String body, Http2Headers trailers) {}
 
   private final Socket socket;
   private final OutputStream out;
@@ -59,12 +59,12 @@ final class RawHttp2 implements AutoCloseable {
 
   RawHttp2(Socket socket) throws IOException {
     this.socket = socket;
-    socket.setSoTimeout(READ_LIMIT_MILLIS);
+    socket.setSoTimeout(READ_TIMEOUT_MILLIS);
     out = socket.getOutputStream();
     in = new DataInputStream(socket.getInputStream());
   }
 
-  RawHttp2 greet() throws IOException {
+  RawHttp2 sendPreface() throws IOException {
     out.write(PREFACE);
     send(SETTINGS, 0, 0, new byte[0]);
     return this;
@@ -118,11 +118,11 @@ final class RawHttp2 implements AutoCloseable {
 
   /// Sends a complete body of zeros, respecting the stream's flow-control window.
   void sendBody(int stream, int bytes) throws IOException {
-    sendUnended(stream, bytes);
+    sendPartialBody(stream, bytes);
     send(DATA, END_STREAM, stream, new byte[0]);
   }
 
-  void sendUnended(int stream, int bytes) throws IOException {
+  void sendPartialBody(int stream, int bytes) throws IOException {
     int window = PortLimits.FLOW_CONTROL_WINDOW_BYTES;
     for (int left = bytes; left > 0; ) {
       int next = Math.min(left, 16_000);
@@ -171,7 +171,7 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /// Reads frames until the response on `stream` is complete.
-  Answer answer(int stream) throws IOException, Http2Exception {
+  Response readResponse(int stream) throws IOException, Http2Exception {
     Http2Headers first = new DefaultHttp2Headers();
     Http2Headers last = new DefaultHttp2Headers();
     ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -187,7 +187,7 @@ final class RawHttp2 implements AutoCloseable {
         body.writeBytes(frame.payload().toByteArray());
       }
       if (frame.isEndOfStream() && frame.stream() == stream) {
-        return new Answer(first, body.toString(StandardCharsets.UTF_8), last);
+        return new Response(first, body.toString(StandardCharsets.UTF_8), last);
       }
       frame = read();
     }

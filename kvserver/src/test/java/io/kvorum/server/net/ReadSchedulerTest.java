@@ -69,7 +69,7 @@ class ReadSchedulerTest {
   }
 
   @Test
-  void clientHungUpAfterExpensiveRequests_nettyDrainsTheSocket_restIsDropped() {
+  void clientDisconnectedAfterExpensiveRequests_nettyDrainsTheSocket_restIsDropped() {
     read(50);
 
     assertThat(reads).isOne();

@@ -40,21 +40,21 @@ final class TestPort implements AutoCloseable {
           false,
           Duration.ofSeconds(10),
           Duration.ofMillis(300));
-  private static final int READ_LIMIT_MILLIS = 20_000;
+  private static final int READ_TIMEOUT_MILLIS = 20_000;
 
   private static final ByteString HELD = ByteString.copyFromUtf8("held");
 
   private final NettyEventLoops loops = NettyEventLoops.start(1);
-  private final Puts puts = new Puts(loops);
+  private final StubKvService stubKvService = new StubKvService(loops);
   private final ClientPort port;
   private boolean isClosed;
 
-  TestPort(PortLimits limits, HttpExchange.Handler http) throws PortFailure {
+  TestPort(PortLimits limits, HttpExchange.Handler http) throws ListenException {
     this(limits, http, new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0"));
   }
 
   /// Encrypts all connections.
-  TestPort(Tls tls, HttpExchange.Handler http) throws PortFailure {
+  TestPort(Tls tls, HttpExchange.Handler http) throws ListenException {
     this(
         LIMITS,
         http,
@@ -62,23 +62,23 @@ final class TestPort implements AutoCloseable {
         Optional.of(tls));
   }
 
-  TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url) throws PortFailure {
+  TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url) throws ListenException {
     this(limits, http, url, Optional.empty());
   }
 
   private TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url, Optional<Tls> tls)
-      throws PortFailure {
-    ListenPoint.GrpcCalls calls =
-        new ListenPoint.GrpcCalls(
-            List.of(puts.bindService(), new Watches().bindService()),
+      throws ListenException {
+    ListenerSpec.GrpcServices calls =
+        new ListenerSpec.GrpcServices(
+            List.of(stubKvService.bindService(), new StubWatchService().bindService()),
             List.of(),
             List.of(),
             UnaryOperator.identity());
-    port = ClientPort.open(limits, loops, tls, List.of(new ListenPoint(url, calls, http)));
+    port = ClientPort.open(limits, loops, tls, List.of(new ListenerSpec(url, calls, http)));
   }
 
-  void recommend(boolean isGoodChoice) {
-    port.recommend(isGoodChoice);
+  void setServing(boolean isServing) {
+    port.setServing(isServing);
   }
 
   /// Returns a put that blocks until [#release].
@@ -87,11 +87,11 @@ final class TestPort implements AutoCloseable {
   }
 
   void awaitHeldPut() throws InterruptedException {
-    puts.hasHeld.await();
+    stubKvService.hasHeld.await();
   }
 
   void release() {
-    puts.released.countDown();
+    stubKvService.released.countDown();
   }
 
   static PortLimits withGrace(Duration grace) {
@@ -102,11 +102,11 @@ final class TestPort implements AutoCloseable {
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
         LIMITS.reusePort(),
-        LIMITS.greeting(),
+        LIMITS.prefaceTimeout(),
         grace);
   }
 
-  static PortLimits withGreeting(Duration greeting) {
+  static PortLimits withPrefaceTimeout(Duration greeting) {
     return new PortLimits(
         LIMITS.maxConnections(),
         64L << 20,
@@ -115,7 +115,7 @@ final class TestPort implements AutoCloseable {
         LIMITS.keepAlive(),
         LIMITS.reusePort(),
         greeting,
-        LIMITS.grace());
+        LIMITS.gracePeriod());
   }
 
   static PortLimits withConnections(int maxConnections) {
@@ -126,8 +126,8 @@ final class TestPort implements AutoCloseable {
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
         LIMITS.reusePort(),
-        LIMITS.greeting(),
-        LIMITS.grace());
+        LIMITS.prefaceTimeout(),
+        LIMITS.gracePeriod());
   }
 
   InetSocketAddress address() {
@@ -161,15 +161,15 @@ final class TestPort implements AutoCloseable {
 
   Socket connect() throws IOException {
     Socket socket = new Socket(address().getAddress(), address().getPort());
-    socket.setSoTimeout(READ_LIMIT_MILLIS);
+    socket.setSoTimeout(READ_TIMEOUT_MILLIS);
     return socket;
   }
 
   /// Waits until the event loop has read all earlier input, by completing a round trip through it.
   void awaitLoop() throws IOException {
-    String answer = exchange("GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
-    if (!answer.startsWith("HTTP/1.1 200 ")) {
-      throw new IOException(answer);
+    String response = exchange("GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+    if (!response.startsWith("HTTP/1.1 200 ")) {
+      throw new IOException(response);
     }
   }
 
@@ -182,26 +182,26 @@ final class TestPort implements AutoCloseable {
     }
   }
 
-  private static final class Puts extends KVGrpc.KVImplBase {
+  private static final class StubKvService extends KVGrpc.KVImplBase {
     private final NettyEventLoops loops;
     private final CountDownLatch hasHeld = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
 
-    Puts(NettyEventLoops loops) {
+    StubKvService(NettyEventLoops loops) {
       this.loops = loops;
     }
 
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answers) {
-      PutResponse answer =
+    public void put(PutRequest request, StreamObserver<PutResponse> responses) {
+      PutResponse response =
           PutResponse.newBuilder()
               .setHeader(ResponseHeader.newBuilder().setRevision(request.getValue().size()))
               .build();
       Executor loop = loops.current();
       Runnable answering =
           () -> {
-            answers.onNext(answer);
-            answers.onCompleted();
+            responses.onNext(response);
+            responses.onCompleted();
           };
       if (request.getKey().equals(HELD)) {
         hasHeld.countDown();
@@ -225,13 +225,13 @@ final class TestPort implements AutoCloseable {
     }
   }
 
-  private static final class Watches extends WatchGrpc.WatchImplBase {
+  private static final class StubWatchService extends WatchGrpc.WatchImplBase {
     @Override
-    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
+    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
       return new StreamObserver<>() {
         @Override
         public void onNext(WatchRequest request) {
-          answers.onNext(WatchResponse.getDefaultInstance());
+          responses.onNext(WatchResponse.getDefaultInstance());
         }
 
         @Override
@@ -239,7 +239,7 @@ final class TestPort implements AutoCloseable {
 
         @Override
         public void onCompleted() {
-          answers.onCompleted();
+          responses.onCompleted();
         }
       };
     }

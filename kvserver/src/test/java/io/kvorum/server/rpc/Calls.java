@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 /// Helpers for making blocking calls and awaiting their effects.
 public final class Calls {
   /// Reached only by failing tests.
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private Calls() {}
 
@@ -33,7 +33,7 @@ public final class Calls {
   public static void await(BooleanSupplier condition) {
     long startNanos = System.nanoTime();
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - startNanos > PATIENCE.toNanos()) {
+      if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
         throw new AssertionError("the condition did not become true");
       }
       Thread.onSpinWait();

@@ -42,15 +42,15 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the interceptor chain: limits, decoding, metadata and metrics (spec/api.md §4.1, §5.1).
 class ClientServicesIT {
   private static final RangeRequest RANGE = RangeRequest.newBuilder().setKey(bytes("a")).build();
-  private static final int MAX_RECEIVE_BYTES = ServedStore.MAX_REQUEST_BYTES + 524_288;
+  private static final int MAX_RECEIVE_BYTES = ApiServerFixture.MAX_REQUEST_BYTES + 524_288;
 
   @TempDir Path directory;
-  private ServedStore served;
+  private ApiServerFixture served;
   private KVBlockingStub kv;
 
   @BeforeEach
   void serve() throws Exception {
-    served = ServedStore.in(directory.resolve("db"));
+    served = ApiServerFixture.in(directory.resolve("db"));
     kv = KVGrpc.newBlockingStub(served.channel());
   }
 
@@ -82,7 +82,7 @@ class ClientServicesIT {
 
   /// The message matches etcd's gRPC library (spec/api.md §4 "other statuses").
   @Test
-  void requestAboveTheReceiveLimit_sent_isRefusedWithEtcdsText() {
+  void requestAboveTheReceiveLimit_sent_isRejectedWithEtcdMessage() {
     PutRequest tooLarge =
         PutRequest.newBuilder()
             .setKey(bytes("a"))
@@ -100,7 +100,7 @@ class ClientServicesIT {
   }
 
   @Test
-  void nestOf127Transactions_sent_reachesTheLog() {
+  void txnNested127Deep_sent_reachesLog() {
     served.commands.apply(TxnResponse.getDefaultInstance(), 2);
 
     kv.txn(nest(127, put("deep")));
@@ -111,7 +111,7 @@ class ClientServicesIT {
   /// spec/api.md §3.2. The nesting is too deep for recursive code, so the test builds the request
   /// from bytes.
   @Test
-  void nestOfTenThousandTransactions_sent_hasTooManyOperations() throws Exception {
+  void txnNestedTenThousandDeep_sent_failsWithTooManyOperations() throws Exception {
     ByteString operation = put("deep").toByteString();
     for (int level = 0; level < 10_000; level++) {
       ByteString transaction = field(TxnRequest.SUCCESS_FIELD_NUMBER, operation);
@@ -156,7 +156,7 @@ class ClientServicesIT {
 
   /// Case 67.
   @Test
-  void leaderRequired_noneKnown_isRefusedAtOnce() {
+  void leaderRequired_noneKnown_isRejectedImmediately() {
     served.leaderKnown = false;
 
     assertThat(Calls.failureOf(() -> requiringLeader("true").range(RANGE)))
@@ -171,15 +171,15 @@ class ClientServicesIT {
 
   /// Case 68.
   @Test
-  void leaderLost_threeElectionTimeoutsPass_streamsThatRequireOneEnd() throws Exception {
+  void leaderLost_threeElectionTimeoutsPass_requireLeaderStreamsClose() throws Exception {
     KeepAliveClient needsLeader = new KeepAliveClient("true");
     KeepAliveClient doesNot = new KeepAliveClient("false");
     served.leaderKnown = false;
 
-    served.streams.electionTimeoutElapsed();
-    served.streams.electionTimeoutElapsed();
+    served.streams.onElectionTimeout();
+    served.streams.onElectionTimeout();
     assertThat(served.streams.openCount()).isEqualTo(1);
-    served.streams.electionTimeoutElapsed();
+    served.streams.onElectionTimeout();
 
     assertThat(needsLeader.end.get(20, TimeUnit.SECONDS))
         .extracting(Status::getCode, Status::getDescription)
@@ -193,20 +193,20 @@ class ClientServicesIT {
   void leaderReturnsInTime_electionTimeoutsPass_countStartsAgain() {
     KeepAliveClient stream = new KeepAliveClient("true");
     served.leaderKnown = false;
-    served.streams.electionTimeoutElapsed();
-    served.streams.electionTimeoutElapsed();
+    served.streams.onElectionTimeout();
+    served.streams.onElectionTimeout();
     served.leaderKnown = true;
-    served.streams.electionTimeoutElapsed();
+    served.streams.onElectionTimeout();
     served.leaderKnown = false;
-    served.streams.electionTimeoutElapsed();
-    served.streams.electionTimeoutElapsed();
+    served.streams.onElectionTimeout();
+    served.streams.onElectionTimeout();
 
     assertThat(served.streams.openCount()).isEqualTo(1);
     assertThat(stream.end).isNotDone();
   }
 
   @Test
-  void calls_answeredOrRefused_areCounted() {
+  void calls_completedOrRejected_areCounted() {
     kv.range(RANGE);
     Calls.failureOf(() -> kv.put(PutRequest.getDefaultInstance()));
     served.leaderKnown = false;
@@ -240,7 +240,7 @@ class ClientServicesIT {
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader(value)))
               .leaseKeepAlive(this);
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-      served.lessor.<KeepAliveResult>next().answer(new KeepAliveResult.NotFound());
+      served.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.NotFound());
       answered.orTimeout(20, TimeUnit.SECONDS).join();
     }
 

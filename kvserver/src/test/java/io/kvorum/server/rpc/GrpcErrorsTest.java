@@ -6,13 +6,13 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
-import io.kvorum.replica.kv.RequestChecks.Flaw;
+import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.ProposalFailure.Suspicion;
+import io.kvorum.replica.proposal.ProposalFailure.TimeoutCause;
 import io.kvorum.replica.read.ReadFailure;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,31 +25,47 @@ class GrpcErrorsTest {
 
   static Stream<Arguments> statuses() {
     return Stream.of(
-            flaws(), rejections(), authRefusals(), proposalFailures(), readAndLeaseFailures())
+            validationErrors(),
+            rejections(),
+            authErrors(),
+            proposalFailures(),
+            readAndLeaseFailures())
         .flatMap(table -> table);
   }
 
-  private static Stream<Arguments> flaws() {
+  private static Stream<Arguments> validationErrors() {
     return Stream.of(
-        row(of(Flaw.EMPTY_KEY), Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
-        row(of(Flaw.VALUE_PROVIDED), Code.INVALID_ARGUMENT, "etcdserver: value is provided"),
-        row(of(Flaw.LEASE_PROVIDED), Code.INVALID_ARGUMENT, "etcdserver: lease is provided"),
-        row(of(Flaw.NO_OPERATION), Code.INVALID_ARGUMENT, "etcdserver: key not found"),
         row(
-            of(Flaw.TOO_MANY_OPERATIONS),
+            of(ValidationError.EMPTY_KEY),
+            Code.INVALID_ARGUMENT,
+            "etcdserver: key is not provided"),
+        row(
+            of(ValidationError.VALUE_PROVIDED),
+            Code.INVALID_ARGUMENT,
+            "etcdserver: value is provided"),
+        row(
+            of(ValidationError.LEASE_PROVIDED),
+            Code.INVALID_ARGUMENT,
+            "etcdserver: lease is provided"),
+        row(of(ValidationError.NO_OPERATION), Code.INVALID_ARGUMENT, "etcdserver: key not found"),
+        row(
+            of(ValidationError.TOO_MANY_OPERATIONS),
             Code.INVALID_ARGUMENT,
             "etcdserver: too many operations in txn request"),
         row(
-            of(Flaw.DUPLICATE_KEY),
+            of(ValidationError.DUPLICATE_KEY),
             Code.INVALID_ARGUMENT,
             "etcdserver: duplicate key given in txn request"),
-        row(of(Flaw.INVALID_SORT_OPTION), Code.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
         row(
-            of(Flaw.STREAM_WITH_SORT_ORDER),
+            of(ValidationError.INVALID_SORT_OPTION),
+            Code.INVALID_ARGUMENT,
+            "etcdserver: invalid sort option"),
+        row(
+            of(ValidationError.STREAM_WITH_SORT_ORDER),
             Code.UNIMPLEMENTED,
             "RangeStream does not support custom sort orders"),
         row(
-            of(Flaw.STREAM_WITH_REVISION_FILTER),
+            of(ValidationError.STREAM_WITH_REVISION_FILTER),
             Code.UNIMPLEMENTED,
             "RangeStream does not support revision filters"));
   }
@@ -84,69 +100,69 @@ class GrpcErrorsTest {
         row(of(new Rejection.Corrupt()), Code.DATA_LOSS, "etcdserver: corrupt cluster"));
   }
 
-  private static Stream<Arguments> authRefusals() {
+  private static Stream<Arguments> authErrors() {
     return Stream.of(
-        row(of(AuthRefusal.USER_EMPTY), Code.INVALID_ARGUMENT, "etcdserver: user name is empty"),
-        row(of(AuthRefusal.INVALID_TOKEN), Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
+        row(of(AuthError.USER_EMPTY), Code.INVALID_ARGUMENT, "etcdserver: user name is empty"),
+        row(of(AuthError.INVALID_TOKEN), Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
         row(
-            of(AuthRefusal.OLD_REVISION),
+            of(AuthError.OLD_REVISION),
             Code.INVALID_ARGUMENT,
             "etcdserver: revision of auth store is old"),
         row(
-            of(AuthRefusal.PERMISSION_DENIED),
+            of(AuthError.PERMISSION_DENIED),
             Code.PERMISSION_DENIED,
             "etcdserver: permission denied"),
         row(
-            of(AuthRefusal.USER_NOT_FOUND),
+            of(AuthError.USER_NOT_FOUND),
             Code.FAILED_PRECONDITION,
             "etcdserver: user name not found"),
         row(
-            of(AuthRefusal.USER_EXISTS),
+            of(AuthError.USER_EXISTS),
             Code.FAILED_PRECONDITION,
             "etcdserver: user name already exists"),
-        row(of(AuthRefusal.ROLE_EMPTY), Code.INVALID_ARGUMENT, "etcdserver: role name is empty"),
+        row(of(AuthError.ROLE_EMPTY), Code.INVALID_ARGUMENT, "etcdserver: role name is empty"),
         row(
-            of(AuthRefusal.ROLE_NOT_FOUND),
+            of(AuthError.ROLE_NOT_FOUND),
             Code.FAILED_PRECONDITION,
             "etcdserver: role name not found"),
         row(
-            of(AuthRefusal.ROLE_EXISTS),
+            of(AuthError.ROLE_EXISTS),
             Code.FAILED_PRECONDITION,
             "etcdserver: role name already exists"),
         row(
-            of(AuthRefusal.ROLE_NOT_GRANTED),
+            of(AuthError.ROLE_NOT_GRANTED),
             Code.FAILED_PRECONDITION,
             "etcdserver: role is not granted to the user"),
         row(
-            of(AuthRefusal.PERMISSION_NOT_GIVEN),
+            of(AuthError.PERMISSION_NOT_GIVEN),
             Code.INVALID_ARGUMENT,
             "etcdserver: permission not given"),
         row(
-            of(AuthRefusal.PERMISSION_NOT_GRANTED),
+            of(AuthError.PERMISSION_NOT_GRANTED),
             Code.FAILED_PRECONDITION,
             "etcdserver: permission is not granted to the role"),
         row(
-            of(AuthRefusal.INVALID_MANAGEMENT),
+            of(AuthError.INVALID_MANAGEMENT),
             Code.INVALID_ARGUMENT,
             "etcdserver: invalid auth management"),
         row(
-            of(AuthRefusal.ROOT_USER_MISSING),
+            of(AuthError.ROOT_USER_MISSING),
             Code.FAILED_PRECONDITION,
             "etcdserver: root user does not exist"),
         row(
-            of(AuthRefusal.ROOT_ROLE_MISSING),
+            of(AuthError.ROOT_ROLE_MISSING),
             Code.FAILED_PRECONDITION,
             "etcdserver: root user does not have root role"),
         row(
-            of(AuthRefusal.NOT_ENABLED),
+            of(AuthError.NOT_ENABLED),
             Code.FAILED_PRECONDITION,
             "etcdserver: authentication is not enabled"),
         row(
-            of(AuthRefusal.LOGIN_FAILED),
+            of(AuthError.AUTH_FAILED),
             Code.INVALID_ARGUMENT,
             "etcdserver: authentication failed, invalid user ID or password"),
         row(
-            of(AuthRefusal.NO_PASSWORD),
+            of(AuthError.NO_PASSWORD),
             Code.UNKNOWN,
             "auth: authentication failed, password was given for no password user"));
   }
@@ -162,7 +178,7 @@ class GrpcErrorsTest {
             Code.RESOURCE_EXHAUSTED,
             "etcdserver: too many requests"),
         row(
-            of(new ProposalFailure.MembersOutdated()),
+            of(new ProposalFailure.UpgradeRequired()),
             Code.FAILED_PRECONDITION,
             "kvorum: not possible until every member has been upgraded"),
         row(
@@ -170,21 +186,27 @@ class GrpcErrorsTest {
             Code.INVALID_ARGUMENT,
             "etcdserver: request is too large"),
         row(
-            of(new ProposalFailure.StoppedBefore()),
+            of(new ProposalFailure.StoppedBeforePropose()),
             Code.UNAVAILABLE,
             "etcdserver: server stopped"),
-        row(of(new ProposalFailure.StoppedAfter()), Code.UNAVAILABLE, "etcdserver: server stopped"),
-        row(of(new ProposalFailure.Overtaken()), Code.UNAVAILABLE, "etcdserver: request timed out"),
         row(
-            of(new ProposalFailure.TimedOut(Suspicion.NONE)),
+            of(new ProposalFailure.StoppedAfterPropose()),
+            Code.UNAVAILABLE,
+            "etcdserver: server stopped"),
+        row(
+            of(new ProposalFailure.SupersededBySnapshot()),
             Code.UNAVAILABLE,
             "etcdserver: request timed out"),
         row(
-            of(new ProposalFailure.TimedOut(Suspicion.LEADER_FAILURE)),
+            of(new ProposalFailure.TimedOut(TimeoutCause.NONE)),
+            Code.UNAVAILABLE,
+            "etcdserver: request timed out"),
+        row(
+            of(new ProposalFailure.TimedOut(TimeoutCause.LEADER_FAILURE)),
             Code.UNAVAILABLE,
             "etcdserver: request timed out, possibly due to previous leader failure"),
         row(
-            of(new ProposalFailure.TimedOut(Suspicion.CONNECTION_LOST)),
+            of(new ProposalFailure.TimedOut(TimeoutCause.CONNECTION_LOST)),
             Code.UNAVAILABLE,
             "etcdserver: request timed out, possibly due to connection lost"));
   }
@@ -211,7 +233,7 @@ class GrpcErrorsTest {
 
   @ParameterizedTest(name = "{2}")
   @MethodSource("statuses")
-  void failure_mapped_hasCodeAndTextOfEtcd(Status status, Code code, String text) {
+  void failure_mapped_hasCodeAndMessageOfEtcd(Status status, Code code, String text) {
     assertThat(status.getCode()).isEqualTo(code);
     assertThat(status.getDescription()).isEqualTo(text);
   }
@@ -220,16 +242,16 @@ class GrpcErrorsTest {
     return arguments(status, code, text);
   }
 
-  private static Status of(Flaw flaw) {
-    return GrpcErrors.statusOf(flaw);
+  private static Status of(ValidationError validationError) {
+    return GrpcErrors.statusOf(validationError);
   }
 
   private static Status of(Rejection rejection) {
     return GrpcErrors.statusOf(rejection);
   }
 
-  private static Status of(AuthRefusal refusal) {
-    return GrpcErrors.statusOf(refusal);
+  private static Status of(AuthError rejection) {
+    return GrpcErrors.statusOf(rejection);
   }
 
   private static Status of(ProposalFailure failure) {

@@ -6,14 +6,14 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// Records reported metrics for assertions.
-public final class RecordingMeters implements CallMeters {
+public final class RecordingMeters implements CallRecorder {
   public final Set<String> methods = new ConcurrentSkipListSet<>();
   public final List<String> events = new CopyOnWriteArrayList<>();
 
   @Override
-  public MethodMeter of(String type, String service, String method) {
+  public MethodRecorder forMethod(String type, String service, String method) {
     methods.add(service + "/" + method + " " + type);
-    return new MethodMeter() {
+    return new MethodRecorder() {
       @Override
       public void started() {
         events.add(method + " started");

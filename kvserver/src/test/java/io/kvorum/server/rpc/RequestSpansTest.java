@@ -122,7 +122,7 @@ class RequestSpansTest {
   }
 
   @Test
-  void otherRequests_traced_haveNoSpanBesideThatOfTheCall() {
+  void otherRequests_traced_haveOnlyRpcSpan() {
     WatchRequest progress =
         WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())

@@ -2,10 +2,10 @@ package io.kvorum.server.rpc;
 
 import com.google.protobuf.MessageLite;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -13,19 +13,22 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /// Records proposed commands and completes each with a scripted outcome.
-public final class ScriptedCommands implements Writes.Commands {
+public final class ScriptedCommands implements WriteExecutor.Submitter {
   private final List<LogCommand> proposed = new CopyOnWriteArrayList<>();
-  private final List<Requester> requesters = new CopyOnWriteArrayList<>();
-  private volatile Consumer<Proposals.Callback> outcome =
+  private final List<Principal> principals = new CopyOnWriteArrayList<>();
+  private volatile Consumer<ProposalTracker.Callback> outcome =
       callback -> callback.failed(new ProposalFailure.TooManyRequests());
 
   @Override
   public void submit(
-      Requester requester, LogCommand.Builder command, Executor loop, Proposals.Callback callback) {
+      Principal principal,
+      LogCommand.Builder command,
+      Executor loop,
+      ProposalTracker.Callback callback) {
     proposed.add(command.build());
-    requesters.add(requester);
-    Consumer<Proposals.Callback> answer = outcome;
-    loop.execute(() -> answer.accept(callback));
+    principals.add(principal);
+    Consumer<ProposalTracker.Callback> response = outcome;
+    loop.execute(() -> response.accept(callback));
   }
 
   public List<LogCommand> proposed() {
@@ -33,27 +36,27 @@ public final class ScriptedCommands implements Writes.Commands {
   }
 
   /// Returns the principals that submitted the commands.
-  public List<Requester> requesters() {
-    return requesters;
+  public List<Principal> principals() {
+    return principals;
   }
 
   public void apply(MessageLite response, long revision) {
-    outcome = callback -> callback.applied(new ApplyResult.Applied(response, revision));
+    outcome = callback -> callback.onApplied(new ApplyResult.Applied(response, revision));
   }
 
   /// Makes subsequent commands succeed. `late` lists the deferred reads needed to complete the
   /// response.
-  public void apply(MessageLite response, long revision, List<ApplyResult.LateRead> late) {
-    outcome = callback -> callback.applied(new ApplyResult.Applied(response, revision, late));
+  public void apply(MessageLite response, long revision, List<ApplyResult.DeferredRead> late) {
+    outcome = callback -> callback.onApplied(new ApplyResult.Applied(response, revision, late));
   }
 
   public void reject(Rejection rejection) {
-    outcome = callback -> callback.applied(new ApplyResult.Rejected(rejection));
+    outcome = callback -> callback.onApplied(new ApplyResult.Rejected(rejection));
   }
 
-  /// Passes the callbacks to `taker`, which decides the outcome.
-  public void handTo(Consumer<Proposals.Callback> taker) {
-    outcome = taker;
+  /// Passes the callbacks to `delegate`, which decides the outcome.
+  public void delegateTo(Consumer<ProposalTracker.Callback> delegate) {
+    outcome = delegate;
   }
 
   public void fail(ProposalFailure failure) {

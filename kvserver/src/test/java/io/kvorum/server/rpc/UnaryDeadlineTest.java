@@ -21,46 +21,46 @@ class UnaryDeadlineTest {
 
   @Test
   void requestNeverCompleted_fourTicksPass_timesOut() {
-    pass(3);
+    advanceTicks(3);
     assertThat(events).isEmpty();
-    pass(1);
+    advanceTicks(1);
 
     assertThat(events).containsExactly("timed out");
   }
 
   @Test
   void serverStillWorking_manyTicksPass_isLeftAlone() {
-    deadline.requestArrived();
+    deadline.onRequestReceived();
 
-    pass(100);
+    advanceTicks(100);
 
     assertThat(events).isEmpty();
   }
 
   @Test
   void responseNotRead_fourTicksPass_isReset() {
-    deadline.requestArrived();
+    deadline.onRequestReceived();
     hasResponded = true;
 
-    pass(3);
+    advanceTicks(3);
     assertThat(events).isEmpty();
-    pass(5);
+    advanceTicks(5);
 
     assertThat(events).containsExactly("reset");
   }
 
   @Test
   void largeResponseBeingRead_manyTicksPass_isLeftToTheReadBudget() {
-    deadline.requestArrived();
+    deadline.onRequestReceived();
     hasResponded = true;
     account.connection().prepay(200 << 20);
 
-    pass(10);
+    advanceTicks(10);
 
     assertThat(events).isEmpty();
   }
 
-  private void pass(int ticks) {
+  private void advanceTicks(int ticks) {
     for (int i = 0; i < ticks; i++) {
       tick.run();
     }
@@ -83,7 +83,7 @@ class UnaryDeadlineTest {
     }
 
     @Override
-    public Future<?> after(Duration delay, Runnable action) {
+    public Future<?> schedule(Duration delay, Runnable action) {
       return new FutureTask<>(action, true);
     }
 

@@ -12,8 +12,7 @@ class CertificateNamesTest {
 
   private Optional<String> commonNameIn(String subject) throws Exception {
     String withoutType = subject.replaceFirst("^CN=", "");
-    return CertificateNames.of(
-            new TestAuthority(directory).certificateOf(withoutType).getCertificate())
+    return CertificateNames.of(new TestCa(directory).certificateOf(withoutType).getCertificate())
         .commonName();
   }
 
@@ -25,7 +24,7 @@ class CertificateNamesTest {
   }
 
   @Test
-  void partWithSeveralValues_read_hasItsCommonName() throws Exception {
+  void multiValuedRdn_read_hasItsCommonName() throws Exception {
     assertThat(commonNameIn("CN=alice+C=DE,CN=root")).contains("alice");
     assertThat(commonNameIn("CN=alice+CN=bob,CN=root")).isEmpty();
   }

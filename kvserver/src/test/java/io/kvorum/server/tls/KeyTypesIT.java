@@ -3,7 +3,7 @@ package io.kvorum.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.client.tls.Certificates;
+import io.kvorum.client.tls.ReloadingTlsContext;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -44,7 +44,7 @@ class KeyTypesIT {
   @TempDir Path directory;
   private final EventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-  private TestAuthority ca;
+  private TestCa ca;
 
   enum Key {
     P_256,
@@ -63,7 +63,7 @@ class KeyTypesIT {
 
   @BeforeEach
   void createCa() throws Exception {
-    ca = new TestAuthority(directory);
+    ca = new TestCa(directory);
   }
 
   @AfterEach
@@ -85,7 +85,7 @@ class KeyTypesIT {
         Tls client = start("client", clientKey.template())) {
       int port = listen(server);
       Function<Channel, ChannelHandler> dial =
-          channel -> client.dialling(channel, HOST, port, Runnable::run);
+          channel -> client.newClientHandler(channel, HOST, port, Runnable::run);
 
       boolean isConnected = false;
       for (int attempt = 0; attempt < maxAttempts && !isConnected; attempt++) {
@@ -99,7 +99,7 @@ class KeyTypesIT {
 
   @ParameterizedTest
   @CsvSource({"ED25519, ED25519", "ED25519, P_256", "RSA_FOR_ENCIPHERMENT, P_256"})
-  void javaClientAndServer_withTheseKeys_connectAtOnce(Key serverKey, Key clientKey)
+  void javaClientAndServer_withTheseKeys_connectImmediately(Key serverKey, Key clientKey)
       throws Exception {
     try (Tls server = start("server", serverKey.template())) {
       int port = listen(server);
@@ -140,9 +140,9 @@ class KeyTypesIT {
   private Function<Channel, ChannelHandler> javaClient(String name, Key key, int port)
       throws Exception {
     TlsConfig.KeyPair own = ca.issue(name, key.template());
-    Certificates client =
-        new Certificates(
-            new Certificates.Settings(
+    ReloadingTlsContext client =
+        new ReloadingTlsContext(
+            new ReloadingTlsContext.Options(
                 Optional.of(ca.certificate()),
                 Optional.of(own.certificate()),
                 Optional.of(own.key()),
@@ -160,7 +160,9 @@ class KeyTypesIT {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(tls.accepting(Runnable::run), new EchoHandler());
+                    channel
+                        .pipeline()
+                        .addLast(tls.newServerHandler(Runnable::run), new EchoHandler());
                   }
                 })
             .bind(HOST, 0)

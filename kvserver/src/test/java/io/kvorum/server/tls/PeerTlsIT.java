@@ -10,7 +10,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerAddress;
-import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.peer.PeerLimits;
 import io.kvorum.raft.peer.PeerListener;
@@ -46,19 +46,19 @@ class PeerTlsIT {
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.kvorum");
   private static final MemberId FIRST = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
-  private static final String HERE = "127.0.0.1";
+  private static final String LOOPBACK = "127.0.0.1";
 
   @TempDir private Path directory;
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final LogLines lines = new LogLines();
   private final AtomicInteger snapshots = new AtomicInteger();
-  private TestAuthority authority;
+  private TestCa authority;
 
   @BeforeEach
-  void createAuthority() throws Exception {
+  void createCa() throws Exception {
     lines.start();
     LOG.addAppender(lines);
-    authority = new TestAuthority(directory.resolve("certificates"));
+    authority = new TestCa(directory.resolve("certificates"));
   }
 
   @AfterEach
@@ -96,18 +96,18 @@ class PeerTlsIT {
       this.identity = new PeerIdentity(7, self, new UUID(self.value(), 1), 1);
       PeerTls tls = PeerTls.start(config, started::add);
       this.transport =
-          PeerTransport.start(identity, PeerLimits.standard(0), tls, this, new Random(1));
+          PeerTransport.start(identity, PeerLimits.defaults(0), tls, this, new Random(1));
       opened.push(tls);
       opened.push(transport);
     }
 
     /// Listens on a free port at a URL such as `https://127.0.0.1`.
     Node listen(String url) throws IOException {
-      PeerAddress free = PeerAddress.parse(url + ":0").orElseThrow().resolved();
+      PeerAddress free = PeerAddress.parse(url + ":0").orElseThrow().resolve();
       PeerServer server =
           transport.listen(
               List.of(free),
-              new PeerServer.Member(
+              new PeerServer.Context(
                       KnownPeers.open(
                           DirectoryFiles.at(Files.createTempDirectory(directory, "peers")),
                           identity.storeUuid()),
@@ -138,17 +138,17 @@ class PeerTlsIT {
     }
 
     @Override
-    public void connected(MemberId peer, Direction direction) {
+    public void onConnected(MemberId peer, Direction direction) {
       events.add("connected " + direction);
     }
 
     @Override
-    public void roundTrip(MemberId peer, long nanos) {
+    public void onRoundTrip(MemberId peer, long nanos) {
       events.add("round trip");
     }
 
     @Override
-    public void failedToConnect(MemberId peer) {
+    public void onConnectFailed(MemberId peer) {
       events.add("failed");
     }
   }
@@ -157,14 +157,14 @@ class PeerTlsIT {
     return new Node(self, authority.configOf(authority.issue("member-" + self, hosts), true));
   }
 
-  private static PeerAddress withTraffic(PeerAddress address, Traffic traffic) {
-    return new PeerAddress(address.socket(), traffic);
+  private static PeerAddress withSecurity(PeerAddress address, Security security) {
+    return new PeerAddress(address.socket(), security);
   }
 
   @Test
   void certificatesForTheAddresses_connected_exchangeMessages() throws Exception {
-    Node first = member(FIRST, HERE).listen("https://" + HERE);
-    Node second = member(SECOND, HERE).listen("https://" + HERE);
+    Node first = member(FIRST, LOOPBACK).listen("https://" + LOOPBACK);
+    Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
 
     first.follow(second);
     second.follow(first);
@@ -175,7 +175,7 @@ class PeerTlsIT {
   }
 
   @Test
-  void certificatesForAName_theNameLeadsToTheAddress_areAccepted() throws Exception {
+  void certificatesForHostName_nameResolvesToAddress_areAccepted() throws Exception {
     Node first = member(FIRST, "localhost").listen("https://localhost");
     Node second = member(SECOND, "localhost").listen("https://localhost");
 
@@ -188,8 +188,8 @@ class PeerTlsIT {
 
   @Test
   void certificateForAnotherName_isNotConnectedTo() throws Exception {
-    Node first = member(FIRST, HERE);
-    Node second = member(SECOND, HERE).listen("https://localhost");
+    Node first = member(FIRST, LOOPBACK);
+    Node second = member(SECOND, LOOPBACK).listen("https://localhost");
 
     first.follow(second);
 
@@ -203,7 +203,7 @@ class PeerTlsIT {
   @Test
   void connectionFromAnAddressThatIsNotInItsCertificate_isRejected() throws Exception {
     Node first = member(FIRST, "10.1.2.3");
-    Node second = member(SECOND, HERE).listen("https://" + HERE);
+    Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
 
     first.follow(second);
 
@@ -216,39 +216,39 @@ class PeerTlsIT {
   }
 
   /// Creates member 2, configured with a different host in member 1's URL.
-  private Node secondThatKnowsFirstElsewhere(boolean checksAddresses) throws Exception {
+  private Node secondWithOtherHostForFirst(boolean checksAddresses) throws Exception {
     Node second =
-        new Node(SECOND, authority.configOf(authority.issue("second", HERE), checksAddresses))
-            .listen("https://" + HERE);
+        new Node(SECOND, authority.configOf(authority.issue("second", LOOPBACK), checksAddresses))
+            .listen("https://" + LOOPBACK);
     second.follow(FIRST, List.of(PeerAddress.parse("https://127.0.0.2:1").orElseThrow()));
     return second;
   }
 
   @Test
-  void certificateOfAnotherMember_cannotTakeItsPlace() throws Exception {
-    Node second = secondThatKnowsFirstElsewhere(true);
-    Node liar = member(FIRST, HERE);
+  void certificateOfAnotherMember_cannotImpersonateIt() throws Exception {
+    Node second = secondWithOtherHostForFirst(true);
+    Node impostor = member(FIRST, LOOPBACK);
 
-    liar.follow(second);
+    impostor.follow(second);
 
-    liar.await("failed");
+    impostor.await("failed");
     assertThat(lines.containing("it refuses this member: wrong certificate")).hasSize(1);
     assertThat(lines.containing("rejected connection on peer endpoint"))
         .first()
         .asString()
         .contains("does not match the member's peer hosts 127.0.0.2");
-    assertThatThrownBy(() -> liar.transport.snapshots().open(SECOND))
+    assertThatThrownBy(() -> impostor.transport.snapshots().open(SECOND))
         .hasMessageContaining("wrong certificate");
     assertThat(snapshots).hasValue(0);
 
-    Node owner = member(FIRST, HERE, "127.0.0.2");
+    Node owner = member(FIRST, LOOPBACK, "127.0.0.2");
     owner.follow(second);
     owner.await("connected OUTGOING");
   }
 
   @Test
   void certificateOfAnotherMember_addressesAreNotChecked_isAccepted() throws Exception {
-    Node second = secondThatKnowsFirstElsewhere(false);
+    Node second = secondWithOtherHostForFirst(false);
     Node other = member(FIRST, "10.1.2.3");
 
     other.follow(second);
@@ -257,10 +257,10 @@ class PeerTlsIT {
   }
 
   @Test
-  void certificateOfAnUnknownAuthority_isRejectedOnBothSides() throws Exception {
-    Node second = member(SECOND, HERE).listen("https://" + HERE);
-    TestAuthority unknown = new TestAuthority(directory.resolve("unknown"));
-    TlsConfig.KeyPair foreign = unknown.issue("foreign", HERE);
+  void certificateOfAnUnknownCa_isRejectedOnBothSides() throws Exception {
+    Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
+    TestCa unknown = new TestCa(directory.resolve("unknown"));
+    TlsConfig.KeyPair foreign = unknown.issue("foreign", LOOPBACK);
 
     Node trusting = new Node(FIRST, authority.configOf(foreign, true));
     trusting.follow(second);
@@ -281,10 +281,10 @@ class PeerTlsIT {
 
   @Test
   void plainText_toAnEncryptedAddress_isExplainedOnBothSides() throws Exception {
-    Node first = member(FIRST, HERE);
-    Node second = member(SECOND, HERE).listen("https://" + HERE);
+    Node first = member(FIRST, LOOPBACK);
+    Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
 
-    first.follow(SECOND, List.of(withTraffic(second.addresses.getFirst(), Traffic.PLAIN)));
+    first.follow(SECOND, List.of(withSecurity(second.addresses.getFirst(), Security.PLAIN)));
 
     first.await("failed");
     first.await("failed");
@@ -298,10 +298,10 @@ class PeerTlsIT {
 
   @Test
   void encryptedConnection_toAPlainAddress_isExplainedOnBothSides() throws Exception {
-    Node first = member(FIRST, HERE);
-    Node second = member(SECOND, HERE).listen("http://" + HERE);
+    Node first = member(FIRST, LOOPBACK);
+    Node second = member(SECOND, LOOPBACK).listen("http://" + LOOPBACK);
 
-    first.follow(SECOND, List.of(withTraffic(second.addresses.getFirst(), Traffic.ENCRYPTED)));
+    first.follow(SECOND, List.of(withSecurity(second.addresses.getFirst(), Security.ENCRYPTED)));
 
     first.await("failed");
     first.await("failed");
@@ -329,7 +329,7 @@ class PeerTlsIT {
                 Optional.empty(),
                 everybody,
                 new TlsConfig.Protocols(List.of("TLSv1.2", "TLSv1.3"), List.of())));
-    Node second = member(SECOND, HERE).listen("https://" + HERE);
+    Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
     assertThat(plain.started).isEmpty();
 
     plain.follow(second);

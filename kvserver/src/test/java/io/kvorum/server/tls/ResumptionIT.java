@@ -2,7 +2,7 @@ package io.kvorum.server.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.tls.TestAuthority.Engine;
+import io.kvorum.server.tls.TestCa.Engine;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -29,7 +29,7 @@ class ResumptionIT {
   @ParameterizedTest
   @CsvSource({"BORING_SSL,TLSv1.2", "BORING_SSL,TLSv1.3", "JDK,TLSv1.2", "JDK,TLSv1.3"})
   void session_certificateExpires_cannotBeResumed(Engine engine, String protocol) throws Exception {
-    TestAuthority ca = new TestAuthority(directory, engine);
+    TestCa ca = new TestCa(directory, engine);
     EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     try (Tls tls = Tls.start(Tls.Side.CLIENT, ca.configOf(ca.issue("server"), false))) {
       int port = listen(group, tls);
@@ -64,7 +64,9 @@ class ResumptionIT {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(tls.accepting(Runnable::run), new EchoHandler());
+                    channel
+                        .pipeline()
+                        .addLast(tls.newServerHandler(Runnable::run), new EchoHandler());
                   }
                 })
             .bind("127.0.0.1", 0)

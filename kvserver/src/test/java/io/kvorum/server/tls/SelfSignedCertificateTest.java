@@ -59,7 +59,7 @@ class SelfSignedCertificateTest {
   private TlsConfig.KeyPair make(int years, List<String> hosts) throws IOException {
     TlsConfig.KeyPair files =
         new TlsConfig.KeyPair(directory.resolve("tls/cert.pem"), directory.resolve("tls/key.pem"));
-    SelfSignedCertificate.ensure(files, new TlsConfig.SelfSigned(years, hosts));
+    SelfSignedCertificate.generateIfMissing(files, new TlsConfig.SelfSigned(years, hosts));
     return files;
   }
 

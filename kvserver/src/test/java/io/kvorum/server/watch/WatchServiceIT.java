@@ -16,7 +16,7 @@ import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.auth.AuthRecords;
-import io.kvorum.server.net.PortFailure;
+import io.kvorum.server.net.ListenException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ class WatchServiceIT {
   private ManagedChannel channel;
 
   @BeforeEach
-  void open() throws PortFailure {
+  void open() throws ListenException {
     member = new WatchTestMember(directory, Duration.ofMinutes(10));
     channel = member.connect();
   }
@@ -69,7 +69,7 @@ class WatchServiceIT {
         .build();
   }
 
-  private static KeyValue.Builder pair(
+  private static KeyValue.Builder keyValue(
       String key, String value, long create, long mod, long version) {
     return KeyValue.newBuilder()
         .setKey(ByteString.copyFromUtf8(key))
@@ -79,8 +79,8 @@ class WatchServiceIT {
         .setVersion(version);
   }
 
-  private static Event put(KeyValue.Builder pair) {
-    return Event.newBuilder().setKv(pair).build();
+  private static Event put(KeyValue.Builder keyValue) {
+    return Event.newBuilder().setKv(keyValue).build();
   }
 
   // Cases 1, 25: the responses equal the encoded messages of the API.
@@ -98,7 +98,7 @@ class WatchServiceIT {
         .isEqualTo(
             WatchResponse.newBuilder()
                 .setHeader(header(2))
-                .addEvents(put(pair("k", "v", 2, 2, 1)))
+                .addEvents(put(keyValue("k", "v", 2, 2, 1)))
                 .build());
     KeyValue tombstone =
         KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("k")).setModRevision(3).build();
@@ -112,7 +112,7 @@ class WatchServiceIT {
 
   /// No reauthorization is triggered here; the event alone closes the stream.
   @Test
-  void rightLost_eventWithheld_endsTheStream() throws Exception {
+  void permissionRevoked_eventWithheld_closesTheStream() throws Exception {
     WatchTestClient client = watching(key("k"));
 
     member.apply(new AuthRecords()::store); // enables auth; the client is anonymous
@@ -125,7 +125,7 @@ class WatchServiceIT {
 
   // Cases 15, 22.
   @Test
-  void twoWatchersOfOneKey_onlyTheOneThatAsked_getsThePreviousPair() throws InterruptedException {
+  void twoWatchersOfOneKey_onlyOneRequestsPrevKv_onlyThatOneGetsIt() throws InterruptedException {
     member.put("k", "");
     WatchTestClient client = stream();
     client.create(key("k").setPrevKv(true));
@@ -138,14 +138,14 @@ class WatchServiceIT {
     Event with = client.next().getEvents(0);
     WatchResponse without = client.next();
     assertThat(with.hasPrevKv()).isTrue();
-    assertThat(with.getPrevKv()).isEqualTo(pair("k", "", 2, 2, 1).build());
+    assertThat(with.getPrevKv()).isEqualTo(keyValue("k", "", 2, 2, 1).build());
     assertThat(without.getWatchId()).isEqualTo(1);
     assertThat(without.getEvents(0).hasPrevKv()).isFalse();
   }
 
   // Cases 19, 31.
   @Test
-  void refusedCreates_areAnsweredInOrderWithTheirReason() throws InterruptedException {
+  void rejectedCreates_areServedInOrderWithTheirReason() throws InterruptedException {
     WatchTestClient client = stream();
     client.create(key("k").setWatchId(3));
     client.create(key("k").setStartRevision(-1));
@@ -154,25 +154,25 @@ class WatchServiceIT {
     client.sendNothing();
     client.create(key("k"));
 
-    List<WatchResponse> answers = new ArrayList<>();
+    List<WatchResponse> responses = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
-      answers.add(client.next());
+      responses.add(client.next());
     }
 
-    assertThat(answers).allMatch(WatchResponse::getCreated);
-    assertThat(answers.stream().map(WatchResponse::getWatchId))
+    assertThat(responses).allMatch(WatchResponse::getCreated);
+    assertThat(responses.stream().map(WatchResponse::getWatchId))
         .containsExactly(3L, -1L, -1L, -1L, 0L);
-    assertThat(answers.stream().map(WatchResponse::getCanceled))
+    assertThat(responses.stream().map(WatchResponse::getCanceled))
         .containsExactly(false, true, true, true, false);
-    assertThat(answers.stream().map(WatchResponse::getCancelReason))
+    assertThat(responses.stream().map(WatchResponse::getCancelReason))
         .containsExactly(
             "",
             "etcdserver: mvcc: required revision has been compacted",
             "mvcc: watcher range is empty",
             "mvcc: duplicate watch ID provided on the WatchStream",
             "");
-    assertThat(answers).allMatch(answer -> answer.getHeader().getRevision() == 1);
-    assertThat(answers).allMatch(answer -> answer.getCompactRevision() == 0);
+    assertThat(responses).allMatch(response -> response.getHeader().getRevision() == 1);
+    assertThat(responses).allMatch(response -> response.getCompactRevision() == 0);
   }
 
   // Case 21.
@@ -219,7 +219,7 @@ class WatchServiceIT {
   }
 
   @Test
-  void watchFromCompactedRevision_created_isThenCancelledWithTheCompactRevision()
+  void watchFromCompactedRevision_created_isThenCanceledWithTheCompactRevision()
       throws InterruptedException {
     member.put("k", "1");
     member.put("k", "2");
@@ -243,8 +243,7 @@ class WatchServiceIT {
 
   // Cases 27, 28.
   @Test
-  void progressRequested_withoutAndWithWatchers_answeredOnceForTheStream()
-      throws InterruptedException {
+  void progressRequested_withOrWithoutWatchers_respondsOncePerStream() throws InterruptedException {
     WatchTestClient client = stream();
     client.requestProgress();
     client.create(key("k"));
@@ -260,7 +259,7 @@ class WatchServiceIT {
   // Case 29.
   @Test
   void quietWatcher_intervalElapses_getsProgressWithItsId(@TempDir Path other)
-      throws InterruptedException, PortFailure {
+      throws InterruptedException, ListenException {
     try (WatchTestMember eager = new WatchTestMember(other, Duration.ofMillis(20))) {
       ManagedChannel connection = eager.connect();
       WatchTestClient client = new WatchTestClient(connection, EVERYTHING);
@@ -291,18 +290,18 @@ class WatchServiceIT {
 
   // Case 32. The event loop handles the cancellation before the next call on the same connection.
   @Test
-  void clientHangsUp_nextStreamOpens_oldWatchersAreGone() throws InterruptedException {
+  void clientDisconnects_nextStreamOpens_oldWatchersAreGone() throws InterruptedException {
     WatchTestClient first = stream();
     for (int i = 0; i < 100; i++) {
       first.create(key("k").setStartRevision(i % 2));
     }
     first.next();
-    first.hangUp();
+    first.disconnect();
 
     watching(key("k"));
 
-    assertThat(member.hub().counts().streams()).isEqualTo(1);
-    assertThat(member.hub().counts().watchers()).isEqualTo(1);
+    assertThat(member.hub().stats().streams()).isEqualTo(1);
+    assertThat(member.hub().stats().watchers()).isEqualTo(1);
   }
 
   // Case 34.
@@ -332,24 +331,25 @@ class WatchServiceIT {
     client.next();
     client.next();
 
-    List<WatchResponse> pieces = new ArrayList<>();
+    List<WatchResponse> fragments = new ArrayList<>();
     List<Event> events = new ArrayList<>();
     while (events.size() < 3) {
-      pieces.add(client.next());
-      events.addAll(pieces.getLast().getEventsList());
+      fragments.add(client.next());
+      events.addAll(fragments.getLast().getEventsList());
     }
 
-    assertThat(pieces.stream().map(WatchResponse::getFragment)).containsExactly(true, true, false);
-    assertThat(pieces).allMatch(piece -> piece.getWatchId() == 0);
-    assertThat(pieces).allMatch(piece -> piece.getHeader().equals(header(4)));
-    assertThat(pieces).allMatch(piece -> piece.getSerializedSize() < FRAGMENT_BYTES);
+    assertThat(fragments.stream().map(WatchResponse::getFragment))
+        .containsExactly(true, true, false);
+    assertThat(fragments).allMatch(piece -> piece.getWatchId() == 0);
+    assertThat(fragments).allMatch(piece -> piece.getHeader().equals(header(4)));
+    assertThat(fragments).allMatch(piece -> piece.getSerializedSize() < FRAGMENT_BYTES);
     assertThat(events.stream().map(event -> event.getKv().getModRevision()))
         .containsExactly(2L, 3L, 4L);
   }
 
   // Case 33.
   @Test
-  void clientThatDoesNotRead_writesAndCompactionContinue_getsTheRestOrIsCancelled()
+  void slowConsumer_writesAndCompactionContinue_catchesUpOrIsCanceled()
       throws InterruptedException {
     WatchTestClient reader = watching(range("k", "l"));
     WatchTestClient stuck = new WatchTestClient(channel, 1);
@@ -362,11 +362,11 @@ class WatchServiceIT {
     int writes = 4_000;
     for (int i = 0; i < writes; i++) {
       member.put("k" + i % 10, value);
-      assertThat(member.hub().ringBytes()).isLessThanOrEqualTo(WatchLimits.STANDARD.ring().bytes());
+      assertThat(member.hub().ringBytes()).isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().bytes());
     }
     countedFrom(reader, 2, writes);
-    assertThat(member.hub().counts().slowWatchers()).isEqualTo(2);
-    assertThat(member.hub().counts().pendingEvents()).isLessThanOrEqualTo(2_000);
+    assertThat(member.hub().stats().slowWatchers()).isEqualTo(2);
+    assertThat(member.hub().stats().pendingEvents()).isLessThanOrEqualTo(2_000);
 
     stuck.read(EVERYTHING);
     countedFrom(stuck, 2, writes);
@@ -381,7 +381,7 @@ class WatchServiceIT {
     }
     assertThat(response.getCompactRevision()).isEqualTo(writes);
     assertThat(next).isBetween(3L, (long) writes);
-    assertThat(member.hub().counts().slowWatchers()).isZero();
+    assertThat(member.hub().stats().slowWatchers()).isZero();
   }
 
   private static void countedFrom(WatchTestClient client, long first, int count)
@@ -436,6 +436,6 @@ class WatchServiceIT {
     assertThat(told.get(1L)).isEqualTo(10);
     assertThat(told.get(2L)).isEqualTo(1);
     assertThat(crowded.hasMore()).isFalse();
-    assertThat(member.hub().counts().watchers()).isEqualTo(watchers + 500);
+    assertThat(member.hub().stats().watchers()).isEqualTo(watchers + 500);
   }
 }

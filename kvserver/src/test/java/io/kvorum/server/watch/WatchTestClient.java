@@ -21,13 +21,13 @@ import java.util.concurrent.TimeoutException;
 /// A watch stream with manual flow control.
 final class WatchTestClient {
   static final int EVERYTHING = Integer.MAX_VALUE;
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private final ClientCall<WatchRequest, WatchResponse> call;
   private final LinkedBlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private final CompletableFuture<Status> closed = new CompletableFuture<>();
 
-  WatchTestClient(Channel channel, int willRead) {
+  WatchTestClient(Channel channel, int initialDemand) {
     call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {
@@ -42,7 +42,7 @@ final class WatchTestClient {
           }
         },
         new Metadata());
-    read(willRead);
+    read(initialDemand);
   }
 
   void read(int more) {
@@ -85,16 +85,16 @@ final class WatchTestClient {
     call.halfClose();
   }
 
-  void hangUp() {
+  void disconnect() {
     call.cancel("test", null);
   }
 
   Status closed() throws InterruptedException, ExecutionException, TimeoutException {
-    return closed.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return closed.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   WatchResponse next() throws InterruptedException {
-    WatchResponse response = responses.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    WatchResponse response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     if (response == null) {
       throw new AssertionError("no response");
     }

@@ -14,21 +14,21 @@ import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.ClientPort;
-import io.kvorum.server.net.HttpAnswer;
-import io.kvorum.server.net.ListenPoint;
+import io.kvorum.server.net.ListenException;
+import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.NettyEventLoops;
-import io.kvorum.server.net.PortFailure;
 import io.kvorum.server.net.PortLimits;
+import io.kvorum.server.net.SimpleHttpResponse;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.ClientServices;
-import io.kvorum.server.rpc.ConfirmedReads;
-import io.kvorum.server.rpc.FixedStanding;
+import io.kvorum.server.rpc.FixedServingState;
+import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.ResponseHeaders;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ final class WatchTestMember implements AutoCloseable {
   static final long CLUSTER_ID = 0xcafe;
   static final long MEMBER_ID = 0xbeef;
   static final long TERM = 7;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final PortLimits LIMITS =
       new PortLimits(
@@ -69,31 +69,34 @@ final class WatchTestMember implements AutoCloseable {
   private final WatchHub hub;
   private final ClientPort port;
 
-  WatchTestMember(Path directory, Duration progressInterval) throws PortFailure {
-    this(directory, progressInterval, PacedWrites.Patience.USUAL);
+  WatchTestMember(Path directory, Duration progressInterval) throws ListenException {
+    this(directory, progressInterval, WatchEventWriter.SlowConsumerPolicy.DEFAULT);
   }
 
-  WatchTestMember(Path directory, Duration progressInterval, PacedWrites.Patience patience)
-      throws PortFailure {
+  WatchTestMember(
+      Path directory,
+      Duration progressInterval,
+      WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy)
+      throws ListenException {
     store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
-    hub = new WatchHub(store, WatchLimits.STANDARD, workers, System::nanoTime);
+    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     WatchService service =
         new WatchService(
             hub,
             new ResponseHeaders(CLUSTER_ID, new MemberId(MEMBER_ID), () -> TERM),
             loops,
-            new ProgressTimers(timer, () -> 0.5, progressInterval),
-            new WatchService.Sending(
+            new ProgressNotifyScheduler(timer, () -> 0.5, progressInterval),
+            new WatchService.SendOptions(
                 new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(),
-                patience,
-                new ReadBudget(ReadBudget.Limits.ofWatches(32 << 20), System::nanoTime)),
+                slowConsumerPolicy,
+                new ReadBudget(ReadBudget.Limits.forWatches(32 << 20), System::nanoTime)),
             new AccessControl(
                 store,
-                new SimpleTokens(PATIENCE, System::nanoTime),
+                new SimpleTokenProvider(TIMEOUT, System::nanoTime),
                 false,
-                new ConfirmedReads(
+                new ReadIndexBarrier(
                     (loop, _, callback) -> loop.execute(callback::ready),
-                    new FixedStanding(true, false),
+                    new FixedServingState(true, false),
                     loops)));
     port =
         ClientPort.open(
@@ -101,14 +104,14 @@ final class WatchTestMember implements AutoCloseable {
             loops,
             Optional.empty(),
             List.of(
-                new ListenPoint(
+                new ListenerSpec(
                     new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0"),
-                    new ListenPoint.GrpcCalls(
+                    new ListenerSpec.GrpcServices(
                         List.of(service.bindService()),
                         List.of(),
-                        List.of(ClientServices.resets()),
+                        List.of(ClientServices.resetTracerFactory()),
                         UnaryOperator.identity()),
-                    exchange -> exchange.send(HttpAnswer.text(404, "")))));
+                    exchange -> exchange.send(SimpleHttpResponse.text(404, "")))));
   }
 
   ManagedChannel connect() {
@@ -120,18 +123,18 @@ final class WatchTestMember implements AutoCloseable {
 
   /// Waits until `count` events have been handed to streams.
   void awaitSentEvents(int count) {
-    await(() -> hub.counts().sentEvents() >= count);
+    await(() -> hub.stats().sentEvents() >= count);
   }
 
   /// Waits until the store has no open reads.
-  void awaitNothingOpen() {
+  void awaitNoOpenReads() {
     await(() -> store.openReads() == 0);
   }
 
-  private static void await(BooleanSupplier fact) {
-    long begunNanos = System.nanoTime();
-    while (!fact.getAsBoolean()) {
-      assertThat(System.nanoTime() - begunNanos).isLessThan(PATIENCE.toNanos());
+  private static void await(BooleanSupplier condition) {
+    long startNanos = System.nanoTime();
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       Thread.onSpinWait();
     }
   }
@@ -154,7 +157,7 @@ final class WatchTestMember implements AutoCloseable {
     command.accept(txn);
     txn.end();
     publish(batch);
-    return store.head();
+    return store.currentRevision();
   }
 
   /// Applies an entry that changes no keys.
@@ -176,7 +179,7 @@ final class WatchTestMember implements AutoCloseable {
 
   private void publish(ApplyBatch batch) {
     List<ChangeSet> changes = batch.commit(store.appliedIndex() + 1, TERM);
-    hub.publish(changes, store.head(), store.compactedRevision());
+    hub.publish(changes, store.currentRevision(), store.compactedRevision());
   }
 
   @Override

@@ -4,7 +4,7 @@
 /// checkpoint, which holds its own hard links. Usable from any thread; nothing here touches the
 /// live store.
 ///
-/// Start with [io.kvorum.mvcc.checkpoint.StoreCheckpoint].
+/// Start with [io.kvorum.mvcc.checkpoint.CheckpointReader].
 @NullMarked
 package io.kvorum.mvcc.checkpoint;
 

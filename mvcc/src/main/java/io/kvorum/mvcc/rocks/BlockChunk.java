@@ -28,10 +28,10 @@ final class BlockChunk {
   }
 
   BlockChunk copy() {
-    return part(0, size);
+    return copyOfRange(0, size);
   }
 
-  BlockChunk part(int from, int to) {
+  BlockChunk copyOfRange(int from, int to) {
     return new BlockChunk(
         Arrays.copyOfRange(fences, from, to), Arrays.copyOfRange(counts, from, to), to - from);
   }
@@ -56,7 +56,7 @@ final class BlockChunk {
     return shared;
   }
 
-  void share() {
+  void markShared() {
     shared = true;
   }
 

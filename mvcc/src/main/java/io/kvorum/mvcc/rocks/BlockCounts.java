@@ -41,7 +41,7 @@ public final class BlockCounts {
 
   /// Returns whether the blocks overlapping `[from, end)` contain at least `keys` live keys. Does
   /// not scan.
-  public boolean mayHold(byte[] from, byte @Nullable [] end, int keys) {
+  public boolean mightContainAtLeast(byte[] from, byte @Nullable [] end, int keys) {
     int chunk = chunkOf(from);
     int block = chunks[chunk].blockOf(from);
     long count = 0;
@@ -60,12 +60,13 @@ public final class BlockCounts {
     return count >= keys;
   }
 
-  /// Counts from the start of a block to `end`. `atBlock` can be one past the last block of its
+  /// Counts from the start of a block to `end`. `startBlock` can be one past the last block of its
   /// chunk.
-  private long countFromFence(StateView view, int atChunk, int atBlock, byte @Nullable [] end) {
+  private long countFromFence(
+      StateView view, int startChunk, int startBlock, byte @Nullable [] end) {
     long count = 0;
-    int block = atBlock;
-    for (int chunk = atChunk; chunk < chunks.length; chunk++) {
+    int block = startBlock;
+    for (int chunk = startChunk; chunk < chunks.length; chunk++) {
       BlockChunk blocks = chunks[chunk];
       if (block == 0 && endsWithin(fenceAfter(chunk, blocks.size() - 1), end)) {
         count += blocks.sum();
@@ -113,7 +114,7 @@ public final class BlockCounts {
 
   private static long scan(StateView view, byte[] from, byte @Nullable [] end) {
     long count = 0;
-    try (RowCursor rows = view.scan(Family.LATEST, from, end)) {
+    try (RowCursor rows = view.scan(ColumnFamily.LATEST, from, end)) {
       while (rows.isValid()) {
         count++;
         rows.next();

@@ -25,7 +25,7 @@ final class ByteReader {
   }
 
   int u8() {
-    need(1);
+    require(1);
     return bytes[position++] & 0xff;
   }
 
@@ -37,32 +37,32 @@ final class ByteReader {
       value |= (long) (next & 0x7f) << shift;
       if (next < 0x80) {
         if (value < 0 || (next == 0 && shift > 0)) {
-          throw StorageFailure.damaged("varint out of range or not canonical");
+          throw StorageException.corruption("varint out of range or not canonical");
         }
         return value;
       }
     }
-    throw StorageFailure.damaged("varint longer than %d bytes", MAX_VARINT_BYTES);
+    throw StorageException.corruption("varint longer than %d bytes", MAX_VARINT_BYTES);
   }
 
   int varint31() {
     long value = varint();
     if (value > Integer.MAX_VALUE) {
-      throw StorageFailure.damaged("varint %d does not fit in 31 bits", value);
+      throw StorageException.corruption("varint %d does not fit in 31 bits", value);
     }
     return (int) value;
   }
 
-  long f64() {
-    need(Long.BYTES);
-    long value = KeyLayout.f64(bytes, position);
+  long fixed64() {
+    require(Long.BYTES);
+    long value = KeyLayout.getFixed64(bytes, position);
     position += Long.BYTES;
     return value;
   }
 
   /// Skips `length` bytes and returns their start offset.
   int skip(int length) {
-    need(length);
+    require(length);
     int from = position;
     position += length;
     return from;
@@ -70,13 +70,13 @@ final class ByteReader {
 
   void expectEnd() {
     if (position != end) {
-      throw StorageFailure.damaged("value has %d trailing bytes", end - position);
+      throw StorageException.corruption("value has %d trailing bytes", end - position);
     }
   }
 
-  private void need(int length) {
+  private void require(int length) {
     if (length > end - position) {
-      throw StorageFailure.damaged(
+      throw StorageException.corruption(
           "truncated value: %d bytes required, %d remaining", length, end - position);
     }
   }

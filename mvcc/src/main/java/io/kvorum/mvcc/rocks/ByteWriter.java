@@ -21,16 +21,16 @@ final class ByteWriter {
   }
 
   void varint(long value) {
-    long rest = value;
-    while (rest >= 0x80) {
-      bytes[position++] = (byte) (rest | 0x80);
-      rest >>>= 7;
+    long remaining = value;
+    while (remaining >= 0x80) {
+      bytes[position++] = (byte) (remaining | 0x80);
+      remaining >>>= 7;
     }
-    bytes[position++] = (byte) rest;
+    bytes[position++] = (byte) remaining;
   }
 
-  void f64(long value) {
-    KeyLayout.putF64(bytes, position, value);
+  void fixed64(long value) {
+    KeyLayout.putFixed64(bytes, position, value);
     position += Long.BYTES;
   }
 
@@ -44,7 +44,7 @@ final class ByteWriter {
     position += source.size();
   }
 
-  byte[] filled() {
+  byte[] finish() {
     Invariant.check(
         position == bytes.length,
         "%d bytes were written into an array of %d",

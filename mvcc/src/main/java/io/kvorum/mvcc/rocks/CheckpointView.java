@@ -21,48 +21,48 @@ import org.rocksdb.RocksDBException;
 /// A read-only view of a checkpoint. Its files are never modified or dropped. Not thread-safe.
 public final class CheckpointView implements StateView, AutoCloseable {
   private static final long MEMORY_BYTES = 1 << 20;
-  private static final int OPEN_FILES = 16;
-  private static final byte[] FIRST = {};
+  private static final int MAX_OPEN_FILES = 16;
+  private static final byte[] MIN_KEY = {};
 
-  private final DbFiles files;
+  private final RocksDbConfig config;
   private final RocksDB db;
-  private final Map<Family, ColumnFamilyHandle> families;
+  private final Map<ColumnFamily, ColumnFamilyHandle> families;
   private final List<ColumnFamilyHandle> handles;
 
-  private CheckpointView(DbFiles files, RocksDB db, List<ColumnFamilyHandle> handles) {
-    this.files = files;
+  private CheckpointView(RocksDbConfig config, RocksDB db, List<ColumnFamilyHandle> handles) {
+    this.config = config;
     this.db = db;
     this.families = StateDb.byFamily(handles);
     this.handles = handles;
   }
 
   /// Opens the checkpoint in `directory` and checks that no file is truncated. Throws
-  /// [StoreUnusable] on failure.
+  /// [StoreOpenException] on failure.
   ///
   /// @param logDirectory the directory for RocksDB's info log
   public static CheckpointView open(Path directory, Path logDirectory) {
-    DbFiles files = new DbFiles(new NativeMemory(MEMORY_BYTES));
-    files
+    RocksDbConfig config = new RocksDbConfig(new NativeMemory(MEMORY_BYTES));
+    config
         .options()
         .setCreateIfMissing(false)
-        .setMaxOpenFiles(OPEN_FILES)
+        .setMaxOpenFiles(MAX_OPEN_FILES)
         .setDbLogDir(logDirectory.toString());
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     CheckpointView view;
     try {
-      StateDb.refuseUnknownFamilies(directory);
+      StateDb.checkColumnFamilies(directory);
       RocksDB db =
-          RocksDB.openReadOnly(files.options(), directory.toString(), files.families(), handles);
-      view = new CheckpointView(files, db, handles);
+          RocksDB.openReadOnly(config.options(), directory.toString(), config.families(), handles);
+      view = new CheckpointView(config, db, handles);
     } catch (RocksDBException e) {
-      files.close();
+      config.close();
       throw StateDb.unusable(directory, e);
     } catch (RuntimeException e) {
-      files.close();
+      config.close();
       throw e;
     }
     try {
-      view.requireWholeFiles(directory);
+      view.checkFileSizes(directory);
       return view;
     } catch (IOException e) {
       view.close();
@@ -71,7 +71,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
   }
 
   /// Checks file sizes up front; RocksDB only does so when it reads a file.
-  private void requireWholeFiles(Path directory) throws IOException {
+  private void checkFileSizes(Path directory) throws IOException {
     for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
       Path path = directory.resolve(file.fileName().substring(1)); // strip the leading slash
       long size = Files.size(path);
@@ -81,47 +81,52 @@ public final class CheckpointView implements StateView, AutoCloseable {
     }
   }
 
-  /// Reads every block of every SST file. Throws [StorageFailure] on a checksum mismatch.
+  /// Reads every block of every SST file. Throws [StorageException] on a checksum mismatch.
   public void verifyChecksums() {
     try {
       db.verifyChecksum();
     } catch (RocksDBException e) {
-      throw StorageFailure.of("verify", e);
+      throw StorageException.of("verify", e);
     }
   }
 
   /// Returns the replicated metadata, keyed by owner name.
-  public SortedMap<String, byte[]> facts() {
-    SortedMap<String, byte[]> facts = new TreeMap<>();
-    try (RowCursor rows = scan(Family.META, FIRST, null)) {
+  public SortedMap<String, byte[]> metadata() {
+    SortedMap<String, byte[]> metadata = new TreeMap<>();
+    try (RowCursor rows = scan(ColumnFamily.META, MIN_KEY, null)) {
       for (; rows.isValid(); rows.next()) {
-        facts.put(KeyLayout.metaName(rows.key()), rows.value());
+        metadata.put(KeyLayout.metaName(rows.key()), rows.value());
       }
     }
-    facts.remove(KeyLayout.STATE);
-    return facts;
+    metadata.remove(KeyLayout.STATE);
+    return metadata;
   }
 
   @Override
-  public byte @Nullable [] get(Family family, byte[] key) {
+  public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
     try {
-      return db.get(requireNonNull(families.get(family)), key);
+      return db.get(requireNonNull(families.get(columnFamily)), key);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("read", e);
+      throw StorageException.of("read", e);
     }
   }
 
   @Override
-  public RowCursor scan(Family family, byte[] from, byte @Nullable [] end) {
-    ReadOptions once = new ReadOptions().setFillCache(false);
+  public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
+    ReadOptions options = new ReadOptions().setFillCache(false);
     return DbCursor.of(
-        db, requireNonNull(families.get(family)), from, end, once, UnaryOperator.identity());
+        db,
+        requireNonNull(families.get(columnFamily)),
+        from,
+        end,
+        options,
+        UnaryOperator.identity());
   }
 
   @Override
   public void close() {
     handles.forEach(ColumnFamilyHandle::close);
     db.close();
-    files.close();
+    config.close();
   }
 }

@@ -16,22 +16,22 @@ final class DbCursor implements RowCursor {
 
   private final RocksIterator iterator;
   private final ReadOptions options;
-  private final UnaryOperator<StorageFailure> report;
+  private final UnaryOperator<StorageException> errorHandler;
   private final @Nullable Slice[] bounds;
 
   /// The buffer that native code copies into. Most rows fit, and copying them into a right-sized
   /// array in Java is cheaper than allocating that array through JNI.
   private final byte[] scratch = new byte[SCRATCH_BYTES];
 
-  /// @param report receives each failure and returns the exception to throw
+  /// @param errorHandler receives each failure and returns the exception to throw
   DbCursor(
       RocksIterator iterator,
       ReadOptions options,
-      UnaryOperator<StorageFailure> report,
+      UnaryOperator<StorageException> errorHandler,
       @Nullable Slice... bounds) {
     this.iterator = iterator;
     this.options = options;
-    this.report = report;
+    this.errorHandler = errorHandler;
     this.bounds = bounds;
   }
 
@@ -42,7 +42,7 @@ final class DbCursor implements RowCursor {
       byte[] from,
       byte @Nullable [] end,
       ReadOptions options,
-      UnaryOperator<StorageFailure> report) {
+      UnaryOperator<StorageException> errorHandler) {
     Slice upperBound = null;
     if (end != null) {
       upperBound = new Slice(KeyLayout.isBefore(from, end) ? end : from);
@@ -50,7 +50,7 @@ final class DbCursor implements RowCursor {
     }
     RocksIterator iterator = db.newIterator(family, options);
     iterator.seek(from);
-    return new DbCursor(iterator, options, report, upperBound);
+    return new DbCursor(iterator, options, errorHandler, upperBound);
   }
 
   @Override
@@ -61,8 +61,8 @@ final class DbCursor implements RowCursor {
     try {
       iterator.status();
     } catch (RocksDBException e) {
-      ReadLimit.abortIfReached(e);
-      throw report.apply(StorageFailure.of("scan", e));
+      ReadLimit.throwIfExceeded(e);
+      throw errorHandler.apply(StorageException.of("scan", e));
     }
     return false;
   }

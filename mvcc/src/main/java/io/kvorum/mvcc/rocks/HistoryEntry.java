@@ -22,10 +22,10 @@ public final class HistoryEntry {
 
   private final long main;
   private final int sub;
-  private final long cum;
+  private final long cumulativeCost;
   private final byte[] key;
-  private final StoredRecord next;
-  private final @Nullable StoredRecord old;
+  private final StoredRecord newRecord;
+  private final @Nullable StoredRecord oldRecord;
 
   private HistoryEntry(byte[] rowKey, byte[] value) {
     this.main = KeyLayout.historyMain(rowKey);
@@ -33,24 +33,24 @@ public final class HistoryEntry {
     ByteReader in = new ByteReader(value, 0, value.length);
     int flags = in.u8();
     if ((flags & ~OLD_PRESENT) != 0) {
-      throw StorageFailure.damaged("entry %d.%d with flags %02x", main, sub, flags);
+      throw StorageException.corruption("entry %d.%d with flags %02x", main, sub, flags);
     }
-    this.cum = in.varint();
+    this.cumulativeCost = in.varint();
     int keySize = in.varint31();
-    int keyFrom = in.skip(keySize);
-    this.key = Arrays.copyOfRange(value, keyFrom, keyFrom + keySize);
-    int nextSize = in.varint31();
-    int nextFrom = in.skip(nextSize);
-    this.next = StoredRecord.parse(value, nextFrom, nextFrom + nextSize);
-    if (next.modMain() != main || next.modSub() != sub) {
-      throw StorageFailure.damaged(
-          "entry %d.%d holds record %d.%d", main, sub, next.modMain(), next.modSub());
+    int keyOffset = in.skip(keySize);
+    this.key = Arrays.copyOfRange(value, keyOffset, keyOffset + keySize);
+    int newSize = in.varint31();
+    int newOffset = in.skip(newSize);
+    this.newRecord = StoredRecord.parse(value, newOffset, newOffset + newSize);
+    if (newRecord.modMain() != main || newRecord.modSub() != sub) {
+      throw StorageException.corruption(
+          "entry %d.%d holds record %d.%d", main, sub, newRecord.modMain(), newRecord.modSub());
     }
     if (flags == OLD_PRESENT) {
-      this.old = StoredRecord.parse(value, in.position(), in.end());
+      this.oldRecord = StoredRecord.parse(value, in.position(), in.end());
     } else {
       in.expectEnd();
-      this.old = null;
+      this.oldRecord = null;
     }
   }
 
@@ -58,38 +58,42 @@ public final class HistoryEntry {
     return new HistoryEntry(rowKey, value);
   }
 
-  /// Encodes an entry. `cum` must already include the entry's own cost.
-  public static byte[] encode(long cum, byte[] key, StoredRecord next, @Nullable StoredRecord old) {
+  /// Encodes an entry. `cumulativeCost` must already include the entry's own cost.
+  public static byte[] encode(
+      long cumulativeCost, byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
     int size =
         1
-            + ByteWriter.varintSize(cum)
+            + ByteWriter.varintSize(cumulativeCost)
             + ByteWriter.varintSize(key.length)
             + key.length
-            + ByteWriter.varintSize(next.encodedSize())
-            + next.encodedSize()
-            + (old == null ? 0 : old.encodedSize());
+            + ByteWriter.varintSize(newRecord.encodedSize())
+            + newRecord.encodedSize()
+            + (oldRecord == null ? 0 : oldRecord.encodedSize());
     ByteWriter out = new ByteWriter(size);
-    out.u8(old == null ? 0 : OLD_PRESENT);
-    out.varint(cum);
+    out.u8(oldRecord == null ? 0 : OLD_PRESENT);
+    out.varint(cumulativeCost);
     out.varint(key.length);
     out.raw(key, 0, key.length);
-    out.varint(next.encodedSize());
-    out.raw(next.bytes(), next.from(), next.to());
-    if (old != null) {
-      out.raw(old.bytes(), old.from(), old.to());
+    out.varint(newRecord.encodedSize());
+    out.raw(newRecord.bytes(), newRecord.from(), newRecord.to());
+    if (oldRecord != null) {
+      out.raw(oldRecord.bytes(), oldRecord.from(), oldRecord.to());
     }
-    return out.filled();
+    return out.finish();
   }
 
   /// Re-encodes this entry without the replaced record.
-  public byte[] withoutOld() {
-    return encode(cum, key, next, null);
+  public byte[] encodeWithoutOldRecord() {
+    return encode(cumulativeCost, key, newRecord, null);
   }
 
   /// Returns an entry's contribution to the history size (spec/mvcc.md §8), based on logical rather
   /// than encoded lengths.
-  public static long cost(byte[] key, StoredRecord next, @Nullable StoredRecord old) {
-    return ROW_COST + (long) key.length + next.valueSize() + (old == null ? 0 : old.valueSize());
+  public static long cost(byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
+    return ROW_COST
+        + (long) key.length
+        + newRecord.valueSize()
+        + (oldRecord == null ? 0 : oldRecord.valueSize());
   }
 
   public long main() {
@@ -100,8 +104,8 @@ public final class HistoryEntry {
     return sub;
   }
 
-  public long cum() {
-    return cum;
+  public long cumulativeCost() {
+    return cumulativeCost;
   }
 
   /// Returns the user key, which must not be modified.
@@ -109,11 +113,11 @@ public final class HistoryEntry {
     return key;
   }
 
-  public StoredRecord next() {
-    return next;
+  public StoredRecord newRecord() {
+    return newRecord;
   }
 
-  public @Nullable StoredRecord old() {
-    return old;
+  public @Nullable StoredRecord oldRecord() {
+    return oldRecord;
   }
 }

@@ -9,24 +9,24 @@ public final class HistoryTable {
     this.view = view;
   }
 
-  /// Returns the entry at (`main`, `sub`). Throws [HistoryGap] if it is missing.
+  /// Returns the entry at (`main`, `sub`). Throws [HistoryGapException] if it is missing.
   public HistoryEntry entry(long main, int sub) {
     byte[] rowKey = KeyLayout.historyKey(main, sub);
-    byte[] value = view.get(Family.HISTORY, rowKey);
+    byte[] value = view.get(ColumnFamily.HISTORY, rowKey);
     if (value == null) {
-      throw new HistoryGap(main, sub);
+      throw new HistoryGapException(main, sub);
     }
     return HistoryEntry.parse(rowKey, value);
   }
 
   /// Scans the main revisions `[from, last]`. Revision 1 has no entries.
-  public HistoryScan scan(long from, long last) {
-    return new HistoryScan(view, from, last + 1, 0);
+  public HistoryIterator scan(long from, long last) {
+    return new HistoryIterator(view, from, last + 1, 0);
   }
 
   /// Scans from main revision `from` up to (`endMain`, `endSub`), exclusive. The applier needs this
   /// bound because a crash can leave rows beyond its current position (mvcc-W3).
-  public HistoryScan scanUpTo(long from, long endMain, int endSub) {
-    return new HistoryScan(view, from, endMain, endSub);
+  public HistoryIterator scanUpTo(long from, long endMain, int endSub) {
+    return new HistoryIterator(view, from, endMain, endSub);
   }
 }

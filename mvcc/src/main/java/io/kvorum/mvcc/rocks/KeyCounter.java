@@ -2,7 +2,7 @@ package io.kvorum.mvcc.rocks;
 
 /// Receives keys, in order, as they are added to and removed from the `latest` column family.
 public interface KeyCounter {
-  void created(byte[] key);
+  void onKeyCreated(byte[] key);
 
-  void removed(byte[] key);
+  void onKeyRemoved(byte[] key);
 }

@@ -46,7 +46,7 @@ public final class KeyLayout {
 
   private static void checkHistoryKey(byte[] key) {
     if (key.length != HISTORY_KEY_BYTES) {
-      throw StorageFailure.damaged("history key of %d bytes", key.length);
+      throw StorageException.corruption("history key of %d bytes", key.length);
     }
   }
 
@@ -65,7 +65,7 @@ public final class KeyLayout {
   static byte[] leaseKey(long id) {
     byte[] key = new byte[LEASE_PREFIX_BYTES];
     key[0] = 'L';
-    putF64(key, 1, id);
+    putFixed64(key, 1, id);
     return key;
   }
 
@@ -86,15 +86,15 @@ public final class KeyLayout {
   }
 
   static long leaseId(byte[] leaseKey) {
-    return f64(leaseKey, 1);
+    return getFixed64(leaseKey, 1);
   }
 
-  static long f64(byte[] bytes, int at) {
-    return (long) LONG.get(bytes, at);
+  static long getFixed64(byte[] bytes, int offset) {
+    return (long) LONG.get(bytes, offset);
   }
 
-  static void putF64(byte[] bytes, int at, long value) {
-    LONG.set(bytes, at, value);
+  static void putFixed64(byte[] bytes, int offset, long value) {
+    LONG.set(bytes, offset, value);
   }
 
   /// Returns the smallest key greater than `key`.

@@ -17,8 +17,8 @@ public final class LeaseTable {
   private static final int FORMAT = 1;
   private static final int FIELDS = 3;
   private static final byte[] ATTACHED = {1};
-  private static final byte[] FIRST_LEASE = {'L'};
-  private static final byte[] AFTER_LEASES = {'L' + 1};
+  private static final byte[] LEASES_START = {'L'};
+  private static final byte[] LEASES_END = {'L' + 1};
 
   private LeaseTable() {}
 
@@ -26,21 +26,21 @@ public final class LeaseTable {
   public record Row(long id, long ttlSeconds, long remainingMillis, long generation) {}
 
   public static @Nullable Row get(StateView view, long id) {
-    byte[] value = view.get(Family.LEASE, KeyLayout.leaseKey(id));
+    byte[] value = view.get(ColumnFamily.LEASE, KeyLayout.leaseKey(id));
     return value == null ? null : parse(id, value);
   }
 
   public static void put(StateBatch batch, Row lease) {
     ByteWriter out = new ByteWriter(1 + FIELDS * Long.BYTES);
     out.u8(FORMAT);
-    out.f64(lease.ttlSeconds());
-    out.f64(lease.remainingMillis());
-    out.f64(lease.generation());
-    batch.put(Family.LEASE, KeyLayout.leaseKey(lease.id()), out.filled());
+    out.fixed64(lease.ttlSeconds());
+    out.fixed64(lease.remainingMillis());
+    out.fixed64(lease.generation());
+    batch.put(ColumnFamily.LEASE, KeyLayout.leaseKey(lease.id()), out.finish());
   }
 
   public static void remove(StateBatch batch, long id) {
-    batch.remove(Family.LEASE, KeyLayout.leaseKey(id));
+    batch.remove(ColumnFamily.LEASE, KeyLayout.leaseKey(id));
   }
 
   /// Returns all leases, ordered by unsigned ID.
@@ -56,7 +56,7 @@ public final class LeaseTable {
 
   /// Returns a cursor over all lease rows, ordered by unsigned ID. The caller must close it.
   public static RowCursor rows(StateView view) {
-    return view.scan(Family.LEASE, FIRST_LEASE, AFTER_LEASES);
+    return view.scan(ColumnFamily.LEASE, LEASES_START, LEASES_END);
   }
 
   /// Decodes the current row of a cursor from [#rows].
@@ -64,18 +64,18 @@ public final class LeaseTable {
     return parse(KeyLayout.leaseId(rows.key()), rows.value());
   }
 
-  public static void attach(RowChanges batch, long leaseId, byte[] userKey) {
-    batch.put(Family.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHED);
+  public static void attach(WritableView batch, long leaseId, byte[] userKey) {
+    batch.put(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHED);
   }
 
-  public static void detach(RowChanges batch, long leaseId, byte[] userKey) {
-    batch.remove(Family.LEASE, KeyLayout.attachmentKey(leaseId, userKey));
+  public static void detach(WritableView batch, long leaseId, byte[] userKey) {
+    batch.remove(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey));
   }
 
   /// Returns the range of attachment rows for the keys in (`after`, `last`]. A `null` lower bound
   /// starts at the first key.
   public static RowRange attachments(long leaseId, byte @Nullable [] after, byte[] last) {
-    return new RowRange(Family.LEASE, startAfter(leaseId, after), startAfter(leaseId, last));
+    return new RowRange(ColumnFamily.LEASE, startAfter(leaseId, after), startAfter(leaseId, last));
   }
 
   private static byte[] startAfter(long leaseId, byte @Nullable [] userKey) {
@@ -84,21 +84,21 @@ public final class LeaseTable {
         : KeyLayout.successor(KeyLayout.attachmentKey(leaseId, userKey));
   }
 
-  /// Returns up to `most` of a lease's attached keys following `after`, in ascending order. A
+  /// Returns up to `limit` of a lease's attached keys following `after`, in ascending order. A
   /// `null` lower bound starts at the first key.
   public static List<byte[]> attachedKeys(
-      StateView view, long leaseId, byte @Nullable [] after, int most) {
-    return attachedKeys(view, leaseId, after, most, Long.MAX_VALUE);
+      StateView view, long leaseId, byte @Nullable [] after, int limit) {
+    return attachedKeys(view, leaseId, after, limit, Long.MAX_VALUE);
   }
 
   /// As above, but also stops once the total key length reaches `maxBytes`.
   public static List<byte[]> attachedKeys(
-      StateView view, long leaseId, byte @Nullable [] after, int most, long maxBytes) {
+      StateView view, long leaseId, byte @Nullable [] after, int limit, long maxBytes) {
     List<byte[]> keys = new ArrayList<>();
     long bytes = 0;
     byte[] end = KeyLayout.prefixEnd(KeyLayout.attachmentPrefix(leaseId));
-    try (RowCursor rows = view.scan(Family.LEASE, startAfter(leaseId, after), end)) {
-      while (keys.size() < most && bytes < maxBytes && rows.isValid()) {
+    try (RowCursor rows = view.scan(ColumnFamily.LEASE, startAfter(leaseId, after), end)) {
+      while (keys.size() < limit && bytes < maxBytes && rows.isValid()) {
         keys.add(KeyLayout.attachedUserKey(rows.key()));
         bytes += keys.getLast().length;
         rows.next();
@@ -109,15 +109,16 @@ public final class LeaseTable {
 
   /// Returns whether all keys attached to the lease match `condition`, stopping at the first
   /// mismatch.
-  public static boolean allAttached(StateView view, long leaseId, Predicate<byte[]> condition) {
-    return allAttached(view, leaseId, null, condition);
+  public static boolean allAttachedKeysMatch(
+      StateView view, long leaseId, Predicate<byte[]> condition) {
+    return allAttachedKeysMatch(view, leaseId, null, condition);
   }
 
   /// As above, but only for keys following `after`. A `null` lower bound starts at the first key.
-  public static boolean allAttached(
+  public static boolean allAttachedKeysMatch(
       StateView view, long leaseId, byte @Nullable [] after, Predicate<byte[]> condition) {
     byte[] end = KeyLayout.prefixEnd(KeyLayout.attachmentPrefix(leaseId));
-    try (RowCursor rows = view.scan(Family.LEASE, startAfter(leaseId, after), end)) {
+    try (RowCursor rows = view.scan(ColumnFamily.LEASE, startAfter(leaseId, after), end)) {
       while (rows.isValid()) {
         if (!condition.test(KeyLayout.attachedUserKey(rows.key()))) {
           return false;
@@ -129,10 +130,10 @@ public final class LeaseTable {
   }
 
   /// Returns whether at least `count` keys are attached to the lease.
-  public static boolean hasAttached(StateView view, long leaseId, int count) {
+  public static boolean hasAttachedKeys(StateView view, long leaseId, int count) {
     byte[] prefix = KeyLayout.attachmentPrefix(leaseId);
     int found = 0;
-    try (RowCursor rows = view.scan(Family.LEASE, prefix, KeyLayout.prefixEnd(prefix))) {
+    try (RowCursor rows = view.scan(ColumnFamily.LEASE, prefix, KeyLayout.prefixEnd(prefix))) {
       while (found < count && rows.isValid()) {
         found++;
         rows.next();
@@ -145,9 +146,9 @@ public final class LeaseTable {
     ByteReader in = new ByteReader(value, 0, value.length);
     int format = in.u8();
     if (format != FORMAT) {
-      throw StorageFailure.damaged("unknown lease format %d", format);
+      throw StorageException.corruption("unknown lease format %d", format);
     }
-    Row lease = new Row(id, in.f64(), in.f64(), in.f64());
+    Row lease = new Row(id, in.fixed64(), in.fixed64(), in.fixed64());
     in.expectEnd();
     return lease;
   }

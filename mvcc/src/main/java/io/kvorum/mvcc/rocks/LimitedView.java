@@ -3,8 +3,8 @@ package io.kvorum.mvcc.rocks;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 
-/// A view of a pinned state that throws [ReadLimit.Exceeded] once its cumulative reads exceed the
-/// limit. Not thread-safe.
+/// A view of a pinned state that throws [ReadLimit.ExceededException] once its cumulative reads
+/// exceed the limit. Not thread-safe.
 final class LimitedView implements StateView {
   private final StateDb db;
   private final ReadOptions options;
@@ -20,71 +20,71 @@ final class LimitedView implements StateView {
   }
 
   @Override
-  public byte @Nullable [] get(Family family, byte[] key) {
+  public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
     countRow();
-    byte[] value = db.get(family, key, options);
-    return value == null ? null : counted(value);
+    byte[] value = db.get(columnFamily, key, options);
+    return value == null ? null : countBytes(value);
   }
 
   @Override
-  public RowCursor scan(Family family, byte[] from, byte @Nullable [] end) {
+  public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
     countRow();
-    ReadOptions own =
+    ReadOptions scanOptions =
         new ReadOptions(options).setMaxSkippableInternalKeys(limit.tombstonesPerRow());
-    return new Cursor(db.scan(family, from, end, null, own));
+    return new Cursor(db.scan(columnFamily, from, end, null, scanOptions));
   }
 
   private void countRow() {
     if (++rows > limit.rows()) {
-      throw new ReadLimit.Exceeded();
+      throw new ReadLimit.ExceededException();
     }
   }
 
-  private byte[] counted(byte[] copy) {
+  private byte[] countBytes(byte[] copy) {
     bytes += copy.length;
     if (bytes > limit.bytes()) {
-      throw new ReadLimit.Exceeded();
+      throw new ReadLimit.ExceededException();
     }
     return copy;
   }
 
   private final class Cursor implements RowCursor {
-    private final RowCursor all;
+    private final RowCursor delegate;
 
-    Cursor(RowCursor all) {
-      this.all = all;
+    Cursor(RowCursor delegate) {
+      this.delegate = delegate;
     }
 
     @Override
     public boolean isValid() {
-      return all.isValid();
+      return delegate.isValid();
     }
 
     @Override
     public void next() {
       countRow();
-      all.next();
+      delegate.next();
     }
 
     @Override
     public void seek(byte[] key) {
       countRow();
-      all.seek(key);
+      delegate.seek(key);
     }
 
     @Override
     public byte[] key() {
-      return counted(all.key());
+      return countBytes(delegate.key());
     }
 
     @Override
     public byte[] value() {
-      return counted(all.value());
+      return countBytes(delegate.value());
     }
 
     @Override
     public void close() {
-      all.close();
+      delegate.close();
     }
   }
 }

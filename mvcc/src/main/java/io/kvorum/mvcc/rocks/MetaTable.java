@@ -10,23 +10,23 @@ public final class MetaTable {
 
   /// Returns the store's state record, or [StateRecord#EMPTY] before the first batch.
   public static StateRecord state(StateView view) {
-    byte[] bytes = view.get(Family.META, KeyLayout.stateKey());
+    byte[] bytes = view.get(ColumnFamily.META, KeyLayout.stateKey());
     return bytes == null ? StateRecord.EMPTY : StateRecord.parse(bytes);
   }
 
-  public static void putState(RowChanges rows, StateRecord state) {
-    rows.put(Family.META, KeyLayout.stateKey(), state.encode());
+  public static void putState(WritableView rows, StateRecord state) {
+    rows.put(ColumnFamily.META, KeyLayout.stateKey(), state.encode());
   }
 
   public static byte @Nullable [] get(StateView view, String name) {
-    return view.get(Family.META, ownKey(name));
+    return view.get(ColumnFamily.META, validatedKey(name));
   }
 
   public static void put(StateBatch batch, String name, byte[] value) {
-    batch.put(Family.META, ownKey(name), value);
+    batch.put(ColumnFamily.META, validatedKey(name), value);
   }
 
-  private static byte[] ownKey(String name) {
+  private static byte[] validatedKey(String name) {
     Invariant.check(
         !name.isEmpty() && !name.equals(KeyLayout.STATE), "the name '%s' is reserved", name);
     return KeyLayout.metaKey(name);

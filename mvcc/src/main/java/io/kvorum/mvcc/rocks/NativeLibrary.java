@@ -22,28 +22,28 @@ final class NativeLibrary {
   static void load(Path directory) {
     try {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(StateDb.OWNER_ONLY));
-      Path own = Files.createTempDirectory(directory, "kvorum-rocksdb-");
+      Path tempDir = Files.createTempDirectory(directory, "kvorum-rocksdb-");
       try {
-        NativeLibraryLoader.getInstance().loadLibrary(own.toString());
+        NativeLibraryLoader.getInstance().loadLibrary(tempDir.toString());
       } finally {
-        remove(own);
+        deleteDirectory(tempDir);
       }
     } catch (IOException | UncheckedIOException | UnsatisfiedLinkError e) {
-      throw new StoreUnusable(
-          StoreUnusable.Reason.NO_NATIVE_LIBRARY,
+      throw new StoreOpenException(
+          StoreOpenException.Reason.NO_NATIVE_LIBRARY,
           "cannot load RocksDB's native library from " + directory + ": " + e.getMessage(),
           e);
     }
   }
 
-  private static void remove(Path own) throws IOException {
+  private static void deleteDirectory(Path tempDir) throws IOException {
     List<Path> files;
-    try (Stream<Path> entries = Files.list(own)) {
+    try (Stream<Path> entries = Files.list(tempDir)) {
       files = entries.toList();
     }
     for (Path file : files) {
       Files.delete(file);
     }
-    Files.delete(own);
+    Files.delete(tempDir);
   }
 }

@@ -8,29 +8,29 @@ import org.rocksdb.WriteBufferManager;
 /// A store's block cache and memtable budget. Both are shared while one database replaces another,
 /// so native memory stays bounded with two databases open. Thread-safe and reference counted.
 final class NativeMemory {
-  private static final int MEMTABLE_SHARE_OF_BUDGET = 3;
+  private static final int MEMTABLE_BUDGET_DIVISOR = 3;
 
   private final long memtableBytes;
   private final Cache cache;
-  private final WriteBufferManager memtables;
-  private final AtomicInteger users = new AtomicInteger(1);
+  private final WriteBufferManager writeBufferManager;
+  private final AtomicInteger refCount = new AtomicInteger(1);
 
   /// Creates an instance with a reference count of one.
   NativeMemory(long budgetBytes) {
-    this.memtableBytes = budgetBytes / MEMTABLE_SHARE_OF_BUDGET;
+    this.memtableBytes = budgetBytes / MEMTABLE_BUDGET_DIVISOR;
     this.cache = new LRUCache(budgetBytes);
-    this.memtables = new WriteBufferManager(memtableBytes, cache);
+    this.writeBufferManager = new WriteBufferManager(memtableBytes, cache);
   }
 
   /// Increments the reference count, which must be positive.
-  NativeMemory retained() {
-    users.incrementAndGet();
+  NativeMemory retain() {
+    refCount.incrementAndGet();
     return this;
   }
 
   void release() {
-    if (users.decrementAndGet() == 0) {
-      memtables.close();
+    if (refCount.decrementAndGet() == 0) {
+      writeBufferManager.close();
       cache.close();
     }
   }
@@ -44,7 +44,7 @@ final class NativeMemory {
     return cache;
   }
 
-  WriteBufferManager memtables() {
-    return memtables;
+  WriteBufferManager writeBufferManager() {
+    return writeBufferManager;
   }
 }

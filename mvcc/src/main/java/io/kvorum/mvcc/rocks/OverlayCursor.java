@@ -23,11 +23,11 @@ final class OverlayCursor implements RowCursor {
     this.pendingRow = first;
     this.pendingEnd = end;
     this.storedKey = stored.isValid() ? stored.key() : null;
-    settle();
+    findNextVisible();
   }
 
   /// Positions the cursor on the smaller of the two current keys, skipping deleted rows.
-  private void settle() {
+  private void findNextVisible() {
     while (pendingRow < pendingEnd) {
       int order =
           storedKey == null ? -1 : Arrays.compareUnsigned(pending.key(pendingRow), storedKey);
@@ -52,7 +52,7 @@ final class OverlayCursor implements RowCursor {
     stored.seek(key);
     storedKey = stored.isValid() ? stored.key() : null;
     pendingRow = Math.clamp(pending.ceiling(key), pendingRow, pendingEnd);
-    settle();
+    findNextVisible();
   }
 
   private void advanceStored() {
@@ -72,7 +72,7 @@ final class OverlayCursor implements RowCursor {
     } else {
       advanceStored();
     }
-    settle();
+    findNextVisible();
   }
 
   @Override

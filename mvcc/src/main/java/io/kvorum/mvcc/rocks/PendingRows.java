@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 ///                  gap         gapEnd
 /// ```
 final class PendingRows {
-  private static final int USUAL_CAPACITY = 1 << 10;
+  private static final int INITIAL_CAPACITY = 1 << 10;
 
-  private byte[] @Nullable [] keys = new byte[USUAL_CAPACITY][];
-  private byte[] @Nullable [] values = new byte[USUAL_CAPACITY][];
+  private byte[] @Nullable [] keys = new byte[INITIAL_CAPACITY][];
+  private byte[] @Nullable [] values = new byte[INITIAL_CAPACITY][];
   private int gap;
-  private int gapEnd = USUAL_CAPACITY;
+  private int gapEnd = INITIAL_CAPACITY;
 
   int size() {
     return keys.length - (gapEnd - gap);
@@ -32,14 +32,14 @@ final class PendingRows {
 
   /// Returns the key of a row. Rows are indexed from 0 in key order.
   byte[] key(int row) {
-    return existing(keys, row);
+    return elementAt(keys, row);
   }
 
   byte[] value(int row) {
-    return existing(values, row);
+    return elementAt(values, row);
   }
 
-  private byte[] existing(byte[] @Nullable [] rows, int row) {
+  private byte[] elementAt(byte[] @Nullable [] rows, int row) {
     byte[] found = rows[row < gap ? row : row + gapEnd - gap];
     if (found == null) {
       throw new IndexOutOfBoundsException(row);
@@ -73,17 +73,17 @@ final class PendingRows {
 
   byte @Nullable [] get(byte[] key) {
     int row = ceiling(key);
-    return isAt(row, key) ? value(row) : null;
+    return keyEquals(row, key) ? value(row) : null;
   }
 
-  private boolean isAt(int row, byte[] key) {
+  private boolean keyEquals(int row, byte[] key) {
     return row < size() && Arrays.equals(key(row), key);
   }
 
   /// Inserts or replaces a row. Returns whether the key was already present.
   boolean put(byte[] key, byte[] value) {
     int row = ceiling(key);
-    if (isAt(row, key)) {
+    if (keyEquals(row, key)) {
       values[row < gap ? row : row + gapEnd - gap] = value;
       return true;
     }
@@ -106,9 +106,9 @@ final class PendingRows {
 
   private byte[] @Nullable [] withLargerGap(byte[] @Nullable [] rows, int capacity) {
     byte[] @Nullable [] larger = Arrays.copyOf(rows, capacity);
-    int behind = rows.length - gapEnd;
-    System.arraycopy(rows, gapEnd, larger, capacity - behind, behind);
-    Arrays.fill(larger, gapEnd, capacity - behind, null);
+    int tailLength = rows.length - gapEnd;
+    System.arraycopy(rows, gapEnd, larger, capacity - tailLength, tailLength);
+    Arrays.fill(larger, gapEnd, capacity - tailLength, null);
     return larger;
   }
 
@@ -135,7 +135,7 @@ final class PendingRows {
   }
 
   /// Removes the rows `[from, end)` from this buffer.
-  void forget(int from, int end) {
+  void removeRange(int from, int end) {
     moveGap(end);
     Arrays.fill(keys, from, end, null);
     Arrays.fill(values, from, end, null);
@@ -143,13 +143,13 @@ final class PendingRows {
   }
 
   void clear() {
-    if (keys.length > USUAL_CAPACITY) {
-      keys = new byte[USUAL_CAPACITY][];
-      values = new byte[USUAL_CAPACITY][];
+    if (keys.length > INITIAL_CAPACITY) {
+      keys = new byte[INITIAL_CAPACITY][];
+      values = new byte[INITIAL_CAPACITY][];
       gap = 0;
-      gapEnd = USUAL_CAPACITY;
+      gapEnd = INITIAL_CAPACITY;
     } else {
-      forget(0, size());
+      removeRange(0, size());
     }
   }
 }

@@ -3,8 +3,8 @@ package io.kvorum.mvcc.rocks;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/// A work budget for a read. A read that exceeds it is aborted with [Exceeded], so that the caller
-/// can retry on a thread that can afford to block.
+/// A work budget for a read. A read that exceeds it is aborted with [ExceededException], so that
+/// the caller can retry on a thread that can afford to block.
 ///
 /// @param rows the maximum number of point lookups, seeks and iterator steps
 /// @param bytes the maximum key and value bytes copied out of the database
@@ -18,17 +18,18 @@ public record ReadLimit(Tier tier, int rows, long bytes, int tombstonesPerRow) {
     DISK
   }
 
-  /// Throws [Exceeded] if `cause` indicates that RocksDB hit a read limit rather than an error.
-  static void abortIfReached(RocksDBException cause) {
+  /// Throws [ExceededException] if `cause` indicates that RocksDB hit a read limit rather than an
+  /// error.
+  static void throwIfExceeded(RocksDBException cause) {
     Status status = cause.getStatus();
     if (status != null && status.getCode() == Status.Code.Incomplete) {
-      throw new Exceeded();
+      throw new ExceededException();
     }
   }
 
   /// Thrown when a read exceeds its limit. The read had no side effects.
-  public static final class Exceeded extends RuntimeException {
-    Exceeded() {
+  public static final class ExceededException extends RuntimeException {
+    ExceededException() {
       super("the read exceeds its limit", null, false, false);
     }
   }

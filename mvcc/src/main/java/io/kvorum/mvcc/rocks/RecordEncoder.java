@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.rocks.StoredRecord.Pointers;
+import io.kvorum.mvcc.rocks.StoredRecord.SkipPointers;
 import org.jspecify.annotations.Nullable;
 
 /// Encodes the record for a put or delete and links it to its predecessor (spec/mvcc.md §2, rules
@@ -27,44 +27,45 @@ public final class RecordEncoder {
   /// A key's create revision and its number of puts since then.
   ///
   /// @param version starts at 1
-  public record Life(long createMain, int createSub, long version) {}
+  public record Generation(long createMain, int createSub, long version) {}
 
   /// Encodes a put. `predecessor` is defined by mvcc-K1; if it is live, the new record continues
   /// its generation.
   public StoredRecord put(@Nullable StoredRecord predecessor, ByteString value, long lease) {
-    Life life =
+    Generation generation =
         predecessor != null && predecessor.isLive()
-            ? new Life(predecessor.createMain(), predecessor.createSub(), predecessor.version() + 1)
-            : new Life(main, sub, 1);
-    return live(life, predecessor, value, lease);
+            ? new Generation(
+                predecessor.createMain(), predecessor.createSub(), predecessor.version() + 1)
+            : new Generation(main, sub, 1);
+    return encodeLive(generation, predecessor, value, lease);
   }
 
   /// Encodes a put whose predecessors have been compacted, starting a new version chain.
-  public StoredRecord restore(Life life, ByteString value, long lease) {
-    return live(life, null, value, lease);
+  public StoredRecord restore(Generation generation, ByteString value, long lease) {
+    return encodeLive(generation, null, value, lease);
   }
 
-  private StoredRecord live(
-      Life life, @Nullable StoredRecord predecessor, ByteString value, long lease) {
+  private StoredRecord encodeLive(
+      Generation generation, @Nullable StoredRecord predecessor, ByteString value, long lease) {
     long ordinal = ordinalAfter(predecessor);
-    Pointers before = pointersOf(predecessor);
+    SkipPointers previous = pointersOf(predecessor);
     int size =
         1
-            + commonSize(life.createMain(), life.createSub(), ordinal)
-            + ByteWriter.varintSize(life.version())
+            + commonSize(generation.createMain(), generation.createSub(), ordinal)
+            + ByteWriter.varintSize(generation.version())
             + (lease != 0 ? Long.BYTES : 0)
-            + pointersSize(before, ordinal)
+            + pointersSize(previous, ordinal)
             + value.size();
     ByteWriter out = new ByteWriter(size);
     out.u8(StoredRecord.LIVE | (lease != 0 ? StoredRecord.LEASE_FLAG : 0));
-    writeCommon(out, life.createMain(), life.createSub(), ordinal);
-    out.varint(life.version());
+    writeCommon(out, generation.createMain(), generation.createSub(), ordinal);
+    out.varint(generation.version());
     if (lease != 0) {
-      out.f64(lease);
+      out.fixed64(lease);
     }
-    writePointers(out, before, ordinal);
+    writePointers(out, previous, ordinal);
     out.raw(value);
-    return StoredRecord.parse(out.filled());
+    return StoredRecord.parse(out.finish());
   }
 
   /// Encodes the tombstone for the live record `predecessor`. If that is unknown because it was
@@ -73,13 +74,13 @@ public final class RecordEncoder {
     long createMain = predecessor == null ? main : predecessor.createMain();
     int createSub = predecessor == null ? sub : predecessor.createSub();
     long ordinal = ordinalAfter(predecessor);
-    Pointers before = pointersOf(predecessor);
-    int size = 1 + commonSize(createMain, createSub, ordinal) + pointersSize(before, ordinal);
+    SkipPointers previous = pointersOf(predecessor);
+    int size = 1 + commonSize(createMain, createSub, ordinal) + pointersSize(previous, ordinal);
     ByteWriter out = new ByteWriter(size);
     out.u8(StoredRecord.TOMBSTONE);
     writeCommon(out, createMain, createSub, ordinal);
-    writePointers(out, before, ordinal);
-    return StoredRecord.parse(out.filled());
+    writePointers(out, previous, ordinal);
+    return StoredRecord.parse(out.finish());
   }
 
   private long ordinalAfter(@Nullable StoredRecord predecessor) {
@@ -102,37 +103,37 @@ public final class RecordEncoder {
     out.varint(ordinal);
   }
 
-  private static Pointers pointersOf(@Nullable StoredRecord predecessor) {
-    return predecessor == null ? Pointers.NONE : predecessor.pointers();
+  private static SkipPointers pointersOf(@Nullable StoredRecord predecessor) {
+    return predecessor == null ? SkipPointers.NONE : predecessor.pointers();
   }
 
-  private int pointersSize(Pointers before, long ordinal) {
+  private int pointersSize(SkipPointers previous, long ordinal) {
     int size = 0;
     for (int level = 1; level <= StoredRecord.levels(ordinal); level++) {
-      size += ByteWriter.varintSize(main - pointerMain(before, ordinal, level));
-      size += ByteWriter.varintSize(pointerSub(before, ordinal, level));
+      size += ByteWriter.varintSize(main - pointerMain(previous, ordinal, level));
+      size += ByteWriter.varintSize(pointerSub(previous, ordinal, level));
     }
     return size;
   }
 
-  private void writePointers(ByteWriter out, Pointers before, long ordinal) {
+  private void writePointers(ByteWriter out, SkipPointers previous, long ordinal) {
     for (int level = 1; level <= StoredRecord.levels(ordinal); level++) {
-      out.varint(main - pointerMain(before, ordinal, level));
-      out.varint(pointerSub(before, ordinal, level));
+      out.varint(main - pointerMain(previous, ordinal, level));
+      out.varint(pointerSub(previous, ordinal, level));
     }
   }
 
   /// A level that the predecessor lacks always points at this record, because the first ordinal
   /// with level i is divisible by 8^i.
-  private long pointerMain(Pointers before, long ordinal, int level) {
-    return pointsAtItself(ordinal, level) ? main : before.main(level);
+  private long pointerMain(SkipPointers previous, long ordinal, int level) {
+    return isSelfPointer(ordinal, level) ? main : previous.main(level);
   }
 
-  private int pointerSub(Pointers before, long ordinal, int level) {
-    return pointsAtItself(ordinal, level) ? sub : before.sub(level);
+  private int pointerSub(SkipPointers previous, long ordinal, int level) {
+    return isSelfPointer(ordinal, level) ? sub : previous.sub(level);
   }
 
-  private static boolean pointsAtItself(long ordinal, int level) {
+  private static boolean isSelfPointer(long ordinal, int level) {
     return (ordinal & ((1L << (3 * level)) - 1)) == 0;
   }
 }

@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe. Must be closed before the view that created it.
 public final class RevisionEntries implements AutoCloseable {
-  private final HistoryScan scan;
-  private final DbCursor single;
-  private final HistoryTable table = new HistoryTable(new SingleRows());
+  private final HistoryIterator scan;
+  private final DbCursor lookupCursor;
+  private final HistoryTable table = new HistoryTable(new PointLookupView());
 
-  RevisionEntries(DbCursor all, DbCursor single, long main) {
-    this.scan = new HistoryScan(all, main, main);
-    this.single = single;
+  RevisionEntries(DbCursor scanCursor, DbCursor lookupCursor, long main) {
+    this.scan = new HistoryIterator(scanCursor, main, main);
+    this.lookupCursor = lookupCursor;
   }
 
   /// Returns the next entry in sub revision order, or `null` at the end.
@@ -31,18 +31,20 @@ public final class RevisionEntries implements AutoCloseable {
   @Override
   public void close() {
     scan.close();
-    single.close();
+    lookupCursor.close();
   }
 
-  private final class SingleRows implements StateView {
+  private final class PointLookupView implements StateView {
     @Override
-    public byte @Nullable [] get(Family family, byte[] key) {
-      single.seek(key);
-      return single.isValid() && Arrays.equals(single.key(), key) ? single.value() : null;
+    public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
+      lookupCursor.seek(key);
+      return lookupCursor.isValid() && Arrays.equals(lookupCursor.key(), key)
+          ? lookupCursor.value()
+          : null;
     }
 
     @Override
-    public RowCursor scan(Family family, byte[] from, byte @Nullable [] end) {
+    public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
       throw new UnsupportedOperationException("only point lookups are supported");
     }
   }

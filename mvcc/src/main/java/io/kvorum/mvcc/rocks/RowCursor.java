@@ -5,7 +5,7 @@ package io.kvorum.mvcc.rocks;
 /// It must be closed by the method that opened it, because a native iterator that outlives its
 /// database crashes the process. Returned arrays are copies owned by the caller.
 public interface RowCursor extends AutoCloseable {
-  /// Returns whether the cursor is positioned at a row. Throws [StorageFailure] on a disk error.
+  /// Returns whether the cursor is positioned at a row. Throws [StorageException] on a disk error.
   boolean isValid();
 
   /// Advances to the next row. The cursor must be valid.

@@ -20,66 +20,68 @@ import org.rocksdb.WriteBatch;
 /// A large command's changes may not fit in memory. Rows that stay invisible until the batch is
 /// published are therefore spilled to the database, and adjacent deletes are coalesced into range
 /// tombstones (decision 19).
-public final class StateBatch implements RowChanges, AutoCloseable {
+public final class StateBatch implements WritableView, AutoCloseable {
   /// The minimum number of adjacent deletes to coalesce. Range tombstones slow down all reads until
   /// RocksDB has compacted the files they cover.
-  public static final int SHORTEST_RUN = 128;
+  public static final int MIN_RANGE_DELETE_KEYS = 128;
 
   /// Shorter runs are also coalesced if their keys total at least this size.
-  private static final int SHORTEST_RUN_BYTES = 256 << 10;
+  private static final int MIN_RANGE_DELETE_BYTES = 256 << 10;
 
   /// The sentinel value for a pending delete; compared by identity.
   static final byte[] REMOVED = new byte[0];
 
   private final StateDb db;
-  private final int shortestRun;
-  private final Map<Family, PendingRows> pending = new EnumMap<>(Family.class);
-  private final Map<Family, RemovedRanges> removed = new EnumMap<>(Family.class);
+  private final int minRangeDeleteKeys;
+  private final Map<ColumnFamily, PendingRows> pending = new EnumMap<>(ColumnFamily.class);
+  private final Map<ColumnFamily, RangeTombstones> rangeTombstones =
+      new EnumMap<>(ColumnFamily.class);
   // Keys that may be absent from the stored `latest` column family. Their tombstones must not be
   // spilled.
-  private final NavigableSet<byte[]> changedBefore = new TreeSet<>(Arrays::compareUnsigned);
-  private final List<RowRange> emptied = new ArrayList<>();
-  private final WriteBatch rows = new WriteBatch();
-  private final EarlyWrites early = new EarlyWrites();
+  private final NavigableSet<byte[]> unspillableKeys = new TreeSet<>(Arrays::compareUnsigned);
+  private final List<RowRange> deletedRanges = new ArrayList<>();
+  private final WriteBatch writeBatch = new WriteBatch();
+  private final BackgroundWriter spills = new BackgroundWriter();
   private long changedBytes;
-  private long earlyBytes;
-  private byte @Nullable [] firstEarlyKey;
-  private byte @Nullable [] lastEarlyKey;
+  private long spillableBytes;
+  private byte @Nullable [] firstSpilledKey;
+  private byte @Nullable [] lastSpilledKey;
 
   public StateBatch(StateDb db) {
-    this(db, SHORTEST_RUN);
+    this(db, MIN_RANGE_DELETE_KEYS);
   }
 
-  /// @param shortestRun the minimum number of adjacent deletes to coalesce into a range tombstone
-  public StateBatch(StateDb db, int shortestRun) {
+  /// @param minRangeDeleteKeys the minimum number of adjacent deletes to coalesce into a range
+  ///   tombstone
+  public StateBatch(StateDb db, int minRangeDeleteKeys) {
     db.retain();
     this.db = db;
-    this.shortestRun = shortestRun;
-    for (Family family : Family.values()) {
-      pending.put(family, new PendingRows());
-      removed.put(family, new RemovedRanges());
+    this.minRangeDeleteKeys = minRangeDeleteKeys;
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      pending.put(columnFamily, new PendingRows());
+      rangeTombstones.put(columnFamily, new RangeTombstones());
     }
   }
 
   /// Returns the database, after waiting for any in-flight spill that could affect this column
   /// family.
-  private StateDb stored(Family family) {
-    if (isWrittenEarly(family)) {
-      early.finish();
+  private StateDb stored(ColumnFamily columnFamily) {
+    if (isSpillable(columnFamily)) {
+      spills.await();
     }
     return db;
   }
 
-  private static boolean isWrittenEarly(Family family) {
-    return family == Family.HISTORY || family == Family.DELETED;
+  private static boolean isSpillable(ColumnFamily columnFamily) {
+    return columnFamily == ColumnFamily.HISTORY || columnFamily == ColumnFamily.DELETED;
   }
 
-  private PendingRows pending(Family family) {
-    return requireNonNull(pending.get(family));
+  private PendingRows pending(ColumnFamily columnFamily) {
+    return requireNonNull(pending.get(columnFamily));
   }
 
-  private RemovedRanges removed(Family family) {
-    return requireNonNull(removed.get(family));
+  private RangeTombstones rangeTombstones(ColumnFamily columnFamily) {
+    return requireNonNull(rangeTombstones.get(columnFamily));
   }
 
   @SuppressWarnings("ReferenceEquality") // REMOVED is a sentinel
@@ -88,71 +90,75 @@ public final class StateBatch implements RowChanges, AutoCloseable {
   }
 
   @Override
-  public byte @Nullable [] get(Family family, byte[] key) {
-    byte[] value = pending(family).get(key);
+  public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
+    byte[] value = pending(columnFamily).get(key);
     if (value == null) {
-      return removed(family).endAround(key) == null ? stored(family).get(family, key) : null;
+      return rangeTombstones(columnFamily).coveringRangeEnd(key) == null
+          ? stored(columnFamily).get(columnFamily, key)
+          : null;
     }
     return isRemoved(value) ? null : value;
   }
 
   @Override
-  public RowCursor scan(Family family, byte[] from, byte @Nullable [] end) {
+  public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
     if (!KeyLayout.isBefore(from, end)) {
-      return db.scan(family, from, from, null);
+      return db.scan(columnFamily, from, from, null);
     }
-    PendingRows overlay = pending(family);
+    PendingRows overlay = pending(columnFamily);
     int first = overlay.ceiling(from);
     int last = end == null ? overlay.size() : overlay.ceiling(end);
-    DbCursor all = stored(family).scan(family, from, end, null);
-    RemovedRanges gaps = removed(family);
-    RowCursor stored = gaps.meets(from, end) ? new RemainingRows(all, gaps) : all;
+    DbCursor all = stored(columnFamily).scan(columnFamily, from, end, null);
+    RangeTombstones tombstones = rangeTombstones(columnFamily);
+    RowCursor stored =
+        tombstones.overlaps(from, end) ? new RangeSkippingCursor(all, tombstones) : all;
     return first == last ? stored : new OverlayCursor(stored, overlay, first, last);
   }
 
   /// Returns the last history entry of main revision `main`, or `null` if it has none.
-  public @Nullable HistoryEntry lastHistoryOf(long main) {
+  public @Nullable HistoryEntry lastHistoryEntry(long main) {
     byte[] from = KeyLayout.historyKey(main, 0);
     byte[] end = KeyLayout.historyKey(main + 1, 0);
-    PendingRows history = pending(Family.HISTORY);
+    PendingRows history = pending(ColumnFamily.HISTORY);
     int row = history.ceiling(end) - 1;
     if (row >= 0 && !KeyLayout.isBefore(history.key(row), from)) {
       return HistoryEntry.parse(history.key(row), history.value(row));
     }
-    try (RowCursor last = stored(Family.HISTORY).last(Family.HISTORY, from, end)) {
+    try (RowCursor last =
+        stored(ColumnFamily.HISTORY).seekToLast(ColumnFamily.HISTORY, from, end)) {
       return last.isValid() ? HistoryEntry.parse(last.key(), last.value()) : null;
     }
   }
 
   @Override
-  public void put(Family family, byte[] key, byte[] value) {
-    pending(family).put(key, value);
+  public void put(ColumnFamily columnFamily, byte[] key, byte[] value) {
+    pending(columnFamily).put(key, value);
     int bytes = key.length + value.length;
     changedBytes += bytes;
-    if (isWrittenEarly(family)) {
-      earlyBytes += bytes;
+    if (isSpillable(columnFamily)) {
+      spillableBytes += bytes;
     }
   }
 
   @Override
-  public void remove(Family family, byte[] key) {
-    pending(family).put(key, REMOVED);
+  public void remove(ColumnFamily columnFamily, byte[] key) {
+    pending(columnFamily).put(key, REMOVED);
     changedBytes += key.length;
   }
 
   @Override
-  public void bury(byte[] key, byte[] tombstone) {
-    if (pending(Family.LATEST).put(key, REMOVED)) {
-      changedBefore.add(key);
+  public void putTombstone(byte[] key, byte[] tombstone) {
+    if (pending(ColumnFamily.LATEST).put(key, REMOVED)) {
+      unspillableKeys.add(key);
     }
     changedBytes += key.length;
-    put(Family.DELETED, key, tombstone);
+    put(ColumnFamily.DELETED, key, tombstone);
   }
 
   /// Records that every row in a range has been deleted, which lets a large batch replace the point
   /// deletes with one range tombstone.
-  public void removedAll(RowRange range) {
-    emptied.add(range);
+  public void markRangeDeleted(RowRange range) {
+    deletedRanges.add(range);
   }
 
   /// Returns the size of all puts and deletes since the last [#write]. Overwrites are counted each
@@ -161,9 +167,9 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     return changedBytes;
   }
 
-  /// Returns the size of the rows that [#writeEarly] would spill.
-  public long earlyBytes() {
-    return earlyBytes;
+  /// Returns the size of the rows that [#spill] would spill.
+  public long spillableBytes() {
+    return spillableBytes;
   }
 
   /// Spills the rows that stay invisible until [#write], and coalesces the deletes that cannot be
@@ -172,42 +178,42 @@ public final class StateBatch implements RowChanges, AutoCloseable {
   /// Two kinds of rows are invisible: history rows, which are above every published revision, and
   /// tombstones for keys still in the stored `latest` column family, which takes precedence over
   /// `deleted`.
-  public void writeEarly() {
-    PendingRows history = pending(Family.HISTORY);
+  public void spill() {
+    PendingRows history = pending(ColumnFamily.HISTORY);
     if (!history.isEmpty()) {
-      firstEarlyKey = firstEarlyKey == null ? history.key(0) : firstEarlyKey;
-      lastEarlyKey = history.key(history.size() - 1);
+      firstSpilledKey = firstSpilledKey == null ? history.key(0) : firstSpilledKey;
+      lastSpilledKey = history.key(history.size() - 1);
     }
-    pending.put(Family.HISTORY, new PendingRows());
-    PendingRows tombstones = takeUnseenTombstones();
-    early.begin(() -> write(history, tombstones));
-    earlyBytes = 0;
-    forgetEmptied();
-    condense(Family.LATEST);
-    condense(Family.LEASE);
+    pending.put(ColumnFamily.HISTORY, new PendingRows());
+    PendingRows tombstones = takeSpillableTombstones();
+    spills.submit(() -> write(history, tombstones));
+    spillableBytes = 0;
+    coalesceDeletedRanges();
+    coalesceDeletes(ColumnFamily.LATEST);
+    coalesceDeletes(ColumnFamily.LEASE);
   }
 
-  private void forgetEmptied() {
-    for (RowRange range : emptied.reversed()) {
-      PendingRows changes = pending(range.family());
+  private void coalesceDeletedRanges() {
+    for (RowRange range : deletedRanges.reversed()) {
+      PendingRows changes = pending(range.columnFamily());
       int first = changes.ceiling(range.from());
       int end = changes.ceiling(range.end());
-      if (isWorthARange(changes, first, end) && areRemoved(changes, first, end)) {
-        changes.forget(first, end);
-        removed(range.family()).add(range.from(), range.end());
+      if (shouldCoalesce(changes, first, end) && allRemoved(changes, first, end)) {
+        changes.removeRange(first, end);
+        rangeTombstones(range.columnFamily()).add(range.from(), range.end());
       }
     }
-    emptied.clear();
+    deletedRanges.clear();
   }
 
-  private boolean isWorthARange(PendingRows changes, int first, int end) {
-    return end - first >= shortestRun
+  private boolean shouldCoalesce(PendingRows changes, int first, int end) {
+    return end - first >= minRangeDeleteKeys
         || IntStream.range(first, end).mapToLong(row -> changes.key(row).length).sum()
-            >= SHORTEST_RUN_BYTES;
+            >= MIN_RANGE_DELETE_BYTES;
   }
 
   /// Returns whether all rows in `[first, end)` are still deletes.
-  private static boolean areRemoved(PendingRows changes, int first, int end) {
+  private static boolean allRemoved(PendingRows changes, int first, int end) {
     for (int row = first; row < end; row++) {
       if (!isRemoved(changes.value(row))) {
         return false;
@@ -216,50 +222,50 @@ public final class StateBatch implements RowChanges, AutoCloseable {
     return true;
   }
 
-  private PendingRows takeUnseenTombstones() {
-    PendingRows all = pending(Family.DELETED);
-    if (areUnseen(all)) {
-      pending.put(Family.DELETED, new PendingRows());
+  private PendingRows takeSpillableTombstones() {
+    PendingRows all = pending(ColumnFamily.DELETED);
+    if (canSpillAll(all)) {
+      pending.put(ColumnFamily.DELETED, new PendingRows());
       return all;
     }
-    PendingRows unseen = new PendingRows();
-    PendingRows rest = new PendingRows();
+    PendingRows spillable = new PendingRows();
+    PendingRows retained = new PendingRows();
     for (int row = 0; row < all.size(); row++) {
-      (isUnseen(all, row) ? unseen : rest).put(all.key(row), all.value(row));
+      (canSpill(all, row) ? spillable : retained).put(all.key(row), all.value(row));
     }
-    pending.put(Family.DELETED, rest);
-    return unseen;
+    pending.put(ColumnFamily.DELETED, retained);
+    return spillable;
   }
 
   private long write(PendingRows history, PendingRows tombstones) {
-    try (WriteBatch piece = new WriteBatch()) {
-      collect(history, Family.HISTORY, piece);
-      collect(tombstones, Family.DELETED, piece);
-      db.write(piece);
-      return piece.getDataSize();
+    try (WriteBatch batch = new WriteBatch()) {
+      addToBatch(history, ColumnFamily.HISTORY, batch);
+      addToBatch(tombstones, ColumnFamily.DELETED, batch);
+      db.write(batch);
+      return batch.getDataSize();
     }
   }
 
-  private boolean areUnseen(PendingRows tombstones) {
+  private boolean canSpillAll(PendingRows tombstones) {
     for (int row = 0; row < tombstones.size(); row++) {
-      if (!isUnseen(tombstones, row)) {
+      if (!canSpill(tombstones, row)) {
         return false;
       }
     }
     return true;
   }
 
-  private boolean isUnseen(PendingRows tombstones, int row) {
-    return !isRemoved(tombstones.value(row)) && !changedBefore.contains(tombstones.key(row));
+  private boolean canSpill(PendingRows tombstones, int row) {
+    return !isRemoved(tombstones.value(row)) && !unspillableKeys.contains(tombstones.key(row));
   }
 
-  private void condense(Family family) {
-    PendingRows changes = pending(family);
+  private void coalesceDeletes(ColumnFamily columnFamily) {
+    PendingRows changes = pending(columnFamily);
     if (changes.isEmpty()) {
       return;
     }
-    try (DbCursor stored = db.scan(family, changes.key(0), null, null)) {
-      removed(family).takeRuns(changes, stored, shortestRun);
+    try (DbCursor stored = db.scan(columnFamily, changes.key(0), null, null)) {
+      rangeTombstones(columnFamily).coalesce(changes, stored, minRangeDeleteKeys);
     }
   }
 
@@ -267,94 +273,94 @@ public final class StateBatch implements RowChanges, AutoCloseable {
   /// last call, including spills.
   public long write(StateRecord state) {
     MetaTable.putState(this, state);
-    for (Family family : Family.values()) {
-      collect(removed(family), family);
-      collect(pending(family), family, rows);
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      addToBatch(rangeTombstones(columnFamily), columnFamily);
+      addToBatch(pending(columnFamily), columnFamily, writeBatch);
     }
-    early.finish();
-    long bytes = early.takeBytes() + writeCollected();
-    forgetPending();
+    spills.await();
+    long bytes = spills.getAndResetBytes() + commitWriteBatch();
+    clearPending();
     return bytes;
   }
 
-  private void collect(RemovedRanges ranges, Family family) {
+  private void addToBatch(RangeTombstones ranges, ColumnFamily columnFamily) {
     try {
-      for (Map.Entry<byte[], byte[]> range : ranges.all().entrySet()) {
-        rows.deleteRange(db.handle(family), range.getKey(), range.getValue());
+      for (Map.Entry<byte[], byte[]> range : ranges.asMap().entrySet()) {
+        writeBatch.deleteRange(db.handle(columnFamily), range.getKey(), range.getValue());
       }
     } catch (RocksDBException e) {
-      throw StorageFailure.of("build write batch", e);
+      throw StorageException.of("build write batch", e);
     }
   }
 
-  private void collect(PendingRows changes, Family family, WriteBatch rows) {
+  private void addToBatch(PendingRows changes, ColumnFamily columnFamily, WriteBatch writeBatch) {
     try {
       for (int row = 0; row < changes.size(); row++) {
         if (isRemoved(changes.value(row))) {
-          rows.delete(db.handle(family), changes.key(row));
+          writeBatch.delete(db.handle(columnFamily), changes.key(row));
         } else {
-          rows.put(db.handle(family), changes.key(row), changes.value(row));
+          writeBatch.put(db.handle(columnFamily), changes.key(row), changes.value(row));
         }
       }
     } catch (RocksDBException e) {
-      throw StorageFailure.of("build write batch", e);
+      throw StorageException.of("build write batch", e);
     }
   }
 
-  private long writeCollected() {
-    long bytes = rows.getDataSize();
-    db.write(rows);
-    rows.clear();
+  private long commitWriteBatch() {
+    long bytes = writeBatch.getDataSize();
+    db.write(writeBatch);
+    writeBatch.clear();
     return bytes;
   }
 
   /// Discards all pending rows and deletes the spilled ones, which would otherwise be left trailing
   /// the rows of a later, smaller batch.
-  public void abandon() {
-    early.finish();
-    early.takeBytes();
-    rows.clear();
-    byte[] first = firstEarlyKey;
-    byte[] last = lastEarlyKey;
-    forgetPending();
+  public void rollback() {
+    spills.await();
+    spills.getAndResetBytes();
+    writeBatch.clear();
+    byte[] first = firstSpilledKey;
+    byte[] last = lastSpilledKey;
+    clearPending();
     if (first != null && last != null) {
-      removeEarly(first, KeyLayout.successor(last));
+      removeSpilled(first, KeyLayout.successor(last));
     }
   }
 
-  private void removeEarly(byte[] from, byte[] end) {
-    try (RowCursor early = db.scan(Family.HISTORY, from, end, null)) {
-      while (early.isValid()) {
-        HistoryEntry entry = HistoryEntry.parse(early.key(), early.value());
-        remove(Family.HISTORY, early.key());
-        byte[] tombstone = db.get(Family.DELETED, entry.key());
+  private void removeSpilled(byte[] from, byte[] end) {
+    try (RowCursor spills = db.scan(ColumnFamily.HISTORY, from, end, null)) {
+      while (spills.isValid()) {
+        HistoryEntry entry = HistoryEntry.parse(spills.key(), spills.value());
+        remove(ColumnFamily.HISTORY, spills.key());
+        byte[] tombstone = db.get(ColumnFamily.DELETED, entry.key());
         if (tombstone != null && StoredRecord.parse(tombstone).modMain() >= entry.main()) {
-          remove(Family.DELETED, entry.key());
+          remove(ColumnFamily.DELETED, entry.key());
         }
-        early.next();
+        spills.next();
       }
     }
-    collect(pending(Family.HISTORY), Family.HISTORY, rows);
-    collect(pending(Family.DELETED), Family.DELETED, rows);
-    writeCollected();
-    forgetPending();
+    addToBatch(pending(ColumnFamily.HISTORY), ColumnFamily.HISTORY, writeBatch);
+    addToBatch(pending(ColumnFamily.DELETED), ColumnFamily.DELETED, writeBatch);
+    commitWriteBatch();
+    clearPending();
   }
 
-  private void forgetPending() {
+  private void clearPending() {
     pending.values().forEach(PendingRows::clear);
-    removed.values().forEach(RemovedRanges::clear);
-    changedBefore.clear();
-    emptied.clear();
+    rangeTombstones.values().forEach(RangeTombstones::clear);
+    unspillableKeys.clear();
+    deletedRanges.clear();
     changedBytes = 0;
-    earlyBytes = 0;
-    firstEarlyKey = null;
-    lastEarlyKey = null;
+    spillableBytes = 0;
+    firstSpilledKey = null;
+    lastSpilledKey = null;
   }
 
   @Override
   public void close() {
-    early.close();
-    rows.close();
+    spills.close();
+    writeBatch.close();
     db.release();
   }
 }

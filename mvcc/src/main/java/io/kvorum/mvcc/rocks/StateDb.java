@@ -3,7 +3,7 @@ package io.kvorum.mvcc.rocks;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.invariant.Invariant;
-import io.kvorum.mvcc.rocks.StoreUnusable.Reason;
+import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -42,102 +42,102 @@ import org.rocksdb.WriteOptions;
 /// for the last reference, because a native call on a closed database crashes the process.
 /// Thread-safe, but only the `apply` thread calls [#write(WriteBatch)].
 public final class StateDb implements AutoCloseable {
-  /// Handles are ordered as in [DbFiles#families()], with the default column family first.
+  /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
   private static final int FIRST_FAMILY = 1;
 
   /// The file that marks a directory as a RocksDB database.
   private static final String CURRENT = "CURRENT";
 
-  private static final int FILES_BEFORE_MERGE = 16;
+  private static final int BULK_LOAD_L0_TRIGGER = 16;
 
   /// Directory permissions. RocksDB has no option for file permissions (decision 41).
   static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
   private final RocksDB db;
-  private final DbFiles files;
+  private final RocksDbConfig config;
   private final List<ColumnFamilyHandle> handles;
-  private final Map<Family, ColumnFamilyHandle> families;
+  private final Map<ColumnFamily, ColumnFamilyHandle> families;
   private final FailureLatch failures;
-  private final WriteOptions noLog = new WriteOptions().setDisableWAL(true);
-  private final AtomicLong references = new AtomicLong(1);
-  private final AtomicLong newFiles = new AtomicLong();
+  private final WriteOptions noWal = new WriteOptions().setDisableWAL(true);
+  private final AtomicLong refCount = new AtomicLong(1);
+  private final AtomicLong externalFileCount = new AtomicLong();
   private final AtomicLong startedWrites = new AtomicLong();
   private final AtomicLong finishedWrites = new AtomicLong();
-  private final CompletableFuture<Void> unused = new CompletableFuture<>();
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
 
   private StateDb(
-      RocksDB db, DbFiles files, List<ColumnFamilyHandle> handles, FailureLatch failures) {
+      RocksDB db, RocksDbConfig config, List<ColumnFamilyHandle> handles, FailureLatch failures) {
     this.db = db;
     this.failures = failures;
-    this.files = files;
+    this.config = config;
     this.handles = handles;
     this.families = byFamily(handles);
   }
 
-  static Map<Family, ColumnFamilyHandle> byFamily(List<ColumnFamilyHandle> handles) {
-    Map<Family, ColumnFamilyHandle> families = new EnumMap<>(Family.class);
-    Family[] inOrder = Family.values();
+  static Map<ColumnFamily, ColumnFamilyHandle> byFamily(List<ColumnFamilyHandle> handles) {
+    Map<ColumnFamily, ColumnFamilyHandle> families = new EnumMap<>(ColumnFamily.class);
+    ColumnFamily[] inOrder = ColumnFamily.values();
     for (int i = 0; i < inOrder.length; i++) {
       families.put(inOrder[i], handles.get(FIRST_FAMILY + i));
     }
     return families;
   }
 
-  /// Opens or creates the database in `directory`. Throws [StoreUnusable] on failure, leaving the
-  /// files unmodified.
+  /// Opens or creates the database in `directory`. Throws [StoreOpenException] on failure, leaving
+  /// the files unmodified.
   public static StateDb open(Path directory, StateDbOptions options) {
     NativeLibrary.load(options.nativeLibraryDirectory());
     try {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
-      refuseOrphanedTables(directory);
+      checkNoOrphanedSstFiles(directory);
     } catch (IOException e) {
       throw unreadable(directory, e);
     }
     NativeMemory memory = new NativeMemory(options.nativeBudgetBytes());
-    return open(directory, new DbFiles(memory), new FailureLatch());
+    return open(directory, new RocksDbConfig(memory), new FailureLatch());
   }
 
   /// Rejects a directory that has SST files but no `CURRENT` file. RocksDB would create an empty
   /// database and delete them.
-  private static void refuseOrphanedTables(Path directory) throws IOException {
+  private static void checkNoOrphanedSstFiles(Path directory) throws IOException {
     if (Files.exists(directory.resolve(CURRENT))) {
       return;
     }
     try (DirectoryStream<Path> tables = Files.newDirectoryStream(directory, "*.sst")) {
       if (tables.iterator().hasNext()) {
-        throw new StoreUnusable(
+        throw new StoreOpenException(
             Reason.UNREADABLE,
             "cannot open " + directory,
-            StorageFailure.damaged("%s is missing", directory.resolve(CURRENT)));
+            StorageException.corruption("%s is missing", directory.resolve(CURRENT)));
       }
     }
   }
 
   /// Opens the existing database in `directory`, sharing this database's native memory and
-  /// [#failures()]. Throws [StoreUnusable] on failure.
-  public StateDb openBeside(Path directory) {
+  /// [#failures()]. Throws [StoreOpenException] on failure.
+  public StateDb openSibling(Path directory) {
     if (!Files.exists(directory.resolve(CURRENT))) {
-      throw new StoreUnusable(Reason.UNREADABLE, "there is no database in " + directory);
+      throw new StoreOpenException(Reason.UNREADABLE, "there is no database in " + directory);
     }
-    return open(directory, new DbFiles(files.memory().retained()), failures);
+    return open(directory, new RocksDbConfig(config.memory().retain()), failures);
   }
 
-  private static StateDb open(Path directory, DbFiles files, FailureLatch failures) {
+  private static StateDb open(Path directory, RocksDbConfig config, FailureLatch failures) {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     RocksDB db;
     try {
-      refuseUnknownFamilies(directory);
-      db = RocksDB.open(files.options(), directory.toString(), files.families(), handles);
+      checkColumnFamilies(directory);
+      db = RocksDB.open(config.options(), directory.toString(), config.families(), handles);
     } catch (RocksDBException e) {
-      files.close();
+      config.close();
       throw unusable(directory, e);
     } catch (RuntimeException e) {
-      files.close();
+      config.close();
       throw e;
     }
-    StateDb opened = new StateDb(db, files, handles, failures);
+    StateDb opened = new StateDb(db, config, handles, failures);
     try {
-      opened.refuseUnknownFormat(directory);
+      opened.checkFormatVersion(directory);
     } catch (RuntimeException e) {
       opened.close();
       throw e;
@@ -147,34 +147,34 @@ public final class StateDb implements AutoCloseable {
 
   /// Rejects a database with unknown column families, created by a newer version. RocksDB would
   /// also reject it, but with a less helpful message.
-  static void refuseUnknownFamilies(Path directory) throws RocksDBException {
+  static void checkColumnFamilies(Path directory) throws RocksDBException {
     if (!Files.exists(directory.resolve(CURRENT))) {
       return;
     }
     List<String> known = new ArrayList<>();
     known.add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8));
-    for (Family family : Family.values()) {
-      known.add(family.columnFamily());
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      known.add(columnFamily.dbName());
     }
     try (Options options = new Options()) {
       for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
         String family = new String(name, StandardCharsets.UTF_8);
         if (!known.contains(family)) {
-          throw new StoreUnusable(
+          throw new StoreOpenException(
               Reason.NEWER_FORMAT, directory + " contains unknown column family " + family);
         }
       }
     }
   }
 
-  private void refuseUnknownFormat(Path directory) {
-    byte[] state = get(Family.META, KeyLayout.stateKey());
+  private void checkFormatVersion(Path directory) {
+    byte[] state = get(ColumnFamily.META, KeyLayout.stateKey());
     if (state == null) {
       return;
     }
     int format = state.length == 0 ? 0 : state[0] & 0xff;
     if (format > StateRecord.FORMAT) {
-      throw new StoreUnusable(
+      throw new StoreOpenException(
           Reason.NEWER_FORMAT,
           directory
               + " has format "
@@ -184,24 +184,24 @@ public final class StateDb implements AutoCloseable {
     }
     try {
       StateRecord.parse(state);
-    } catch (StorageFailure e) {
-      throw new StoreUnusable(Reason.UNREADABLE, directory + " has a damaged state record", e);
+    } catch (StorageException e) {
+      throw new StoreOpenException(Reason.UNREADABLE, directory + " has a damaged state record", e);
     }
   }
 
-  static StoreUnusable unreadable(Path directory, IOException e) {
-    return new StoreUnusable(Reason.UNREADABLE, "cannot use " + directory + ": " + e, e);
+  static StoreOpenException unreadable(Path directory, IOException e) {
+    return new StoreOpenException(Reason.UNREADABLE, "cannot use " + directory + ": " + e, e);
   }
 
-  static StoreUnusable unusable(Path directory, RocksDBException e) {
+  static StoreOpenException unusable(Path directory, RocksDBException e) {
     String message = String.valueOf(e.getMessage());
     Reason reason = Reason.UNREADABLE;
     if (message.contains("LOCK")) {
       reason = Reason.LOCKED;
-    } else if (StorageFailure.kindOf(e) == StorageFailure.Kind.DISK_FULL) {
+    } else if (StorageException.kindOf(e) == StorageException.Kind.DISK_FULL) {
       reason = Reason.DISK_FULL;
     }
-    return new StoreUnusable(reason, "cannot open " + directory + ": " + message, e);
+    return new StoreOpenException(reason, "cannot open " + directory + ": " + message, e);
   }
 
   /// Returns the latch to which every failure is reported before it is thrown.
@@ -210,17 +210,17 @@ public final class StateDb implements AutoCloseable {
   }
 
   /// Reports a failure and returns the exception to throw.
-  public StorageFailure failed(StorageFailure failure) {
-    StorageFailure located = failure.in(db.getName());
-    failures.report(located);
-    return located;
+  public StorageException reportFailure(StorageException failure) {
+    StorageException withPath = failure.withDirectory(db.getName());
+    failures.report(withPath);
+    return withPath;
   }
 
-  private StorageFailure failed(String action, RocksDBException cause) {
-    return failed(StorageFailure.of(action, cause));
+  private StorageException reportFailure(String action, RocksDBException cause) {
+    return reportFailure(StorageException.of(action, cause));
   }
 
-  /// Throws [StorageFailure] if a background flush or compaction has failed.
+  /// Throws [StorageException] if a background flush or compaction has failed.
   ///
   /// This is polled because RocksJava's event listener cannot represent every background error,
   /// including a failed flush with the WAL disabled.
@@ -228,65 +228,67 @@ public final class StateDb implements AutoCloseable {
     try {
       if (db.getLongProperty("rocksdb.background-errors") > 0) {
         try (WriteBatch empty = new WriteBatch()) {
-          db.write(noLog, empty); // throws the original error, which names the file
+          db.write(noWal, empty); // throws the original error, which names the file
         }
         throw new RocksDBException("see " + db.getName() + "/LOG");
       }
     } catch (RocksDBException e) {
-      throw failed("background flush or compaction", e);
+      throw reportFailure("background flush or compaction", e);
     }
   }
 
   /// Increments the reference count. Must be paired with [#release()].
   public void retain() {
-    long count = references.get();
+    long count = refCount.get();
     while (count > 0) {
-      if (references.compareAndSet(count, count + 1)) {
+      if (refCount.compareAndSet(count, count + 1)) {
         return;
       }
-      count = references.get();
+      count = refCount.get();
     }
     throw new IllegalStateException("the store is closed");
   }
 
   public void release() {
-    long left = references.decrementAndGet();
-    Invariant.check(left >= 0, "negative state database reference count: %d", left);
-    if (left == 0) {
-      unused.complete(null);
+    long remaining = refCount.decrementAndGet();
+    Invariant.check(remaining >= 0, "negative state database reference count: %d", remaining);
+    if (remaining == 0) {
+      released.complete(null);
     }
   }
 
-  byte @Nullable [] get(Family family, byte[] key) {
+  byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
     try {
-      return db.get(handle(family), key);
+      return db.get(handle(columnFamily), key);
     } catch (RocksDBException e) {
-      throw failed("read", e);
+      throw reportFailure("read", e);
     }
   }
 
-  byte @Nullable [] get(Family family, byte[] key, ReadOptions options) {
+  byte @Nullable [] get(ColumnFamily columnFamily, byte[] key, ReadOptions options) {
     try {
-      return db.get(handle(family), options, key);
+      return db.get(handle(columnFamily), options, key);
     } catch (RocksDBException e) {
-      ReadLimit.abortIfReached(e);
-      throw failed("read", e);
+      ReadLimit.throwIfExceeded(e);
+      throw reportFailure("read", e);
     }
   }
 
   /// Scans `[from, end)` at `snapshot`, or at the latest state if it is `null`.
-  DbCursor scan(Family family, byte[] from, byte @Nullable [] end, @Nullable Snapshot snapshot) {
-    return scan(family, from, end, snapshot, new ReadOptions());
+  DbCursor scan(
+      ColumnFamily columnFamily, byte[] from, byte @Nullable [] end, @Nullable Snapshot snapshot) {
+    return scan(columnFamily, from, end, snapshot, new ReadOptions());
   }
 
   /// Like [#scan], but does not fill the block cache.
-  DbCursor scanOnce(Family family, byte[] from, byte @Nullable [] end, Snapshot snapshot) {
-    return scan(family, from, end, snapshot, new ReadOptions().setFillCache(false));
+  DbCursor scanWithoutCacheFill(
+      ColumnFamily columnFamily, byte[] from, byte @Nullable [] end, Snapshot snapshot) {
+    return scan(columnFamily, from, end, snapshot, new ReadOptions().setFillCache(false));
   }
 
   /// The cursor takes ownership of `options`.
   DbCursor scan(
-      Family family,
+      ColumnFamily columnFamily,
       byte[] from,
       byte @Nullable [] end,
       @Nullable Snapshot snapshot,
@@ -294,45 +296,45 @@ public final class StateDb implements AutoCloseable {
     if (snapshot != null) {
       options.setSnapshot(snapshot);
     }
-    return DbCursor.of(db, handle(family), from, end, options, this::failed);
+    return DbCursor.of(db, handle(columnFamily), from, end, options, this::reportFailure);
   }
 
   /// Returns a cursor positioned at the last row of `[from, end)`.
-  RowCursor last(Family family, byte[] from, byte[] end) {
+  RowCursor seekToLast(ColumnFamily columnFamily, byte[] from, byte[] end) {
     Slice lowerBound = new Slice(from);
     Slice upperBound = new Slice(end);
     ReadOptions options =
         new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
-    RocksIterator iterator = db.newIterator(handle(family), options);
+    RocksIterator iterator = db.newIterator(handle(columnFamily), options);
     iterator.seekToLast();
-    return new DbCursor(iterator, options, this::failed, lowerBound, upperBound);
+    return new DbCursor(iterator, options, this::reportFailure, lowerBound, upperBound);
   }
 
   /// Takes a snapshot of all writes so far. The caller must close it.
-  public PinnedView pinnedView() {
-    return new PinnedView(this, db.getSnapshot());
+  public SnapshotView newSnapshotView() {
+    return new SnapshotView(this, db.getSnapshot());
   }
 
   /// Returns the block cache usage in bytes, including memtables.
   long cachedBytes() {
-    return files.cachedBytes();
+    return config.cachedBytes();
   }
 
   void releaseSnapshot(Snapshot snapshot) {
     db.releaseSnapshot(snapshot);
   }
 
-  ColumnFamilyHandle handle(Family family) {
-    return requireNonNull(families.get(family));
+  ColumnFamilyHandle handle(ColumnFamily columnFamily) {
+    return requireNonNull(families.get(columnFamily));
   }
 
   /// Writes `batch` atomically. It is visible on return and durable after the next flush.
   void write(WriteBatch batch) {
     startedWrites.incrementAndGet();
     try {
-      db.write(noLog, batch);
+      db.write(noWal, batch);
     } catch (RocksDBException e) {
-      throw failed("write", e);
+      throw reportFailure("write", e);
     } finally {
       finishedWrites.incrementAndGet();
     }
@@ -346,24 +348,30 @@ public final class StateDb implements AutoCloseable {
 
   /// Raises the L0 compaction trigger to reduce write amplification. The setting lasts until the
   /// database is closed.
-  void expectManyRows() {
-    MutableColumnFamilyOptions merges =
+  void prepareForBulkLoad() {
+    MutableColumnFamilyOptions options =
         MutableColumnFamilyOptions.builder()
-            .setLevel0FileNumCompactionTrigger(FILES_BEFORE_MERGE)
+            .setLevel0FileNumCompactionTrigger(BULK_LOAD_L0_TRIGGER)
             .build();
     try {
-      for (Family family : List.of(Family.LATEST, Family.DELETED, Family.HISTORY, Family.LEASE)) {
-        db.setOptions(handle(family), merges);
+      for (ColumnFamily columnFamily :
+          List.of(
+              ColumnFamily.LATEST,
+              ColumnFamily.DELETED,
+              ColumnFamily.HISTORY,
+              ColumnFamily.LEASE)) {
+        db.setOptions(handle(columnFamily), options);
       }
     } catch (RocksDBException e) {
-      throw failed("set options", e);
+      throw reportFailure("set options", e);
     }
   }
 
   /// Starts an external SST file for ingestion.
-  NewFile newFile(Family family) {
-    String path = db.getName() + "/new-" + newFiles.incrementAndGet();
-    return new NewFile(db, handle(family), files.ofNewFile(family), path);
+  ExternalSstFile newExternalFile(ColumnFamily columnFamily) {
+    String path = db.getName() + "/new-" + externalFileCount.incrementAndGet();
+    return new ExternalSstFile(
+        db, handle(columnFamily), config.sstWriterOptions(columnFamily), path);
   }
 
   /// Makes all prior writes durable, atomically across column families and at a batch boundary.
@@ -371,7 +379,7 @@ public final class StateDb implements AutoCloseable {
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true)) {
       db.flush(options, handles);
     } catch (RocksDBException e) {
-      throw failed("flush", e);
+      throw reportFailure("flush", e);
     }
   }
 
@@ -381,9 +389,9 @@ public final class StateDb implements AutoCloseable {
   public void dropHistoryFilesBelow(long main) {
     List<byte[]> range = List.of(KeyLayout.historyKey(0, 0), KeyLayout.historyKey(main, 0));
     try {
-      db.deleteFilesInRanges(handle(Family.HISTORY), range, false);
+      db.deleteFilesInRanges(handle(ColumnFamily.HISTORY), range, false);
     } catch (RocksDBException e) {
-      throw failed("drop history files", e);
+      throw reportFailure("drop history files", e);
     }
   }
 
@@ -395,21 +403,24 @@ public final class StateDb implements AutoCloseable {
     }
     try {
       db.deleteRange(
-          handle(Family.HISTORY), noLog, KeyLayout.historyKey(0, 0), KeyLayout.historyKey(main, 0));
+          handle(ColumnFamily.HISTORY),
+          noWal,
+          KeyLayout.historyKey(0, 0),
+          KeyLayout.historyKey(main, 0));
     } catch (RocksDBException e) {
-      throw failed("remove history", e);
+      throw reportFailure("remove history", e);
     }
   }
 
   /// Runs a full RocksDB compaction, dropping deleted rows that no snapshot references. Rewrites
   /// the entire database.
-  public void rewriteFiles() {
+  public void compactAll() {
     try {
-      for (Family family : Family.values()) {
-        db.compactRange(handle(family));
+      for (ColumnFamily columnFamily : ColumnFamily.values()) {
+        db.compactRange(handle(columnFamily));
       }
     } catch (RocksDBException e) {
-      throw failed("rewrite files", e);
+      throw reportFailure("rewrite files", e);
     }
   }
 
@@ -420,7 +431,7 @@ public final class StateDb implements AutoCloseable {
       checkpoint.createCheckpoint(directory.toString());
       Files.setPosixFilePermissions(directory, OWNER_ONLY);
     } catch (RocksDBException e) {
-      throw StorageFailure.of("checkpoint", e);
+      throw StorageException.of("checkpoint", e);
     } catch (IOException e) {
       throw unreadable(directory, e);
     }
@@ -435,7 +446,7 @@ public final class StateDb implements AutoCloseable {
       }
       return bytes;
     } catch (RocksDBException e) {
-      throw failed("size", e);
+      throw reportFailure("size", e);
     }
   }
 
@@ -444,23 +455,23 @@ public final class StateDb implements AutoCloseable {
   @Override
   public void close() {
     release();
-    unused.join();
-    closeUnused();
+    released.join();
+    closeHandles();
   }
 
   /// Like [#close()], but asynchronous: the database is closed on `closer` once the last reference
   /// is released.
-  public CompletableFuture<Void> closeLater(Executor closer) {
+  public CompletableFuture<Void> closeAsync(Executor closer) {
     release();
-    return unused.thenRunAsync(this::closeUnused, closer);
+    return released.thenRunAsync(this::closeHandles, closer);
   }
 
-  private void closeUnused() {
+  private void closeHandles() {
     for (ColumnFamilyHandle handle : handles) {
       handle.close();
     }
     db.close();
-    noLog.close();
-    files.close();
+    noWal.close();
+    config.close();
   }
 }

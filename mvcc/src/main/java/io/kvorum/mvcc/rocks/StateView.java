@@ -2,12 +2,12 @@ package io.kvorum.mvcc.rocks;
 
 import org.jspecify.annotations.Nullable;
 
-/// A consistent view of all column families: either a published snapshot ([PinnedView]) or the
+/// A consistent view of all column families: either a published snapshot ([SnapshotView]) or the
 /// database overlaid with the applier's pending writes ([StateBatch], spec/mvcc.md §4).
 public interface StateView {
   /// Returns a copy of the row's value, or `null` if it does not exist.
-  byte @Nullable [] get(Family family, byte[] key);
+  byte @Nullable [] get(ColumnFamily columnFamily, byte[] key);
 
   /// Returns a cursor over `[from, end)`; a `null` end means unbounded.
-  RowCursor scan(Family family, byte[] from, byte @Nullable [] end);
+  RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end);
 }

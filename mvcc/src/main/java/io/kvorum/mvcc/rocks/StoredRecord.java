@@ -35,8 +35,8 @@ public final class StoredRecord {
   private final long ordinal;
   private final long version;
   private final long lease;
-  private final int pointersFrom;
-  private final int valueFrom;
+  private final int pointersOffset;
+  private final int valueOffset;
 
   private StoredRecord(byte[] bytes, int from, int to) {
     this.bytes = bytes;
@@ -47,20 +47,20 @@ public final class StoredRecord {
     this.live = isLive(flags);
     this.modMain = in.varint();
     this.modSub = in.varint31();
-    this.createMain = earlier(in.varint());
+    this.createMain = resolveDelta(in.varint());
     this.createSub = in.varint31();
     this.ordinal = in.varint();
     if (ordinal < 1) {
-      throw StorageFailure.damaged("record with ordinal %d", ordinal);
+      throw StorageException.corruption("record with ordinal %d", ordinal);
     }
     this.version = live ? in.varint() : 0;
-    this.lease = (flags & LEASE_FLAG) != 0 ? in.f64() : 0;
-    this.pointersFrom = in.position();
+    this.lease = (flags & LEASE_FLAG) != 0 ? in.fixed64() : 0;
+    this.pointersOffset = in.position();
     for (int level = levels(ordinal); level > 0; level--) {
-      earlier(in.varint());
+      resolveDelta(in.varint());
       in.varint31();
     }
-    this.valueFrom = in.position();
+    this.valueOffset = in.position();
     if (!live) {
       in.expectEnd();
     }
@@ -84,14 +84,14 @@ public final class StoredRecord {
     int kind = flags & KIND_MASK;
     int allowed = kind == LIVE ? KIND_MASK | LEASE_FLAG : KIND_MASK;
     if ((kind != LIVE && kind != TOMBSTONE) || (flags & ~allowed) != 0) {
-      throw StorageFailure.damaged("record with flags %02x", flags);
+      throw StorageException.corruption("record with flags %02x", flags);
     }
     return kind == LIVE;
   }
 
-  private long earlier(long delta) {
+  private long resolveDelta(long delta) {
     if (delta > modMain) {
-      throw StorageFailure.damaged("revision %d has out-of-range delta %d", modMain, delta);
+      throw StorageException.corruption("revision %d has out-of-range delta %d", modMain, delta);
     }
     return modMain - delta;
   }
@@ -131,22 +131,22 @@ public final class StoredRecord {
 
   /// Decodes the skip pointers. This is done on demand, because most records are read only for
   /// their value.
-  Pointers pointers() {
+  SkipPointers pointers() {
     int levels = levels(ordinal);
     long[] mains = new long[levels];
     int[] subs = new int[levels];
-    ByteReader in = new ByteReader(bytes, pointersFrom, valueFrom);
+    ByteReader in = new ByteReader(bytes, pointersOffset, valueOffset);
     for (int level = 0; level < levels; level++) {
       mains[level] = modMain - in.varint();
       subs[level] = in.varint31();
     }
-    return new Pointers(mains, subs);
+    return new SkipPointers(mains, subs);
   }
 
   /// A record's skip pointers, starting at level 1.
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Pointers(long[] mains, int[] subs) {
-    static final Pointers NONE = new Pointers(new long[0], new int[0]);
+  record SkipPointers(long[] mains, int[] subs) {
+    static final SkipPointers NONE = new SkipPointers(new long[0], new int[0]);
 
     int levels() {
       return mains.length;
@@ -163,12 +163,12 @@ public final class StoredRecord {
 
   /// Returns the farthest skip pointer at or after (`endMain`, `endSub`), or the record's own
   /// revision if there is none (mvcc-K5).
-  public Target farthest(long endMain, int endSub) {
-    Pointers pointers = pointers();
-    for (int level = pointers.levels(); level > 0; level--) {
-      long main = pointers.main(level);
-      if (main > endMain || (main == endMain && pointers.sub(level) >= endSub)) {
-        return new Target(main, pointers.sub(level));
+  public Target farthestPointer(long endMain, int endSub) {
+    SkipPointers skipPointers = pointers();
+    for (int level = skipPointers.levels(); level > 0; level--) {
+      long main = skipPointers.main(level);
+      if (main > endMain || (main == endMain && skipPointers.sub(level) >= endSub)) {
+        return new Target(main, skipPointers.sub(level));
       }
     }
     return new Target(modMain, modSub);
@@ -199,9 +199,9 @@ public final class StoredRecord {
     return to - from;
   }
 
-  /// Copies the encoded record into `target` at offset `at`.
-  public void copyTo(byte[] target, int at) {
-    System.arraycopy(bytes, from, target, at, to - from);
+  /// Copies the encoded record into `target` at offset `offset`.
+  public void copyTo(byte[] target, int offset) {
+    System.arraycopy(bytes, from, target, offset, to - from);
   }
 
   /// Appends the encoded record to `target`.
@@ -210,11 +210,11 @@ public final class StoredRecord {
   }
 
   /// Returns the offset of the value in [#bytes()]. Its length is [#valueSize()].
-  public int valueFrom() {
-    return valueFrom;
+  public int valueOffset() {
+    return valueOffset;
   }
 
   public int valueSize() {
-    return to - valueFrom;
+    return to - valueOffset;
   }
 }

@@ -5,12 +5,12 @@
 /// millions of rows. For the same reason this package, unlike the layers above it, returns `null`
 /// for a missing row.
 ///
-/// [io.kvorum.mvcc.rocks.StateBatch] and [io.kvorum.mvcc.rocks.BlockLedger] are confined to the
-/// `apply` thread. Any thread can read a [io.kvorum.mvcc.rocks.PinnedView] until its last reference
-/// is released. [io.kvorum.mvcc.rocks.StateDb] is reference counted and closes last. This package
-/// may depend only on RocksDB and `io.kvorum.invariant`.
+/// [io.kvorum.mvcc.rocks.StateBatch] and [io.kvorum.mvcc.rocks.BlockCountTracker] are confined to
+/// the `apply` thread. Any thread can read a [io.kvorum.mvcc.rocks.SnapshotView] until its last
+/// reference is released. [io.kvorum.mvcc.rocks.StateDb] is reference counted and closes last. This
+/// package may depend only on RocksDB and `io.kvorum.invariant`.
 ///
-/// Start with [io.kvorum.mvcc.rocks.Family], then [io.kvorum.mvcc.rocks.StoredRecord],
+/// Start with [io.kvorum.mvcc.rocks.ColumnFamily], then [io.kvorum.mvcc.rocks.StoredRecord],
 /// [io.kvorum.mvcc.rocks.HistoryEntry] and [io.kvorum.mvcc.rocks.StateDb].
 @NullMarked
 package io.kvorum.mvcc.rocks;

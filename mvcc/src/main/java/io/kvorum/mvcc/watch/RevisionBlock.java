@@ -7,11 +7,11 @@ import java.util.List;
 
 /// The encoded, immutable events of one revision, in sub revision order. A block is published,
 /// buffered, read and delivered as a unit. An oversized revision is represented by an empty
-/// placeholder, and its events are streamed from history ([LargeRevisions]).
+/// placeholder, and its events are streamed from history ([LargeRevisionHandler]).
 ///
 /// @param bytes the approximate heap size, counted against limits
 record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
-  private static final long MARK_BYTES = 64;
+  private static final long PLACEHOLDER_BYTES = 64;
 
   RevisionBlock {
     events = List.copyOf(events);
@@ -29,7 +29,7 @@ record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
   }
 
   static RevisionBlock tooLarge(long revision) {
-    return new RevisionBlock(revision, List.of(), MARK_BYTES);
+    return new RevisionBlock(revision, List.of(), PLACEHOLDER_BYTES);
   }
 
   /// Returns whether this is a placeholder. Every revision has events, so only placeholders are

@@ -37,15 +37,15 @@ final class SyncedWatchers {
   }
 
   /// Matches the next revision against the synced streams and advances the position.
-  Collection<Delivery> match(RevisionBlock block) {
+  Collection<WatchEventBatch> match(RevisionBlock block) {
     Invariant.check(
         block.revision() == position,
         "revision %d was matched at position %d",
         block.revision(),
         position);
-    Matching matching = new Matching(index, watcher -> watcher.stream().isSynced());
-    matching.add(block);
+    EventMatcher matcher = new EventMatcher(index, watcher -> watcher.stream().isSynced());
+    matcher.add(block);
     position++;
-    return matching.deliveries();
+    return matcher.batches();
   }
 }

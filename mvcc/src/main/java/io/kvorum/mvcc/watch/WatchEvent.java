@@ -21,8 +21,8 @@ import java.util.Optional;
 /// For a DELETE, the key-value contains only the key and mod revision.
 public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, ByteString previous) {
   private static final int TYPE_FIELD = 1;
-  private static final int PAIR_FIELD = 2;
-  private static final int PREVIOUS_FIELD = 3;
+  private static final int KV_FIELD = 2;
+  private static final int PREV_KV_FIELD = 3;
   private static final int DELETE_TYPE = 1;
 
   /// `WatchResponse.events` is field 11.
@@ -60,17 +60,17 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
   }
 
   private static ByteString body(Change change) {
-    KeyValue pair = change.keyValue();
-    int pairSize = pairSize(pair);
+    KeyValue kv = change.keyValue();
+    int kvSize = kvSize(kv);
     return switch (change.kind()) {
-      case PUT -> encoded(messageSize(PAIR_FIELD, pairSize), out -> write(out, PAIR_FIELD, pair));
+      case PUT -> encode(messageSize(KV_FIELD, kvSize), out -> write(out, KV_FIELD, kv));
       case DELETE -> {
         int typeSize = CodedOutputStream.computeEnumSize(TYPE_FIELD, DELETE_TYPE);
-        yield encoded(
-            typeSize + messageSize(PAIR_FIELD, pairSize),
+        yield encode(
+            typeSize + messageSize(KV_FIELD, kvSize),
             out -> {
               out.writeEnum(TYPE_FIELD, DELETE_TYPE);
-              write(out, PAIR_FIELD, pair);
+              write(out, KV_FIELD, kv);
             });
       }
     };
@@ -79,10 +79,9 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
   private static ByteString previous(Optional<KeyValue> previous) {
     return previous
         .map(
-            pair ->
-                encoded(
-                    messageSize(PREVIOUS_FIELD, pairSize(pair)),
-                    out -> write(out, PREVIOUS_FIELD, pair)))
+            kv ->
+                encode(
+                    messageSize(PREV_KV_FIELD, kvSize(kv)), out -> write(out, PREV_KV_FIELD, kv)))
         .orElse(ByteString.EMPTY);
   }
 
@@ -92,24 +91,24 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
         + size;
   }
 
-  private static int pairSize(KeyValue pair) {
-    return sizeOf(KEY_FIELD, pair.key())
-        + sizeOf(CREATE_REVISION_FIELD, pair.createRevision())
-        + sizeOf(MOD_REVISION_FIELD, pair.modRevision())
-        + sizeOf(VERSION_FIELD, pair.version())
-        + sizeOf(VALUE_FIELD, pair.value())
-        + sizeOf(LEASE_FIELD, pair.lease());
+  private static int kvSize(KeyValue kv) {
+    return sizeOf(KEY_FIELD, kv.key())
+        + sizeOf(CREATE_REVISION_FIELD, kv.createRevision())
+        + sizeOf(MOD_REVISION_FIELD, kv.modRevision())
+        + sizeOf(VERSION_FIELD, kv.version())
+        + sizeOf(VALUE_FIELD, kv.value())
+        + sizeOf(LEASE_FIELD, kv.lease());
   }
 
-  private static void write(CodedOutputStream out, int field, KeyValue pair) throws IOException {
+  private static void write(CodedOutputStream out, int field, KeyValue kv) throws IOException {
     out.writeTag(field, 2);
-    out.writeUInt32NoTag(pairSize(pair));
-    writeField(out, KEY_FIELD, pair.key());
-    writeField(out, CREATE_REVISION_FIELD, pair.createRevision());
-    writeField(out, MOD_REVISION_FIELD, pair.modRevision());
-    writeField(out, VERSION_FIELD, pair.version());
-    writeField(out, VALUE_FIELD, pair.value());
-    writeField(out, LEASE_FIELD, pair.lease());
+    out.writeUInt32NoTag(kvSize(kv));
+    writeField(out, KEY_FIELD, kv.key());
+    writeField(out, CREATE_REVISION_FIELD, kv.createRevision());
+    writeField(out, MOD_REVISION_FIELD, kv.modRevision());
+    writeField(out, VERSION_FIELD, kv.version());
+    writeField(out, VALUE_FIELD, kv.value());
+    writeField(out, LEASE_FIELD, kv.lease());
   }
 
   private static int sizeOf(int field, long value) {
@@ -133,11 +132,11 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
     }
   }
 
-  private static ByteString encoded(int size, Encoding encoding) {
+  private static ByteString encode(int size, Encoder encoder) {
     byte[] bytes = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      encoding.writeTo(out);
+      encoder.writeTo(out);
     } catch (IOException e) {
       throw new UncheckedIOException("writing to an array does no I/O", e);
     }
@@ -146,7 +145,7 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
   }
 
   @FunctionalInterface
-  private interface Encoding {
+  private interface Encoder {
     void writeTo(CodedOutputStream out) throws IOException;
   }
 }

@@ -7,14 +7,14 @@ import java.util.List;
 /// revisions.
 final class WatchFeed {
   private final WatchRing ring;
-  private volatile Published newest;
+  private volatile PublishedState latest;
 
   /// The store revisions visible to watchers.
-  record Published(long head, long compacted) {}
+  record PublishedState(long currentRevision, long compacted) {}
 
-  WatchFeed(WatchLimits.Ring limits, long head, long compacted) {
-    ring = new WatchRing(limits, head + 1);
-    newest = new Published(head, compacted);
+  WatchFeed(WatchLimits.Ring limits, long currentRevision, long compacted) {
+    ring = new WatchRing(limits, currentRevision + 1);
+    latest = new PublishedState(currentRevision, compacted);
   }
 
   /// Appends and publishes the revisions of an applied batch. Must be called on the `apply` thread.
@@ -22,9 +22,9 @@ final class WatchFeed {
   /// The ring buffer must hold consecutive revisions, so it is reset after a gap, which occurs when
   /// revisions are skipped for lack of watchers or a snapshot is installed. Watchers read missing
   /// revisions from history.
-  void publish(List<ChangeSet> changes, Published published, Audience audience) {
-    switch (audience) {
-      case SOMEBODY -> {
+  void publish(List<ChangeSet> changes, PublishedState publishedState, Subscribers subscribers) {
+    switch (subscribers) {
+      case PRESENT -> {
         for (ChangeSet change : changes) {
           if (change.revision() != ring.next()) {
             ring.restartAt(change.revision());
@@ -32,24 +32,24 @@ final class WatchFeed {
           ring.append(RevisionBlock.of(change));
         }
       }
-      case NOBODY -> {}
+      case NONE -> {}
     }
-    if (ring.next() != published.head() + 1) {
-      ring.restartAt(published.head() + 1);
+    if (ring.next() != publishedState.currentRevision() + 1) {
+      ring.restartAt(publishedState.currentRevision() + 1);
     }
-    newest = published;
+    latest = publishedState;
   }
 
   /// Whether any stream is open.
-  enum Audience {
-    NOBODY,
-    SOMEBODY
+  enum Subscribers {
+    NONE,
+    PRESENT
   }
 
   /// Returns the latest published state. Its revisions are in the ring buffer unless evicted.
   /// Thread-safe.
-  Published newest() {
-    return newest;
+  PublishedState latest() {
+    return latest;
   }
 
   WatchRing ring() {

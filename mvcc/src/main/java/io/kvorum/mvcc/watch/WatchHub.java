@@ -2,7 +2,7 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.watch.WatchFeed.Audience;
+import io.kvorum.mvcc.watch.WatchFeed.Subscribers;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -15,23 +15,34 @@ import java.util.function.LongSupplier;
 /// their event loops.
 public final class WatchHub implements AutoCloseable {
   private final WatchFeed feed;
-  private final HistoryReads history;
+  private final AsyncHistoryReader history;
   private final WatchLimits limits;
-  private final WatchCounts counts = new WatchCounts();
+  private final WatchStats stats = new WatchStats();
   // One per client event loop, created on first use.
   private final CopyOnWriteArrayList<WatchLoop> loops = new CopyOnWriteArrayList<>();
 
   /// Creates a hub for `store`, starting from its current state.
   ///
-  /// @param catchUp runs history reads; store failures propagate to its uncaught exception handler
-  public WatchHub(MvccStore store, WatchLimits limits, Executor catchUp, LongSupplier nanoClock) {
-    this(new StoreHistory(store), store.compactedRevision(), limits, catchUp, nanoClock);
+  /// @param catchUpExecutor runs history reads; store failures propagate to its uncaught exception
+  ///   handler
+  public WatchHub(
+      MvccStore store, WatchLimits limits, Executor catchUpExecutor, LongSupplier nanoClock) {
+    this(
+        new MvccHistorySource(store),
+        store.compactedRevision(),
+        limits,
+        catchUpExecutor,
+        nanoClock);
   }
 
   WatchHub(
-      History store, long compacted, WatchLimits limits, Executor catchUp, LongSupplier nanoClock) {
-    this.feed = new WatchFeed(limits.ring(), store.head(), compacted);
-    this.history = new HistoryReads(store, limits.slice(), catchUp, nanoClock);
+      HistorySource store,
+      long compacted,
+      WatchLimits limits,
+      Executor catchUpExecutor,
+      LongSupplier nanoClock) {
+    this.feed = new WatchFeed(limits.ring(), store.currentRevision(), compacted);
+    this.history = new AsyncHistoryReader(store, limits.slice(), catchUpExecutor, nanoClock);
     this.limits = limits;
   }
 
@@ -39,19 +50,19 @@ public final class WatchHub implements AutoCloseable {
   /// readable in the store and before responding to the batch's requests.
   ///
   /// @param changes in revision order; watchers read any missing revisions from the store
-  public void publish(List<ChangeSet> changes, long head, long compacted) {
-    Audience audience = isWatched() ? Audience.SOMEBODY : Audience.NOBODY;
-    feed.publish(changes, new WatchFeed.Published(head, compacted), audience);
+  public void publish(List<ChangeSet> changes, long currentRevision, long compacted) {
+    Subscribers subscribers = hasStreams() ? Subscribers.PRESENT : Subscribers.NONE;
+    feed.publish(changes, new WatchFeed.PublishedState(currentRevision, compacted), subscribers);
     for (WatchLoop loop : loops) {
-      if (loop.isWatched()) {
+      if (loop.hasStreams()) {
         loop.wake();
       }
     }
   }
 
-  private boolean isWatched() {
+  private boolean hasStreams() {
     for (WatchLoop loop : loops) {
-      if (loop.isWatched()) {
+      if (loop.hasStreams()) {
         return true;
       }
     }
@@ -60,10 +71,10 @@ public final class WatchHub implements AutoCloseable {
 
   /// Opens a watch stream. Must be called on `loop`, to which the stream is then confined.
   public WatchStream open(WatchSink sink, Executor loop) {
-    return loopOf(loop).open(sink, counts);
+    return loopFor(loop).open(sink, stats);
   }
 
-  private WatchLoop loopOf(Executor executor) {
+  private WatchLoop loopFor(Executor executor) {
     for (WatchLoop loop : loops) {
       if (loop.executor().equals(executor)) {
         return loop;
@@ -75,8 +86,8 @@ public final class WatchHub implements AutoCloseable {
     return loop;
   }
 
-  public WatchCounts counts() {
-    return counts;
+  public WatchStats stats() {
+    return stats;
   }
 
   /// Returns the heap size of the ring buffer.
@@ -85,12 +96,12 @@ public final class WatchHub implements AutoCloseable {
   }
 
   /// Returns the heap size of matched but unsent events, as last observed by each event loop.
-  long heldBytes() {
-    long held = 0;
+  long pendingBytes() {
+    long total = 0;
     for (WatchLoop loop : loops) {
-      held += loop.heldBytes();
+      total += loop.pendingBytes();
     }
-    return held;
+    return total;
   }
 
   /// Stops history reads. Must be called before the store is closed. Streams close with their

@@ -4,9 +4,14 @@ import io.kvorum.invariant.Invariant;
 
 /// Memory and work limits for the watch hub.
 ///
-/// @param heldBytes the per-event-loop limit on matched events buffered for streams that are not
-///   ready; beyond it, the oldest are dropped and reread later
-public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, Turn turn) {
+/// @param maxPendingBytes the per-event-loop limit on matched events buffered for streams that are
+///   not ready; beyond it, the oldest are dropped and reread later
+public record WatchLimits(
+    Ring ring,
+    Slice slice,
+    LargeRevision largeRevision,
+    long maxPendingBytes,
+    RunBudget runBudget) {
   private static final int MAX_REVISIONS_PER_RESPONSE = 1_000;
   private static final long KIB = 1L << 10;
   private static final long MIB = 1L << 20;
@@ -14,16 +19,16 @@ public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, T
   /// Defaults suited to a small heap. All event loops share a 16 MiB ring buffer. Each loop can
   /// buffer 8 MiB of pending events, read two slices concurrently, and, for large revisions, buffer
   /// 4 MiB per sizing pass and stream to 16 watchers at a time.
-  public static final WatchLimits STANDARD =
+  public static final WatchLimits DEFAULT =
       new WatchLimits(
           new Ring(16 * MIB, 1 << 15, 4 * MIB),
           new Slice(1_000, 4 * MIB),
-          new Large(4 * MIB, 512 * KIB, 16),
+          new LargeRevision(4 * MIB, 512 * KIB, 16),
           8 * MIB,
-          new Turn(256, 16));
+          new RunBudget(256, 16));
 
   public WatchLimits {
-    Invariant.check(heldBytes > 0, "invalid pending event limit: %d bytes", heldBytes);
+    Invariant.check(maxPendingBytes > 0, "invalid pending event limit: %d bytes", maxPendingBytes);
   }
 
   /// Limits for the shared ring buffer of recent revisions. Watchers further behind read from the
@@ -60,19 +65,20 @@ public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, T
     }
   }
 
-  /// Per-event-loop limits for revisions that are too large to buffer ([LargeRevisions]).
+  /// Per-event-loop limits for revisions that are too large to buffer ([LargeRevisionHandler]).
   ///
-  /// @param foundBytes the total size of the events that one sizing pass can buffer
-  /// @param pieceBytes the per-watcher buffer size, above which events are streamed in chunks
-  /// @param deliveries the maximum number of watchers streamed to concurrently; others are queued
-  public record Large(long foundBytes, long pieceBytes, int deliveries) {
-    public Large {
+  /// @param bufferBytes the total size of the events that one sizing pass can buffer
+  /// @param chunkBytes the per-watcher buffer size, above which events are streamed in chunks
+  /// @param maxDeliveries the maximum number of watchers streamed to concurrently; others are
+  ///   queued
+  public record LargeRevision(long bufferBytes, long chunkBytes, int maxDeliveries) {
+    public LargeRevision {
       Invariant.check(
-          pieceBytes > 0 && pieceBytes <= foundBytes,
+          chunkBytes > 0 && chunkBytes <= bufferBytes,
           "chunk size of %d bytes is invalid for a limit of %d bytes",
-          pieceBytes,
-          foundBytes);
-      Invariant.check(deliveries > 0, "invalid delivery limit: %d", deliveries);
+          chunkBytes,
+          bufferBytes);
+      Invariant.check(maxDeliveries > 0, "invalid delivery limit: %d", maxDeliveries);
     }
   }
 
@@ -80,8 +86,8 @@ public record WatchLimits(Ring ring, Slice slice, Large large, long heldBytes, T
   ///
   /// @param blocks the maximum number of revisions sent to synced watchers
   /// @param steps the maximum number of slices sent to unsynced watchers
-  public record Turn(int blocks, int steps) {
-    public Turn {
+  public record RunBudget(int blocks, int steps) {
+    public RunBudget {
       Invariant.check(
           blocks > 0 && steps > 0, "invalid run budget: %d blocks, %d steps", blocks, steps);
     }

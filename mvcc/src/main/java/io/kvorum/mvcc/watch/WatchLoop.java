@@ -12,32 +12,32 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Drives the watch streams of one event loop. Each run sends newly published revisions to the
 /// synced streams, then performs catch-up steps for the unsynced ones.
 ///
-/// Confined to the event loop, except for [#wake], [#isWatched] and [#executor]. Reentrant calls
+/// Confined to the event loop, except for [#wake], [#hasStreams] and [#executor]. Reentrant calls
 /// from a sink are queued and run afterward, so state never changes during iteration.
 final class WatchLoop {
   private final Executor executor;
   private final WatchFeed feed;
-  private final HistoryReads history;
+  private final AsyncHistoryReader history;
   private final WatchLimits limits;
   private final SyncedWatchers synced;
-  private final CatchUp catchUp;
+  private final CatchUpScheduler catchUpScheduler;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
   private final OwnerThread owner = new OwnerThread("WatchLoop");
-  private final ArrayDeque<Runnable> entered = new ArrayDeque<>();
-  private boolean inside;
+  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private boolean draining;
 
   // Accessed from any thread.
-  private final AtomicBoolean turnDue = new AtomicBoolean();
+  private final AtomicBoolean runScheduled = new AtomicBoolean();
   private final AtomicInteger openStreams = new AtomicInteger();
 
-  WatchLoop(Executor executor, WatchFeed feed, HistoryReads history, WatchLimits limits) {
+  WatchLoop(Executor executor, WatchFeed feed, AsyncHistoryReader history, WatchLimits limits) {
     this.executor = executor;
     this.feed = feed;
     this.history = history;
     this.limits = limits;
-    this.synced = new SyncedWatchers(feed.newest().head() + 1);
-    this.catchUp = new CatchUp(feed, history, limits, this::resume, this::wake);
+    this.synced = new SyncedWatchers(feed.latest().currentRevision() + 1);
+    this.catchUpScheduler = new CatchUpScheduler(feed, history, limits, this::dispatch, this::wake);
   }
 
   Executor executor() {
@@ -45,96 +45,96 @@ final class WatchLoop {
   }
 
   /// Returns whether the loop has open streams. Thread-safe.
-  boolean isWatched() {
+  boolean hasStreams() {
     return openStreams.get() > 0;
   }
 
   /// Schedules a run. Pending wakeups are coalesced. Thread-safe.
   void wake() {
-    if (turnDue.compareAndSet(false, true)) {
+    if (runScheduled.compareAndSet(false, true)) {
       try {
-        executor.execute(this::turn);
+        executor.execute(this::run);
       } catch (RejectedExecutionException e) {
         // The event loop has shut down, along with its streams.
       }
     }
   }
 
-  WatchStream open(WatchSink sink, WatchCounts counts) {
+  WatchStream open(WatchSink sink, WatchStats stats) {
     owner.check();
     // Increment before reading the current revision, so that the applier sees the stream and wakes
     // this loop for any revision published afterward.
     if (openStreams.getAndIncrement() == 0) {
-      synced.skipTo(newest().head() + 1);
+      synced.skipTo(latest().currentRevision() + 1);
     }
-    WatchStream stream = new WatchStream(this, sink, counts);
+    WatchStream stream = new WatchStream(this, sink, stats);
     streams.add(stream);
     return stream;
   }
 
-  void closed(WatchStream stream) {
+  void onStreamClosed(WatchStream stream) {
     streams.remove(stream);
     openStreams.decrementAndGet();
   }
 
-  Cohorts newCohorts(WatchStream stream) {
-    return new Cohorts(stream, synced, catchUp, limits.slice().events());
+  StreamWatcherGroups newWatcherGroups(WatchStream stream) {
+    return new StreamWatcherGroups(stream, synced, catchUpScheduler, limits.slice().events());
   }
 
   /// Executes an action for `stream`, unless the stream has been closed by then.
-  void enter(WatchStream stream, Runnable action) {
-    enter(
+  void execute(WatchStream stream, Runnable action) {
+    execute(
         () -> {
           if (!stream.isClosed()) {
             action.run();
             if (!stream.isClosed()) {
-              stream.report();
+              stream.updateStats();
             }
           }
         });
   }
 
-  private void enter(Runnable action) {
+  private void execute(Runnable action) {
     owner.check();
-    entered.add(action);
-    if (inside) {
+    tasks.add(action);
+    if (draining) {
       return;
     }
-    inside = true;
+    draining = true;
     try {
-      for (Runnable next = entered.poll(); next != null; next = entered.poll()) {
+      for (Runnable next = tasks.poll(); next != null; next = tasks.poll()) {
         next.run();
       }
     } finally {
-      inside = false;
+      draining = false;
     }
   }
 
   /// Dispatches a read result to the event loop.
-  private void resume(Runnable result) {
-    executor.execute(() -> enter(result));
+  private void dispatch(Runnable result) {
+    executor.execute(() -> execute(result));
   }
 
-  private void turn() {
-    turnDue.set(false);
-    enter(
+  private void run() {
+    runScheduled.set(false);
+    execute(
         () -> {
           serveSynced();
-          catchUp.run(limits.turn().steps());
+          catchUpScheduler.run(limits.runBudget().steps());
         });
   }
 
   /// Sends published revisions to the synced streams, up to the per-run budget.
   void serveSynced() {
-    long head = newest().head();
-    for (int served = 0; synced.position() <= head; served++) {
-      if (served == limits.turn().blocks()) {
+    long currentRevision = latest().currentRevision();
+    for (int served = 0; synced.position() <= currentRevision; served++) {
+      if (served == limits.runBudget().blocks()) {
         wake();
         return;
       }
       RevisionBlock block = feed.ring().block(synced.position());
       if (block == null || block.isTooLarge()) {
-        fallBehind(head + 1);
+        markAllUnsynced(currentRevision + 1);
       } else {
         serve(block);
       }
@@ -142,27 +142,27 @@ final class WatchLoop {
   }
 
   private void serve(RevisionBlock block) {
-    for (Delivery delivery : synced.match(block)) {
-      delivery.watcher().stream().cohorts().deliverLive(delivery, block);
+    for (WatchEventBatch batch : synced.match(block)) {
+      batch.watcher().stream().groups().deliverLive(batch, block);
     }
   }
 
   /// Called when the next revision has been evicted from the ring buffer or is only a placeholder.
-  private void fallBehind(long next) {
+  private void markAllUnsynced(long next) {
     long position = synced.position();
     synced.skipTo(next);
     for (WatchStream stream : streams) {
-      stream.cohorts().fallBehind(position);
-      stream.report();
+      stream.groups().markUnsynced(position);
+      stream.updateStats();
     }
   }
 
-  WatchFeed.Published newest() {
-    return feed.newest();
+  WatchFeed.PublishedState latest() {
+    return feed.latest();
   }
 
-  long storeHead() {
-    return history.head();
+  long storeRevision() {
+    return history.currentRevision();
   }
 
   /// Returns the last revision sent to the synced streams.
@@ -171,7 +171,7 @@ final class WatchLoop {
   }
 
   /// Returns the heap size of the events buffered for streams that are not ready.
-  long heldBytes() {
-    return catchUp.heldBytes();
+  long pendingBytes() {
+    return catchUpScheduler.pendingBytes();
   }
 }

@@ -10,7 +10,7 @@ public sealed interface WatchMessage {
   record Created(long watchId, long revision) implements WatchMessage {}
 
   /// A create request was rejected.
-  record Refused(Reason reason, long revision) implements WatchMessage {
+  record Rejected(Reason reason, long revision) implements WatchMessage {
     /// Rejection reasons, in the order they are checked.
     public enum Reason {
       NEGATIVE_START,
@@ -27,19 +27,21 @@ public sealed interface WatchMessage {
   /// A batch of events for one watcher. A revision is never split across batches.
   ///
   /// @param revision the response header revision, at least that of the last event
-  record Events(Delivered to, long revision, List<WatchEvent> events) implements WatchMessage {}
+  record Events(Recipient recipient, long revision, List<WatchEvent> events)
+      implements WatchMessage {}
 
   /// A watcher's events at one revision, which the sink reads in chunks as it sends them. Until it
   /// closes the reader, the sink is not ready and queues other messages.
   ///
   /// @param revision the response header revision
-  record ManyEvents(Delivered to, long revision, LargeEvents events) implements WatchMessage {}
+  record ChunkedEvents(Recipient recipient, long revision, ChunkedEventReader events)
+      implements WatchMessage {}
 
   /// The target watcher and its delivery options.
   ///
   /// @param withPrevious whether events include the previous key-value
   /// @param fragments whether a large response can be fragmented
-  record Delivered(long watchId, boolean withPrevious, boolean fragments) {}
+  record Recipient(long watchId, boolean withPrevious, boolean fragments) {}
 
   /// A progress notification: all of the watcher's events through `revision` have been sent.
   record Progress(long watchId, long revision) implements WatchMessage {}
@@ -53,5 +55,5 @@ public sealed interface WatchMessage {
   record Compacted(long watchId, long compactRevision) implements WatchMessage {}
 
   /// The watcher was canceled at the client's request.
-  record Cancelled(long watchId, long revision) implements WatchMessage {}
+  record Canceled(long watchId, long revision) implements WatchMessage {}
 }

@@ -41,13 +41,13 @@ final class WatchRing {
         "revision %d was published instead of %d",
         block.revision(),
         next);
-    long kept = bytes + block.bytes();
-    while (first < next && (kept > maxBytes || next - first == slots.length())) {
-      kept -= evictFirst();
+    long totalBytes = bytes + block.bytes();
+    while (first < next && (totalBytes > maxBytes || next - first == slots.length())) {
+      totalBytes -= evictFirst();
     }
     next++;
     slots.setRelease(slotOf(block.revision()), block);
-    bytes = kept;
+    bytes = totalBytes;
   }
 
   /// Clears the buffer and restarts it at `revision`. Required after revisions were skipped for

@@ -4,13 +4,13 @@ package io.kvorum.mvcc.watch;
 public interface WatchSink {
 
   /// Returns whether the transport can accept more messages without buffering.
-  /// [WatchStream#ready()] must be called whenever this changes from false to true.
+  /// [WatchStream#onReady()] must be called whenever this changes from false to true.
   boolean isReady();
 
   /// Tries to reserve capacity for the next message, whose events total `eventBytes`. Called only
   /// while the sink is ready. After returning false, the sink is not ready until capacity is
   /// available.
-  default boolean makeRoom(long eventBytes) {
+  default boolean tryReserve(long eventBytes) {
     return true;
   }
 

@@ -2,8 +2,8 @@ package io.kvorum.mvcc.watch;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.watch.WatchCreate.Start;
-import io.kvorum.mvcc.watch.WatchMessage.Refused.Reason;
+import io.kvorum.mvcc.watch.CreateWatchRequest.Start;
+import io.kvorum.mvcc.watch.WatchMessage.Rejected.Reason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,70 +25,72 @@ public final class WatchStream {
 
   private final WatchLoop loop;
   private final WatchSink sink;
-  private final Cohorts cohorts;
+  private final StreamWatcherGroups groups;
   // In creation order. A compacted watcher stays here until the client cancels it.
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
-  private final WatchCounts.Share counted;
+  private final WatchStats.StreamStats streamStats;
   private long rangeBytes;
   private long nextId;
   private boolean closed;
   private boolean reserved;
 
-  WatchStream(WatchLoop loop, WatchSink sink, WatchCounts counts) {
+  WatchStream(WatchLoop loop, WatchSink sink, WatchStats stats) {
     this.loop = loop;
     this.sink = sink;
-    this.cohorts = loop.newCohorts(this);
-    this.counted = counts.newShare();
+    this.groups = loop.newWatcherGroups(this);
+    this.streamStats = stats.registerStream();
   }
 
   /// Handles a create request, responding with [WatchMessage.Created] followed by events, or with
-  /// [WatchMessage.Refused].
-  public void create(WatchCreate request) {
-    loop.enter(this, () -> decideCreate(request));
+  /// [WatchMessage.Rejected].
+  public void create(CreateWatchRequest request) {
+    loop.execute(this, () -> handleCreate(request));
   }
 
-  private void decideCreate(WatchCreate request) {
-    long head = loop.storeHead();
-    Optional<Reason> refusal = refusalOf(request);
-    if (refusal.isPresent()) {
-      sink.send(new WatchMessage.Refused(refusal.get(), head));
+  private void handleCreate(CreateWatchRequest request) {
+    long currentRevision = loop.storeRevision();
+    Optional<Reason> rejection = validate(request);
+    if (rejection.isPresent()) {
+      sink.send(new WatchMessage.Rejected(rejection.get(), currentRevision));
       return;
     }
     Watcher watcher =
         switch (request.start()) {
-          case Start.Now() -> new Watcher(this, takeId(request), request, head + 1, head);
+          case Start.Now() ->
+              new Watcher(this, assignId(request), request, currentRevision + 1, currentRevision);
           case Start.At(long start) ->
               new Watcher(
-                  this, takeId(request), request, Math.max(start, FIRST_CHANGED_REVISION), start);
+                  this, assignId(request), request, Math.max(start, FIRST_CHANGED_REVISION), start);
         };
     watchers.put(watcher.id(), watcher);
     rangeBytes += sizeOf(watcher.range());
-    sink.send(new WatchMessage.Created(watcher.id(), head));
-    long compacted = loop.newest().compacted();
+    sink.send(new WatchMessage.Created(watcher.id(), currentRevision));
+    long compacted = loop.latest().compacted();
     if (request.start() instanceof Start.At(long start) && start < compacted) {
       sink.send(new WatchMessage.Compacted(watcher.id(), compacted));
     } else {
-      cohorts.place(watcher);
+      groups.add(watcher);
     }
   }
 
-  private Optional<Reason> refusalOf(WatchCreate request) {
+  private Optional<Reason> validate(CreateWatchRequest request) {
     if (request.start() instanceof Start.At(long start) && start < 0) {
       return Optional.of(Reason.NEGATIVE_START);
     }
     if (request.range().isEmpty()) {
       return Optional.of(Reason.EMPTY_RANGE);
     }
-    if (request.id() instanceof WatchCreate.WatcherId.Chosen(long id) && watchers.containsKey(id)) {
+    if (request.id() instanceof CreateWatchRequest.WatcherId.Explicit(long id)
+        && watchers.containsKey(id)) {
       return Optional.of(Reason.DUPLICATE_ID);
     }
     return Optional.empty();
   }
 
-  private long takeId(WatchCreate request) {
+  private long assignId(CreateWatchRequest request) {
     return switch (request.id()) {
-      case WatchCreate.WatcherId.Chosen(long id) -> id;
-      case WatchCreate.WatcherId.Next() -> {
+      case CreateWatchRequest.WatcherId.Explicit(long id) -> id;
+      case CreateWatchRequest.WatcherId.Auto() -> {
         while (watchers.containsKey(nextId)) {
           nextId++;
         }
@@ -99,57 +101,60 @@ public final class WatchStream {
 
   /// Cancels a watcher. No events follow the response. Unknown IDs are silently ignored.
   public void cancel(long watchId) {
-    loop.enter(
+    loop.execute(
         this,
         () -> {
           Watcher watcher = watchers.get(watchId);
           if (watcher != null) {
             remove(watcher);
-            sink.send(new WatchMessage.Cancelled(watchId, loop.storeHead()));
+            sink.send(new WatchMessage.Canceled(watchId, loop.storeRevision()));
           }
         });
   }
 
   /// Responds to a create request with [WatchMessage.Denied].
   public void deny(String reason) {
-    loop.enter(
+    loop.execute(
         this,
-        () -> sink.send(new WatchMessage.Denied(OptionalLong.empty(), reason, loop.storeHead())));
+        () ->
+            sink.send(new WatchMessage.Denied(OptionalLong.empty(), reason, loop.storeRevision())));
   }
 
   /// Cancels, with [WatchMessage.Denied], each watcher for whose range `reason` returns a value.
   /// They receive no further events.
-  public void end(Function<KeyRange, Optional<String>> reason) {
-    loop.enter(
+  public void terminate(Function<KeyRange, Optional<String>> reason) {
+    loop.execute(
         this,
         () ->
             List.copyOf(watchers.values())
                 .forEach(
                     watcher ->
-                        reason.apply(watcher.range()).ifPresent(text -> end(watcher, text))));
+                        reason
+                            .apply(watcher.range())
+                            .ifPresent(message -> terminate(watcher, message))));
   }
 
   /// Cancels a watcher, if it still exists, with [WatchMessage.Denied]. It receives no further
   /// events.
-  public void end(long watchId, String reason) {
-    loop.enter(
+  public void terminate(long watchId, String reason) {
+    loop.execute(
         this,
         () -> {
           Watcher watcher = watchers.get(watchId);
           if (watcher != null) {
-            end(watcher, reason);
+            terminate(watcher, reason);
           }
         });
   }
 
-  private void end(Watcher watcher, String reason) {
+  private void terminate(Watcher watcher, String reason) {
     remove(watcher);
-    sink.send(new WatchMessage.Denied(OptionalLong.of(watcher.id()), reason, loop.storeHead()));
+    sink.send(new WatchMessage.Denied(OptionalLong.of(watcher.id()), reason, loop.storeRevision()));
   }
 
   private void remove(Watcher watcher) {
     watchers.remove(watcher.id());
-    cohorts.remove(watcher);
+    groups.remove(watcher);
     rangeBytes -= sizeOf(watcher.range());
   }
 
@@ -176,20 +181,20 @@ public final class WatchStream {
   /// Sends a stream-wide progress notification if all watchers are synced. Otherwise the request is
   /// dropped, and the client must retry.
   public void requestProgress() {
-    loop.enter(
+    loop.execute(
         this,
         () -> {
           loop.serveSynced();
           long revision = loop.syncedRevision();
-          if (!watchers.isEmpty() && cohorts.areCaughtUp() && everybodyAllowsProgress(revision)) {
+          if (!watchers.isEmpty() && groups.allCaughtUp() && allWatchersAllowProgress(revision)) {
             sink.send(new WatchMessage.StreamProgress(revision));
           }
         });
   }
 
-  private boolean everybodyAllowsProgress(long revision) {
+  private boolean allWatchersAllowProgress(long revision) {
     for (Watcher watcher : watchers.values()) {
-      if (watcher.cohort() == null || !watcher.allowsProgressAt(revision)) {
+      if (watcher.group() == null || !watcher.allowsProgressAt(revision)) {
         return false;
       }
     }
@@ -200,7 +205,7 @@ public final class WatchStream {
   /// notifications and has received no events since the last tick. Does nothing if the stream is
   /// not ready.
   public void tick() {
-    loop.enter(
+    loop.execute(
         this,
         () -> {
           loop.serveSynced();
@@ -208,7 +213,7 @@ public final class WatchStream {
           for (Watcher watcher : watchers.values()) {
             if (watcher.tick()
                 && isReady()
-                && cohorts.isCaughtUp(watcher)
+                && groups.isCaughtUp(watcher)
                 && watcher.allowsProgressAt(revision)) {
               sink.send(new WatchMessage.Progress(watcher.id(), revision));
             }
@@ -217,23 +222,23 @@ public final class WatchStream {
   }
 
   /// Called when the sink becomes ready again.
-  public void ready() {
-    loop.enter(this, cohorts::ready);
+  public void onReady() {
+    loop.execute(this, groups::onReady);
   }
 
   /// Closes the stream after the client disconnects. No further messages are sent.
   public void close() {
-    loop.enter(
+    loop.execute(
         this,
         () -> {
           closed = true;
           for (Watcher watcher : watchers.values()) {
-            cohorts.remove(watcher);
+            groups.remove(watcher);
           }
           watchers.clear();
-          cohorts.close();
-          counted.close();
-          loop.closed(this);
+          groups.close();
+          streamStats.close();
+          loop.onStreamClosed(this);
         });
   }
 
@@ -242,7 +247,7 @@ public final class WatchStream {
   }
 
   boolean isSynced() {
-    return cohorts.isSynced();
+    return groups.isSynced();
   }
 
   boolean isReady() {
@@ -250,8 +255,8 @@ public final class WatchStream {
   }
 
   /// Returns whether the sink can accept these events now. If so, they must be delivered next.
-  boolean accepts(Delivery delivery) {
-    return isReady() && sink.makeRoom(delivery.eventBytes());
+  boolean accepts(WatchEventBatch batch) {
+    return isReady() && sink.tryReserve(batch.eventBytes());
   }
 
   /// Reserves the sink while a chunked delivery is being opened.
@@ -261,44 +266,44 @@ public final class WatchStream {
 
   void release() {
     reserved = false;
-    cohorts.ready();
+    groups.onReady();
   }
 
-  Cohorts cohorts() {
-    return cohorts;
+  StreamWatcherGroups groups() {
+    return groups;
   }
 
-  List<Watcher> watchersOf(Cohort cohort) {
-    List<Watcher> members = new ArrayList<>(cohort.size());
+  List<Watcher> watchersOf(WatcherGroup group) {
+    List<Watcher> members = new ArrayList<>(group.size());
     for (Watcher watcher : watchers.values()) {
-      if (watcher.cohort() == cohort) {
+      if (watcher.group() == group) {
         members.add(watcher);
       }
     }
     return members;
   }
 
-  void deliver(Delivery delivery, long headerRevision) {
-    Watcher watcher = delivery.watcher();
-    watcher.told(delivery.lastRevision());
-    counted.events(delivery.events().size());
-    sink.send(new WatchMessage.Events(watcher.delivered(), headerRevision, delivery.events()));
+  void deliver(WatchEventBatch batch, long headerRevision) {
+    Watcher watcher = batch.watcher();
+    watcher.onEventsSent(batch.lastRevision());
+    streamStats.recordSentEvents(batch.events().size());
+    sink.send(new WatchMessage.Events(watcher.recipient(), headerRevision, batch.events()));
   }
 
-  void deliver(Watcher watcher, LargeEvents events) {
-    watcher.told(events.revision());
-    counted.events(events.count());
-    sink.send(new WatchMessage.ManyEvents(watcher.delivered(), events.revision(), events));
+  void deliver(Watcher watcher, ChunkedEventReader events) {
+    watcher.onEventsSent(events.revision());
+    streamStats.recordSentEvents(events.count());
+    sink.send(new WatchMessage.ChunkedEvents(watcher.recipient(), events.revision(), events));
   }
 
   /// Called when the watcher's next revision has been compacted.
-  void compacted(Watcher watcher, long compacted) {
-    cohorts.remove(watcher);
+  void onCompacted(Watcher watcher, long compacted) {
+    groups.remove(watcher);
     sink.send(new WatchMessage.Compacted(watcher.id(), compacted));
   }
 
   /// Updates the gauges.
-  void report() {
-    counted.update(watchers.size(), cohorts.slowWatchers(), cohorts.pendingEvents());
+  void updateStats() {
+    streamStats.update(watchers.size(), groups.slowWatchers(), groups.pendingEvents());
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.watch.WatchCreate.Option;
+import io.kvorum.mvcc.watch.CreateWatchRequest.Option;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -17,34 +17,39 @@ import org.jspecify.annotations.Nullable;
 /// or receives events ahead of its group.
 final class Watcher {
   private final WatchStream stream;
-  private final WatchMessage.Delivered delivered;
+  private final WatchMessage.Recipient recipient;
   private final KeyRange range;
   private final Set<Option> options;
-  private final long progressFrom;
+  private final long minProgressRevision;
 
-  private long next;
-  private boolean toldSinceTick;
+  private long minRevision;
+  private boolean notifiedSinceTick;
 
   /// The sizing result for the upcoming large revision, if this watcher's events must be streamed.
-  private Optional<Survey.Found.Many> many = Optional.empty();
+  private Optional<SizingPass.Result.Streamed> streamedMatch = Optional.empty();
 
   // Null once the watcher is canceled. Each link is null while the watcher is not in that index.
-  private @Nullable Cohort cohort;
-  private WatcherGroup.@Nullable Link cohortLink;
-  private WatcherGroup.@Nullable Link syncedLink;
+  private @Nullable WatcherGroup group;
+  private WatcherList.@Nullable Link groupLink;
+  private WatcherList.@Nullable Link syncedLink;
 
-  /// Creates a watcher that starts at revision `next`.
+  /// Creates a watcher that starts at revision `minRevision`.
   ///
-  /// @param progressFrom the minimum revision for progress notifications
-  Watcher(WatchStream stream, long id, WatchCreate create, long next, long progressFrom) {
+  /// @param minProgressRevision the minimum revision for progress notifications
+  Watcher(
+      WatchStream stream,
+      long id,
+      CreateWatchRequest request,
+      long minRevision,
+      long minProgressRevision) {
     this.stream = stream;
-    this.range = create.range();
-    this.options = create.options().isEmpty() ? Set.of() : EnumSet.copyOf(create.options());
-    this.delivered =
-        new WatchMessage.Delivered(
-            id, options.contains(Option.PREVIOUS_PAIR), options.contains(Option.FRAGMENTS));
-    this.next = next;
-    this.progressFrom = progressFrom;
+    this.range = request.range();
+    this.options = request.options().isEmpty() ? Set.of() : EnumSet.copyOf(request.options());
+    this.recipient =
+        new WatchMessage.Recipient(
+            id, options.contains(Option.PREV_KV), options.contains(Option.FRAGMENT));
+    this.minRevision = minRevision;
+    this.minProgressRevision = minProgressRevision;
   }
 
   WatchStream stream() {
@@ -52,105 +57,109 @@ final class Watcher {
   }
 
   long id() {
-    return delivered.watchId();
+    return recipient.watchId();
   }
 
   KeyRange range() {
     return range;
   }
 
-  WatchMessage.Delivered delivered() {
-    return delivered;
+  WatchMessage.Recipient recipient() {
+    return recipient;
   }
 
   /// Returns whether `event` at `revision` should be sent to this watcher.
-  boolean wants(WatchEvent event, long revision) {
-    return revision >= next && wants(event.kind());
+  boolean matches(WatchEvent event, long revision) {
+    return revision >= minRevision && matches(event.kind());
   }
 
   /// Returns whether this event type passes the watcher's filters. Thread-safe.
-  boolean wants(Change.Kind kind) {
+  boolean matches(Change.Kind kind) {
     return switch (kind) {
-      case PUT -> !options.contains(Option.NO_PUTS);
-      case DELETE -> !options.contains(Option.NO_DELETES);
+      case PUT -> !options.contains(Option.NO_PUT);
+      case DELETE -> !options.contains(Option.NO_DELETE);
     };
   }
 
-  long next() {
-    return next;
+  long minRevision() {
+    return minRevision;
   }
 
   /// Returns the sizing result for `revision`, if this watcher's events must be streamed.
-  Optional<Survey.Found.Many> manyAt(long revision) {
-    return many.filter(found -> found.revision() == revision);
+  Optional<SizingPass.Result.Streamed> streamedMatchAt(long revision) {
+    return streamedMatch.filter(match -> match.revision() == revision);
   }
 
-  void getsMany(Survey.Found.Many found) {
-    many = Optional.of(found);
+  void setStreamedMatch(SizingPass.Result.Streamed match) {
+    streamedMatch = Optional.of(match);
   }
 
   /// Suppresses all events below `revision`.
-  void raiseNext(long revision) {
-    next = Math.max(next, revision);
+  void advanceMinRevision(long revision) {
+    minRevision = Math.max(minRevision, revision);
   }
 
   /// Records that events through `revision` have been sent.
-  void told(long revision) {
+  void onEventsSent(long revision) {
     Invariant.check(
-        revision >= next, "watcher %d at %d got revision %d again", id(), next, revision);
-    next = revision + 1;
-    toldSinceTick = true;
+        revision >= minRevision,
+        "watcher %d at %d got revision %d again",
+        id(),
+        minRevision,
+        revision);
+    minRevision = revision + 1;
+    notifiedSinceTick = true;
   }
 
   /// Returns whether a progress notification at `revision` is consistent with the requested start
   /// revision.
   boolean allowsProgressAt(long revision) {
-    return revision >= progressFrom;
+    return revision >= minProgressRevision;
   }
 
   /// Called when the progress timer fires. Returns whether a progress notification is due, which is
   /// never the case if events were sent since the last tick.
   boolean tick() {
-    boolean due = options.contains(Option.PROGRESS_NOTICES) && !toldSinceTick;
-    toldSinceTick = false;
+    boolean due = options.contains(Option.PROGRESS_NOTIFY) && !notifiedSinceTick;
+    notifiedSinceTick = false;
     return due;
   }
 
-  @Nullable Cohort cohort() {
-    return cohort;
+  @Nullable WatcherGroup group() {
+    return group;
   }
 
-  void join(Cohort joined, WatcherGroup.Link link) {
-    Invariant.check(cohort == null, "watcher %d is already in a group", id());
-    cohort = joined;
-    cohortLink = link;
+  void join(WatcherGroup newGroup, WatcherList.Link link) {
+    Invariant.check(group == null, "watcher %d is already in a group", id());
+    group = newGroup;
+    groupLink = link;
   }
 
-  WatcherGroup.Link leaveCohort() {
-    WatcherGroup.Link link = cohortLink;
+  WatcherList.Link leaveGroup() {
+    WatcherList.Link link = groupLink;
     if (link == null) {
-      throw notThere();
+      throw notInIndex();
     }
-    cohort = null;
-    cohortLink = null;
+    group = null;
+    groupLink = null;
     return link;
   }
 
-  void joinSynced(WatcherGroup.Link link) {
+  void joinSynced(WatcherList.Link link) {
     Invariant.check(syncedLink == null, "watcher %d is already synced", id());
     syncedLink = link;
   }
 
-  WatcherGroup.Link leaveSynced() {
-    WatcherGroup.Link link = syncedLink;
+  WatcherList.Link leaveSynced() {
+    WatcherList.Link link = syncedLink;
     if (link == null) {
-      throw notThere();
+      throw notInIndex();
     }
     syncedLink = null;
     return link;
   }
 
-  private IllegalStateException notThere() {
+  private IllegalStateException notInIndex() {
     return new IllegalStateException("watcher " + id() + " is not in the index");
   }
 }

@@ -1,72 +1,189 @@
 package io.kvorum.mvcc.watch;
 
 import io.kvorum.invariant.Invariant;
-import io.kvorum.mvcc.KeyRange;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.ArrayDeque;
+import java.util.List;
 
-/// The watchers of one key or range in an index, in insertion order. Implemented as a circular
-/// doubly linked list, with constant-time removal through a [Link].
+/// A group of watchers on one stream that advance through history together.
+///
+/// ```
+///    sent                pending                 not yet matched
+///  ───────────┬───────────────────────────────┬──────────────────▶ revisions
+///          replayFrom                      position
+/// ```
+///
+/// Matched events are queued in `pending` until the stream accepts them. They can be dropped at any
+/// time, which rewinds `position` to `replayFrom` so that they are matched again. Each watcher
+/// tracks its own next revision, so no event is delivered twice.
 final class WatcherGroup {
-  private final KeyRange range;
-  private final Link ends = new Link(this);
+  /// Caps the events matched per step, since one revision can fan out to 10,000 watchers of a key.
+  private static final int MAX_MATCHED_EVENTS = 16_384;
 
-  WatcherGroup(KeyRange range) {
-    this.range = range;
+  /// The scheduling state of an unsynced group in [CatchUpScheduler].
+  enum State {
+    IDLE,
+    QUEUED,
+    WAITING_TO_READ,
+    READING,
+    REMOVED
   }
 
-  KeyRange range() {
-    return range;
+  private final WatchStream stream;
+  private final WatcherIndex index = new WatcherIndex();
+  private final ArrayDeque<PendingBatch> pending = new ArrayDeque<>();
+  private long position;
+  private long replayFrom;
+  private long pendingBytes;
+  private int pendingEvents;
+  private State state = State.IDLE;
+
+  private record PendingBatch(WatchEventBatch batch, long headerRevision) {}
+
+  WatcherGroup(WatchStream stream, long position) {
+    this.stream = stream;
+    this.position = position;
+    this.replayFrom = position;
+  }
+
+  WatchStream stream() {
+    return stream;
+  }
+
+  void add(Watcher watcher) {
+    watcher.join(this, index.add(watcher));
+  }
+
+  void remove(Watcher watcher) {
+    index.remove(watcher.leaveGroup());
   }
 
   boolean isEmpty() {
-    return ends.next == ends;
+    return index.isEmpty();
   }
 
-  Link add(Watcher watcher) {
-    Link link = new Link(this, watcher, ends);
-    return link;
+  int size() {
+    return index.size();
   }
 
-  /// Passes each watcher to `found`, which must not modify the list.
-  void forEach(Consumer<Watcher> found) {
-    for (Link link = ends.next; link.watcher != null; link = link.next) {
-      found.accept(link.watcher);
+  long position() {
+    return position;
+  }
+
+  /// Skips to `revision`. The intervening revisions were handled elsewhere or are not needed by
+  /// this group.
+  void skipTo(long revision) {
+    Invariant.check(
+        pending.isEmpty(), "watcher group at %d would skip its pending events", position);
+    Invariant.check(
+        revision >= position, "watcher group at %d cannot skip to %d", position, revision);
+    position = revision;
+  }
+
+  /// Rewinds to `revision` for a watcher that starts there. Existing watchers record their progress
+  /// first, so that compacting revisions they have already seen does not cancel them.
+  void rewindTo(long revision) {
+    dropPending();
+    for (Watcher watcher : stream.watchersOf(this)) {
+      watcher.advanceMinRevision(position);
+    }
+    position = Math.min(position, revision);
+  }
+
+  /// Matches blocks until enough events are pending. The first block must be at the group's
+  /// position.
+  ///
+  /// @param headerRevision the store revision for response headers
+  void match(List<RevisionBlock> blocks, long headerRevision) {
+    Invariant.check(
+        pending.isEmpty(),
+        "watcher group at %d received blocks while events are pending",
+        position);
+    replayFrom = position;
+    EventMatcher matcher = new EventMatcher(index, watcher -> true);
+    for (RevisionBlock block : blocks) {
+      Invariant.check(
+          block.revision() == position,
+          "watcher group at %d received revision %d",
+          position,
+          block.revision());
+      matcher.add(block);
+      position++;
+      pendingBytes += block.bytes();
+      if (matcher.eventCount() >= MAX_MATCHED_EVENTS) {
+        break;
+      }
+    }
+    for (WatchEventBatch batch : matcher.batches()) {
+      enqueue(batch, Math.max(headerRevision, batch.lastRevision()));
     }
   }
 
-  /// A list node.
-  static final class Link {
-    private final WatcherGroup group;
-    // Null for the sentinel node.
-    private final @Nullable Watcher watcher;
-    private Link previous;
-    private Link next;
-
-    private Link(WatcherGroup group) {
-      this.group = group;
-      this.watcher = null;
-      this.previous = this;
-      this.next = this;
+  /// Queues events from the revision that the event loop just matched, after the stream declined
+  /// them.
+  void defer(WatchEventBatch batch, RevisionBlock block) {
+    if (pending.isEmpty()) {
+      replayFrom = block.revision();
+      position = block.revision() + 1;
+      pendingBytes = block.bytes();
     }
+    enqueue(batch, block.revision());
+  }
 
-    private Link(WatcherGroup group, Watcher watcher, Link ends) {
-      this.group = group;
-      this.watcher = watcher;
-      this.previous = ends.previous;
-      this.next = ends;
-      previous.next = this;
-      ends.previous = this;
-    }
+  /// Queues one watcher's events at the current position. The group does not advance until all its
+  /// watchers have received theirs.
+  void enqueueAtPosition(WatchEventBatch batch, long heapBytes) {
+    replayFrom = position;
+    pendingBytes += heapBytes;
+    enqueue(batch, batch.lastRevision());
+  }
 
-    WatcherGroup group() {
-      return group;
-    }
+  private void enqueue(WatchEventBatch batch, long headerRevision) {
+    pending.add(new PendingBatch(batch, headerRevision));
+    pendingEvents += batch.events().size();
+  }
 
-    void remove() {
-      Invariant.check(previous.next == this, "watcher unlinked twice");
-      previous.next = next;
-      next.previous = previous;
+  /// Sends pending events while the stream accepts them. Returns whether all were sent.
+  boolean sendPending() {
+    while (!pending.isEmpty()) {
+      PendingBatch first = pending.element();
+      boolean isMember = first.batch.watcher().group() == this;
+      if (isMember && !stream.accepts(first.batch)) {
+        return false;
+      }
+      pending.remove();
+      pendingEvents -= first.batch.events().size();
+      if (isMember) {
+        stream.deliver(first.batch, first.headerRevision);
+      }
     }
+    pendingBytes = 0;
+    return true;
+  }
+
+  /// Drops the pending events. They will be matched again.
+  void dropPending() {
+    if (!pending.isEmpty()) {
+      pending.clear();
+      position = replayFrom;
+    }
+    pendingBytes = 0;
+    pendingEvents = 0;
+  }
+
+  int pendingEvents() {
+    return pendingEvents;
+  }
+
+  /// Returns an upper bound on the heap used by pending events.
+  long pendingBytes() {
+    return pendingBytes;
+  }
+
+  State state() {
+    return state;
+  }
+
+  void state(State next) {
+    state = next;
   }
 }

@@ -5,47 +5,46 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Indexes watchers by key, using a hash table for single keys and an [IntervalIndex] for ranges.
+/// Indexes watchers by key, using a hash table for single keys and an [IntervalTree] for ranges.
 /// Watchers of the same key or range share an entry, so 10,000 watchers on one prefix do not slow
 /// down lookups of other keys.
 final class WatcherIndex {
   // Used only for lookups, never iterated.
-  private final Map<ByteString, WatcherGroup> keys = new HashMap<>();
-  private final IntervalIndex ranges = new IntervalIndex();
+  private final Map<ByteString, WatcherList> keys = new HashMap<>();
+  private final IntervalTree ranges = new IntervalTree();
   private int size;
 
   /// Adds a watcher and returns the handle for removing it.
-  WatcherGroup.Link add(Watcher watcher) {
+  WatcherList.Link add(Watcher watcher) {
     size++;
-    WatcherGroup group =
+    WatcherList watchers =
         watcher.range().isSingleKey()
-            ? keys.computeIfAbsent(
-                watcher.range().start(), key -> new WatcherGroup(watcher.range()))
-            : ranges.groupOf(watcher.range());
-    return group.add(watcher);
+            ? keys.computeIfAbsent(watcher.range().start(), key -> new WatcherList(watcher.range()))
+            : ranges.getOrCreate(watcher.range());
+    return watchers.add(watcher);
   }
 
-  void remove(WatcherGroup.Link link) {
+  void remove(WatcherList.Link link) {
     size--;
     link.remove();
-    WatcherGroup group = link.group();
-    if (!group.isEmpty()) {
+    WatcherList watchers = link.list();
+    if (!watchers.isEmpty()) {
       return;
     }
-    if (group.range().isSingleKey()) {
-      keys.remove(group.range().start());
+    if (watchers.range().isSingleKey()) {
+      keys.remove(watchers.range().start());
     } else {
-      ranges.remove(group.range());
+      ranges.remove(watchers.range());
     }
   }
 
-  /// Passes each watcher of `key` to `found` exactly once, in deterministic order.
-  void find(ByteString key, Consumer<Watcher> found) {
-    WatcherGroup exact = keys.get(key);
+  /// Passes each watcher of `key` to `action` exactly once, in deterministic order.
+  void find(ByteString key, Consumer<Watcher> action) {
+    WatcherList exact = keys.get(key);
     if (exact != null) {
-      exact.forEach(found);
+      exact.forEach(action);
     }
-    ranges.find(key, group -> group.forEach(found));
+    ranges.find(key, watchers -> watchers.forEach(action));
   }
 
   int size() {

@@ -22,7 +22,7 @@ class BlockCountsTest {
   @TempDir private Path directory;
   private StateDb db;
   private StateBatch batch;
-  private BlockLedger ledger;
+  private BlockCountTracker ledger;
   private final TreeSet<String> model = new TreeSet<>();
 
   @BeforeEach
@@ -31,7 +31,7 @@ class BlockCountsTest {
         StateDb.open(
             directory, new StateDbOptions(64 << 20, Path.of(System.getProperty("java.io.tmpdir"))));
     batch = new StateBatch(db);
-    ledger = new BlockLedger(batch, TARGET);
+    ledger = new BlockCountTracker(batch, TARGET);
   }
 
   @AfterEach
@@ -78,7 +78,7 @@ class BlockCountsTest {
     }
     commit();
     BlockCounts published = ledger.publish();
-    try (PinnedView view = db.pinnedView()) {
+    try (SnapshotView view = db.newSnapshotView()) {
       for (int i = 1; i < 500; i += 2) {
         change(text(i), true);
       }
@@ -97,7 +97,7 @@ class BlockCountsTest {
     }
     commit();
     List<byte[]> fences = new ArrayList<>();
-    try (RowCursor cursor = batch.scan(Family.COUNT, new byte[0], null)) {
+    try (RowCursor cursor = batch.scan(ColumnFamily.COUNT, new byte[0], null)) {
       for (; cursor.isValid(); cursor.next()) {
         fences.add(cursor.key());
       }
@@ -125,7 +125,7 @@ class BlockCountsTest {
       change(key(second), second.nextInt(5) < 3);
       if (i % 100 == 0) {
         commit();
-        ledger = new BlockLedger(batch, TARGET);
+        ledger = new BlockCountTracker(batch, TARGET);
       }
     }
     commit();
@@ -143,7 +143,7 @@ class BlockCountsTest {
     for (int i = 0; i < 100; i += 3) {
       change(text(i), false);
     }
-    batch.abandon();
+    batch.rollback();
     ledger.revert();
     model.clear();
     model.addAll(before);
@@ -156,16 +156,16 @@ class BlockCountsTest {
   private void change(String key, boolean create) {
     byte[] bytes = bytes(key);
     if (create && model.add(key)) {
-      batch.put(Family.LATEST, bytes, ANY);
-      ledger.created(bytes);
+      batch.put(ColumnFamily.LATEST, bytes, ANY);
+      ledger.onKeyCreated(bytes);
     } else if (!create && model.remove(key)) {
-      batch.remove(Family.LATEST, bytes);
-      ledger.removed(bytes);
+      batch.remove(ColumnFamily.LATEST, bytes);
+      ledger.onKeyRemoved(bytes);
     }
   }
 
   private void commit() {
-    ledger.store();
+    ledger.flush();
     batch.write(StateRecord.EMPTY);
     ledger.publish();
   }
@@ -193,7 +193,7 @@ class BlockCountsTest {
 
   private List<String> rows() {
     List<String> rows = new ArrayList<>();
-    try (RowCursor cursor = batch.scan(Family.COUNT, new byte[0], null)) {
+    try (RowCursor cursor = batch.scan(ColumnFamily.COUNT, new byte[0], null)) {
       for (; cursor.isValid(); cursor.next()) {
         rows.add(text(cursor.key()) + "=" + cursor.value()[0]);
       }

@@ -15,29 +15,29 @@ class DecodeTest {
   private static final byte[] KEY = KeyLayout.historyKey(5, 0);
 
   @Test
-  void liveRecord_cutBeforeItsValue_isDamaged() {
+  void liveRecord_truncatedBeforeItsValue_isCorrupt() {
     StoredRecord record = longChain(new byte[0]);
 
     for (int size = 0; size < record.encodedSize(); size++) {
       byte[] cut = Arrays.copyOf(record.bytes(), size);
-      assertDamaged(() -> StoredRecord.parse(cut));
+      assertCorrupt(() -> StoredRecord.parse(cut));
     }
   }
 
   @Test
-  void tombstone_cutOrExtended_isDamaged() {
+  void tombstone_truncatedOrExtended_isCorrupt() {
     StoredRecord tombstone = RecordEncoder.at(70, 1, -1).delete(longChain(new byte[] {1}));
 
     for (int size = 0; size <= tombstone.encodedSize() + 1; size++) {
       byte[] cut = Arrays.copyOf(tombstone.bytes(), size);
       if (size != tombstone.encodedSize()) {
-        assertDamaged(() -> StoredRecord.parse(cut));
+        assertCorrupt(() -> StoredRecord.parse(cut));
       }
     }
   }
 
   @Test
-  void entry_cutAtEveryByte_isDamagedOrHasAShorterOldValue() {
+  void entry_truncatedAtEveryByte_isCorruptOrHasAShorterOldValue() {
     byte[] entry = parseHex("01860101611105030001000202000000000000000779790102000000010178");
     byte[] key = KeyLayout.historyKey(3, 0);
 
@@ -45,53 +45,54 @@ class DecodeTest {
       byte[] cut = Arrays.copyOf(entry, size);
       if (size == entry.length - 1) {
         // The last byte is the old record's value, whose length is implicit.
-        StoredRecord old = HistoryEntry.parse(key, cut).old();
+        StoredRecord old = HistoryEntry.parse(key, cut).oldRecord();
         assertThat(old).isNotNull();
       } else {
-        assertDamaged(() -> HistoryEntry.parse(key, cut));
+        assertCorrupt(() -> HistoryEntry.parse(key, cut));
       }
     }
   }
 
   @Test
-  void state_cutAtEveryByteOrExtended_isDamaged() {
+  void state_truncatedAtEveryByteOrExtended_isCorrupt() {
     byte[] state = StateRecord.EMPTY.encode();
 
     for (int size = 0; size <= state.length + 1; size++) {
       byte[] cut = Arrays.copyOf(state, size);
       if (size != state.length) {
-        assertDamaged(() -> StateRecord.parse(cut));
+        assertCorrupt(() -> StateRecord.parse(cut));
       }
     }
   }
 
   @Test
-  void unknownFlags_decoded_areRefused() {
-    assertDamaged(() -> StoredRecord.parse(parseHex("0902000000010178")));
-    assertDamaged(() -> StoredRecord.parse(parseHex("0002000000010178")));
-    assertDamaged(() -> StoredRecord.parse(parseHex("0302000000010178")));
-    assertDamaged(() -> StoredRecord.parse(parseHex("060400020003")));
-    assertDamaged(() -> HistoryEntry.parse(KEY, parseHex("02420161080105000000010178")));
-    assertDamaged(() -> StateRecord.parse(parseHex("02")));
+  void unknownFlags_decoded_areRejected() {
+    assertCorrupt(() -> StoredRecord.parse(parseHex("0902000000010178")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("0002000000010178")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("0302000000010178")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("060400020003")));
+    assertCorrupt(() -> HistoryEntry.parse(KEY, parseHex("02420161080105000000010178")));
+    assertCorrupt(() -> StateRecord.parse(parseHex("02")));
   }
 
   @Test
-  void numbersOutOfRange_decoded_areRefused() {
+  void numbersOutOfRange_decoded_areRejected() {
     // The numbers are an ordinal of 0, a creation before revision 0, a varint of 11 bytes, and a
     // varint that is longer than necessary.
-    assertDamaged(() -> StoredRecord.parse(parseHex("01020000000001")));
-    assertDamaged(() -> StoredRecord.parse(parseHex("01020003000101")));
-    assertDamaged(() -> StoredRecord.parse(parseHex("01ffffffffffffffffffff0100000101")));
-    assertDamaged(() -> StoredRecord.parse(parseHex("01820000000001")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("01020000000001")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("01020003000101")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("01ffffffffffffffffffff0100000101")));
+    assertCorrupt(() -> StoredRecord.parse(parseHex("01820000000001")));
   }
 
   @Test
-  void entryOfAnotherRevision_decoded_isRefused() {
+  void entryOfAnotherRevision_decoded_isRejected() {
     byte[] entry = parseHex("00420161080102000000010178");
 
-    assertThat(HistoryEntry.parse(KeyLayout.historyKey(2, 0), entry).cum()).isEqualTo(66);
-    assertDamaged(() -> HistoryEntry.parse(KeyLayout.historyKey(3, 0), entry));
-    assertDamaged(() -> HistoryEntry.parse(new byte[] {1}, entry));
+    assertThat(HistoryEntry.parse(KeyLayout.historyKey(2, 0), entry).cumulativeCost())
+        .isEqualTo(66);
+    assertCorrupt(() -> HistoryEntry.parse(KeyLayout.historyKey(3, 0), entry));
+    assertCorrupt(() -> HistoryEntry.parse(new byte[] {1}, entry));
   }
 
   @Test
@@ -128,10 +129,11 @@ class DecodeTest {
     return HexFormat.of().parseHex(hex);
   }
 
-  private static void assertDamaged(ThrowingCallable decode) {
+  private static void assertCorrupt(ThrowingCallable decode) {
     assertThatThrownBy(decode)
-        .isInstanceOf(StorageFailure.class)
+        .isInstanceOf(StorageException.class)
         .satisfies(
-            e -> assertThat(((StorageFailure) e).kind()).isEqualTo(StorageFailure.Kind.DAMAGED));
+            e ->
+                assertThat(((StorageException) e).kind()).isEqualTo(StorageException.Kind.DAMAGED));
   }
 }

@@ -39,7 +39,7 @@ class PendingRowsTest {
       for (int row = from; row < end; row++) {
         expected.remove(rows.key(row));
       }
-      rows.forget(from, end);
+      rows.removeRange(from, end);
     } else if (random.nextInt(2_000) == 0) {
       expected.clear();
       rows.clear();

@@ -3,7 +3,7 @@ package io.kvorum.mvcc.rocks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.mvcc.rocks.StoreUnusable.Reason;
+import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class StateDbTest {
   }
 
   @Test
-  void stateOfANewerFormat_opened_isRefusedAndUntouched() throws RocksDBException {
+  void stateOfANewerFormat_opened_isRejectedAndUntouched() throws RocksDBException {
     byte[] newer = StateRecord.EMPTY.encode();
     newer[0] = 2;
     writeState(newer);
@@ -43,7 +43,7 @@ class StateDbTest {
   }
 
   @Test
-  void stateCut_opened_isUnreadable() throws RocksDBException {
+  void stateTruncated_opened_isUnreadable() throws RocksDBException {
     writeState(new byte[] {1, 0, 0});
 
     assertUnusable("db", Reason.UNREADABLE);
@@ -67,7 +67,7 @@ class StateDbTest {
   }
 
   @Test
-  void damagedFiles_opened_areUnreadable() throws IOException {
+  void corruptFiles_opened_areUnreadable() throws IOException {
     open("db").close();
     Files.writeString(temporary.resolve("db/CURRENT"), "MANIFEST-999999\n");
 
@@ -93,10 +93,10 @@ class StateDbTest {
   @Test
   void databaseClosed_whileAPinnedViewIsOpen_waitsForIt() {
     StateDb db = open("db");
-    PinnedView view = db.pinnedView();
+    SnapshotView view = db.newSnapshotView();
     CompletableFuture<Void> closed = CompletableFuture.runAsync(db::close);
 
-    assertThat(view.get(Family.META, KeyLayout.stateKey())).isNull();
+    assertThat(view.get(ColumnFamily.META, KeyLayout.stateKey())).isNull();
     assertThat(closed).isNotDone();
     view.close();
     closed.join();
@@ -108,15 +108,15 @@ class StateDbTest {
   void checkpoint_opened_hasTheStateAtItsCreation() {
     try (StateDb db = open("db");
         StateBatch batch = new StateBatch(db)) {
-      batch.put(Family.LATEST, new byte[] {'a'}, new byte[] {1});
+      batch.put(ColumnFamily.LATEST, new byte[] {'a'}, new byte[] {1});
       batch.write(StateRecord.EMPTY);
       db.checkpoint(temporary.resolve("copy"));
-      batch.put(Family.LATEST, new byte[] {'a'}, new byte[] {2});
+      batch.put(ColumnFamily.LATEST, new byte[] {'a'}, new byte[] {2});
       batch.write(StateRecord.EMPTY);
     }
 
     try (StateDb copy = open("copy")) {
-      assertThat(copy.get(Family.LATEST, new byte[] {'a'})).containsExactly(1);
+      assertThat(copy.get(ColumnFamily.LATEST, new byte[] {'a'})).containsExactly(1);
     }
   }
 
@@ -142,15 +142,15 @@ class StateDbTest {
     try (StateDb db = open("db");
         StateBatch batch = new StateBatch(db)) {
       for (int key = 0; key < 64; key++) {
-        batch.put(Family.LATEST, new byte[] {(byte) key}, new byte[64 << 10]);
+        batch.put(ColumnFamily.LATEST, new byte[] {(byte) key}, new byte[64 << 10]);
       }
       batch.write(StateRecord.EMPTY);
       db.flush();
     }
 
     try (StateDb db = open("db");
-        PinnedView view = db.pinnedView()) {
-      assertThat(rowCount(view.once())).isEqualTo(64);
+        SnapshotView view = db.newSnapshotView()) {
+      assertThat(rowCount(view.withoutCacheFill())).isEqualTo(64);
       long once = db.cachedBytes();
       assertThat(rowCount(view)).isEqualTo(64);
       long kept = db.cachedBytes();
@@ -161,7 +161,7 @@ class StateDbTest {
 
   private static int rowCount(StateView view) {
     int count = 0;
-    try (RowCursor rows = view.scan(Family.LATEST, new byte[0], null)) {
+    try (RowCursor rows = view.scan(ColumnFamily.LATEST, new byte[0], null)) {
       while (rows.isValid()) {
         count++;
         rows.next();
@@ -173,7 +173,7 @@ class StateDbTest {
   private void writeState(byte[] state) throws RocksDBException {
     try (StateDb db = open("db");
         WriteBatch batch = new WriteBatch()) {
-      batch.put(db.handle(Family.META), KeyLayout.stateKey(), state);
+      batch.put(db.handle(ColumnFamily.META), KeyLayout.stateKey(), state);
       db.write(batch);
       db.flush();
     }
@@ -186,7 +186,7 @@ class StateDbTest {
 
   private void assertUnusable(String name, Reason reason) {
     assertThatThrownBy(() -> open(name))
-        .isInstanceOf(StoreUnusable.class)
-        .satisfies(e -> assertThat(((StoreUnusable) e).reason()).isEqualTo(reason));
+        .isInstanceOf(StoreOpenException.class)
+        .satisfies(e -> assertThat(((StoreOpenException) e).reason()).isEqualTo(reason));
   }
 }

@@ -33,7 +33,7 @@ class InstallWatchTest {
     StoreOptions options = StoreOptions.defaults().withNativeBudgetBytes(16L << 20);
     ahead = MvccStore.open(directory.resolve("ahead"), options);
     store = MvccStore.open(directory.resolve("store"), options);
-    hub = new WatchHub(store, WatchLimits.STANDARD, workers, System::nanoTime);
+    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
     for (long revision = 2; revision <= 4; revision++) {
       put(ahead, revision);
@@ -58,7 +58,7 @@ class InstallWatchTest {
   }
 
   private void publish(List<ChangeSet> changes) {
-    hub.publish(changes, store.head(), store.compactedRevision());
+    hub.publish(changes, store.currentRevision(), store.compactedRevision());
   }
 
   private void install() {
@@ -87,7 +87,7 @@ class InstallWatchTest {
 
   @Test
   void syncedWatcher_laterStateInstalled_missesNothing() {
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.Now()));
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.Now()));
     settled();
     for (long revision = 5; revision <= 9; revision++) {
       put(ahead, revision);
@@ -103,7 +103,7 @@ class InstallWatchTest {
 
   @Test
   void watcherHalfWayThroughHistory_laterStateInstalled_missesNothing() {
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.At(2)));
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.At(2)));
     for (long revision = 5; revision <= 9; revision++) {
       put(ahead, revision);
     }
@@ -116,8 +116,8 @@ class InstallWatchTest {
 
   @Test
   void laterStateInstalled_compactedPastOneWatcher_cancelsOnlyThat() {
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.Now())); // at revision 5
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.At(8)));
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.Now())); // at revision 5
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.At(8)));
     settled();
     for (long revision = 5; revision <= 9; revision++) {
       put(ahead, revision);
@@ -135,7 +135,7 @@ class InstallWatchTest {
 
   @Test
   void laterStateInstalled_compactedAtTheNextRevision_watcherMissesNothing() {
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.Now())); // at revision 5
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.Now())); // at revision 5
     settled();
     for (long revision = 5; revision <= 6; revision++) {
       put(ahead, revision);
@@ -154,7 +154,7 @@ class InstallWatchTest {
     put(ahead, 5);
     install();
     stream = hub.open(sink, loop);
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.Now()));
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.Now()));
     publish(put(store, 6));
 
     assertThat(keys(settled())).containsExactly("k6");

@@ -5,7 +5,7 @@ import static io.kvorum.mvcc.watch.SingleLoop.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.watch.SimulatedHistory.Op;
-import io.kvorum.mvcc.watch.WatchMessage.Cancelled;
+import io.kvorum.mvcc.watch.WatchMessage.Canceled;
 import io.kvorum.mvcc.watch.WatchMessage.Compacted;
 import io.kvorum.mvcc.watch.WatchMessage.Events;
 import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
@@ -17,28 +17,28 @@ import org.junit.jupiter.api.Test;
 /// bytes.
 class LargeRevisionWatchTest {
   private static final int KEYS = 1_000;
-  private static final int TURNS = 3;
+  private static final int MAX_CONCURRENT_OPENS = 3;
   private static final WatchLimits SMALL =
       new WatchLimits(
           new WatchLimits.Ring(10_000, 16, 5_000),
           new WatchLimits.Slice(100, 5_000),
-          new WatchLimits.Large(20_000, 5_000, TURNS),
+          new WatchLimits.LargeRevision(20_000, 5_000, MAX_CONCURRENT_OPENS),
           50_000,
-          new WatchLimits.Turn(16, 16));
+          new WatchLimits.RunBudget(16, 16));
 
   private final SingleLoop member = new SingleLoop(SMALL, 20);
   private final List<RecordingSink> sinks = new ArrayList<>();
 
-  private WatchStream stream(int room) {
-    RecordingSink sink = new RecordingSink(room);
+  private WatchStream stream(int capacity) {
+    RecordingSink sink = new RecordingSink(capacity);
     sinks.add(sink);
     WatchStream stream = member.hub.open(sink, member.loop);
-    sink.tell(stream);
+    sink.attach(stream);
     return stream;
   }
 
-  private static WatchCreate everything() {
-    return watch("k", "l", new WatchCreate.Start.Now());
+  private static CreateWatchRequest everything() {
+    return watch("k", "l", new CreateWatchRequest.Start.Now());
   }
 
   private void putAll() {
@@ -54,7 +54,7 @@ class LargeRevisionWatchTest {
   }
 
   @Test
-  void watcherOfEverything_largeRevisionBetweenSmallOnes_getsItInOneMessageReadInPieces() {
+  void watcherOfEverything_largeRevisionBetweenSmallOnes_getsItInOneMessageReadInChunks() {
     stream(RecordingSink.UNBOUNDED).create(everything());
     member.put("k1");
     putAll();
@@ -66,23 +66,23 @@ class LargeRevisionWatchTest {
     assertThat(messages.stream().map(Events::revision)).containsExactly(2L, 3L, 4L);
     assertThat(messages.get(1).events())
         .isEqualTo(member.history.at(3).changes().stream().map(WatchEvent::of).toList());
-    assertThat(sinks.getFirst().largestPiece()).isLessThan(50);
-    assertThat(member.hub.heldBytes()).isZero();
+    assertThat(sinks.getFirst().largestChunk()).isLessThan(50);
+    assertThat(member.hub.pendingBytes()).isZero();
   }
 
   @Test
-  void manyWatchersOfEverything_largeRevision_openItInTurns() {
+  void manyWatchersOfEverything_largeRevision_concurrentOpensAreLimited() {
     for (int i = 0; i < 20; i++) {
       stream(RecordingSink.UNBOUNDED).create(everything());
     }
     putAll();
 
-    int mostOpen = 0;
+    int maxOpen = 0;
     while (TaskQueue.runRound(member.loop, member.workers)) {
-      mostOpen = Math.max(mostOpen, member.history.opened());
+      maxOpen = Math.max(maxOpen, member.history.opened());
     }
 
-    assertThat(mostOpen).isEqualTo(TURNS);
+    assertThat(maxOpen).isEqualTo(MAX_CONCURRENT_OPENS);
     assertThat(member.history.opened()).isZero();
     assertThat(sinks)
         .allSatisfy(sink -> assertThat(events(sink).getFirst().events()).hasSize(KEYS));
@@ -110,18 +110,18 @@ class LargeRevisionWatchTest {
     putAll();
     member.settle();
     assertThat(member.history.opened()).isZero();
-    assertThat(member.hub.counts().slowWatchers()).isEqualTo(1);
+    assertThat(member.hub.stats().slowWatchers()).isEqualTo(1);
 
     sinks.getFirst().room(RecordingSink.UNBOUNDED);
-    stream.ready();
+    stream.onReady();
     member.settle();
 
     assertThat(events(sinks.getFirst()).getFirst().events()).hasSize(KEYS);
-    assertThat(member.hub.counts().slowWatchers()).isZero();
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
   @Test
-  void largeRevisionCompactedBeforeItIsSent_watcher_isCancelled() {
+  void largeRevisionCompactedBeforeItIsSent_watcher_isCanceled() {
     WatchStream stream = stream(1);
     stream.create(everything());
     putAll();
@@ -131,14 +131,14 @@ class LargeRevisionWatchTest {
     sinks.getFirst().take();
 
     sinks.getFirst().room(RecordingSink.UNBOUNDED);
-    stream.ready();
+    stream.onReady();
     member.settle();
 
     assertThat(sinks.getFirst().take()).containsExactly(new Compacted(0, 3));
   }
 
   @Test
-  void progressAndCancelWhileEventsAreSent_areAnsweredAfterThem() {
+  void progressAndCancelWhileEventsAreSent_areServedAfterThem() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
     stream.create(everything());
     stream.create(fromNow("other"));
@@ -156,11 +156,11 @@ class LargeRevisionWatchTest {
     List<WatchMessage> messages = sinks.getFirst().take();
     assertThat(messages).hasSize(3);
     assertThat(((Events) messages.get(0)).events()).hasSize(KEYS);
-    assertThat(messages.subList(1, 3)).containsExactly(new Cancelled(1, 2), new StreamProgress(2));
+    assertThat(messages.subList(1, 3)).containsExactly(new Canceled(1, 2), new StreamProgress(2));
   }
 
   @Test
-  void watcherCancelledWhileItsEventsAreOpened_othersGoOn() {
+  void watcherCanceledWhileItsEventsAreOpened_othersContinue() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
     stream.create(everything());
     stream.create(everything());
@@ -174,7 +174,7 @@ class LargeRevisionWatchTest {
     member.settle();
 
     List<Events> messages = events(sinks.getFirst());
-    assertThat(messages.stream().map(message -> message.to().watchId())).containsExactly(1L);
+    assertThat(messages.stream().map(message -> message.recipient().watchId())).containsExactly(1L);
     assertThat(member.history.opened()).isZero();
   }
 
@@ -192,7 +192,7 @@ class LargeRevisionWatchTest {
     member.settle();
 
     assertThat(member.history.opened()).isZero();
-    assertThat(member.hub.counts().streams()).isZero();
+    assertThat(member.hub.stats().streams()).isZero();
   }
 
   @Test

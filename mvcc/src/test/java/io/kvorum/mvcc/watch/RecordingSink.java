@@ -18,7 +18,7 @@ final class RecordingSink implements WatchSink {
   private Runnable readyAgain = () -> {};
   private int room;
   private int largest;
-  private WatchMessage.@Nullable ManyEvents sending; // null when idle
+  private WatchMessage.@Nullable ChunkedEvents sending; // null when idle
   private List<WatchEvent> sent = new ArrayList<>();
 
   RecordingSink(int room) {
@@ -29,9 +29,9 @@ final class RecordingSink implements WatchSink {
     observer = next;
   }
 
-  /// Makes this sink call [WatchStream#ready()] after sending a large revision.
-  void tell(WatchStream stream) {
-    readyAgain = stream::ready;
+  /// Makes this sink call [WatchStream#onReady()] after sending a large revision.
+  void attach(WatchStream stream) {
+    readyAgain = stream::onReady;
   }
 
   @Override
@@ -48,7 +48,7 @@ final class RecordingSink implements WatchSink {
   public void send(WatchMessage message) {
     if (sending != null) {
       heldBack.add(message);
-    } else if (message instanceof WatchMessage.ManyEvents many) {
+    } else if (message instanceof WatchMessage.ChunkedEvents many) {
       sending = many;
       sent = new ArrayList<>();
       many.events().next(events -> read(many, events));
@@ -60,7 +60,7 @@ final class RecordingSink implements WatchSink {
     }
   }
 
-  private void read(WatchMessage.ManyEvents many, List<WatchEvent> events) {
+  private void read(WatchMessage.ChunkedEvents many, List<WatchEvent> events) {
     Assertions.assertThat(events).isNotEmpty();
     largest = Math.max(largest, events.size());
     sent.addAll(events);
@@ -70,7 +70,7 @@ final class RecordingSink implements WatchSink {
     }
     many.events().close();
     sending = null;
-    record(new WatchMessage.Events(many.to(), many.revision(), sent));
+    record(new WatchMessage.Events(many.recipient(), many.revision(), sent));
     while (sending == null && !heldBack.isEmpty()) {
       send(heldBack.remove());
     }
@@ -100,7 +100,7 @@ final class RecordingSink implements WatchSink {
   }
 
   /// Returns the size of the largest chunk of a large revision, in events.
-  int largestPiece() {
+  int largestChunk() {
     return largest;
   }
 

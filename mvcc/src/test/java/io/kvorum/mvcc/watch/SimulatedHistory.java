@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.RevisionCursor.Previous;
+import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// A reference history that keeps every revision in a list.
-final class SimulatedHistory implements History {
+final class SimulatedHistory implements HistorySource {
   private final List<ChangeSet> revisions = new ArrayList<>();
   private final Map<String, KeyValue> live = new TreeMap<>();
-  private final int mostChanges;
+  private final int maxChanges;
   private long compacted = -1;
   private int reads;
   private int opens;
@@ -26,9 +26,9 @@ final class SimulatedHistory implements History {
     this(Integer.MAX_VALUE);
   }
 
-  /// Creates a history that treats revisions with more than `mostChanges` changes as large.
-  SimulatedHistory(int mostChanges) {
-    this.mostChanges = mostChanges;
+  /// Creates a history that treats revisions with more than `maxChanges` changes as large.
+  SimulatedHistory(int maxChanges) {
+    this.maxChanges = maxChanges;
   }
 
   /// One operation of a revision.
@@ -46,7 +46,7 @@ final class SimulatedHistory implements History {
   Optional<ChangeSet> write(List<Op> ops) {
     Map<String, KeyValue> before = Map.copyOf(live);
     List<Change> changes = new ArrayList<>();
-    long revision = head() + 1;
+    long revision = currentRevision() + 1;
     for (Op op : ops) {
       Optional<KeyValue> previous = Optional.ofNullable(before.get(op.key()));
       ByteString key = ByteString.copyFromUtf8(op.key());
@@ -94,7 +94,7 @@ final class SimulatedHistory implements History {
   }
 
   @Override
-  public long head() {
+  public long currentRevision() {
     return revisions.size() + 1L;
   }
 
@@ -106,8 +106,8 @@ final class SimulatedHistory implements History {
     }
     List<ChangeSet> slice = new ArrayList<>();
     int events = 0;
-    for (long revision = from; revision <= head() && events < maxEvents; revision++) {
-      if (at(revision).changes().size() > mostChanges) {
+    for (long revision = from; revision <= currentRevision() && events < maxEvents; revision++) {
+      if (at(revision).changes().size() > maxChanges) {
         break;
       }
       slice.add(at(revision));
@@ -117,14 +117,14 @@ final class SimulatedHistory implements History {
   }
 
   @Override
-  public Opened open(long revision, Previous previous) {
+  public OpenResult open(long revision, PrevKvMode prevKvMode) {
     if (revision < compacted) {
-      return new Opened.Compacted(compacted);
+      return new OpenResult.Compacted(compacted);
     }
     opens++;
     opened++;
     Iterator<Change> changes = at(revision).changes().iterator();
-    return new Opened.Changes(
+    return new OpenResult.Changes(
         () -> changes.hasNext() ? Optional.of(changes.next()) : Optional.empty(), () -> opened--);
   }
 

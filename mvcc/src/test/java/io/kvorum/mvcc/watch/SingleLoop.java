@@ -18,20 +18,20 @@ final class SingleLoop {
     this(limits, Integer.MAX_VALUE);
   }
 
-  /// @param mostChanges the maximum number of changes in a revision that is read in one slice
-  SingleLoop(WatchLimits limits, int mostChanges) {
-    history = new SimulatedHistory(mostChanges);
+  /// @param maxChanges the maximum number of changes in a revision that is read in one slice
+  SingleLoop(WatchLimits limits, int maxChanges) {
+    history = new SimulatedHistory(maxChanges);
     hub = new WatchHub(history, -1, limits, workers, () -> 0);
   }
 
   static SingleLoop standard() {
-    return new SingleLoop(WatchLimits.STANDARD);
+    return new SingleLoop(WatchLimits.DEFAULT);
   }
 
   /// Writes and publishes one revision. The event loop sees it later.
   void publish(Op... ops) {
     List<ChangeSet> changes = history.write(List.of(ops)).stream().toList();
-    hub.publish(changes, history.head(), history.compactedRevision());
+    hub.publish(changes, history.currentRevision(), history.compactedRevision());
   }
 
   void put(String key) {
@@ -40,29 +40,36 @@ final class SingleLoop {
 
   void compact(long revision) {
     history.compact(revision);
-    hub.publish(List.of(), history.head(), revision);
+    hub.publish(List.of(), history.currentRevision(), revision);
   }
 
   void settle() {
     TaskQueue.runAll(loop, workers);
   }
 
-  static WatchCreate fromNow(String key, WatchCreate.Option... options) {
-    return watch(key, "", new WatchCreate.Start.Now(), options);
+  static CreateWatchRequest fromNow(String key, CreateWatchRequest.Option... options) {
+    return watch(key, "", new CreateWatchRequest.Start.Now(), options);
   }
 
-  static WatchCreate since(long revision, String key, WatchCreate.Option... options) {
-    return watch(key, "", new WatchCreate.Start.At(revision), options);
+  static CreateWatchRequest since(long revision, String key, CreateWatchRequest.Option... options) {
+    return watch(key, "", new CreateWatchRequest.Start.At(revision), options);
   }
 
-  static WatchCreate watch(
-      String key, String end, WatchCreate.Start start, WatchCreate.Option... options) {
+  static CreateWatchRequest watch(
+      String key,
+      String end,
+      CreateWatchRequest.Start start,
+      CreateWatchRequest.Option... options) {
     KeyRange range = KeyRange.of(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end));
-    return new WatchCreate(new WatchCreate.WatcherId.Next(), range, start, Set.of(options));
+    return new CreateWatchRequest(
+        new CreateWatchRequest.WatcherId.Auto(), range, start, Set.of(options));
   }
 
-  static WatchCreate withId(long id, WatchCreate create) {
-    return new WatchCreate(
-        new WatchCreate.WatcherId.Chosen(id), create.range(), create.start(), create.options());
+  static CreateWatchRequest withId(long id, CreateWatchRequest create) {
+    return new CreateWatchRequest(
+        new CreateWatchRequest.WatcherId.Explicit(id),
+        create.range(),
+        create.start(),
+        create.options());
   }
 }

@@ -20,9 +20,9 @@ class SlowStreamTest {
       new WatchLimits(
           new WatchLimits.Ring(4_000, 8, 4_000),
           new WatchLimits.Slice(10, 10_000),
-          new WatchLimits.Large(4_000, 1_000, 2),
+          new WatchLimits.LargeRevision(4_000, 1_000, 2),
           2_000,
-          new WatchLimits.Turn(4, 4));
+          new WatchLimits.RunBudget(4, 4));
 
   private static List<Events> events(RecordingSink sink) {
     return sink.take().stream().filter(Events.class::isInstance).map(Events.class::cast).toList();
@@ -33,7 +33,7 @@ class SlowStreamTest {
   }
 
   @Test
-  void streamNotReady_writesGoOn_holdsItsPositionAndResumesFromTheRing() {
+  void streamNotReady_writesContinue_holdsItsPositionAndResumesFromTheRing() {
     SingleLoop member = SingleLoop.standard();
     RecordingSink sink = new RecordingSink(2);
     WatchStream stream = member.hub.open(sink, member.loop);
@@ -43,18 +43,18 @@ class SlowStreamTest {
     }
     member.settle();
     assertThat(count(events(sink))).isEqualTo(1);
-    assertThat(member.hub.counts().slowWatchers()).isEqualTo(1);
-    assertThat(member.hub.counts().pendingEvents()).isEqualTo(1);
+    assertThat(member.hub.stats().slowWatchers()).isEqualTo(1);
+    assertThat(member.hub.stats().pendingEvents()).isEqualTo(1);
 
     sink.room(RecordingSink.UNBOUNDED);
-    stream.ready();
+    stream.onReady();
     member.settle();
 
     List<Events> rest = events(sink);
     assertThat(count(rest)).isEqualTo(99);
     assertThat(rest.getLast().revision()).isEqualTo(101);
     assertThat(member.history.reads()).isZero();
-    assertThat(member.hub.counts().slowWatchers()).isZero();
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
   @Test
@@ -70,7 +70,7 @@ class SlowStreamTest {
     assertThat(count(events(sink))).isEqualTo(1);
 
     sink.room(RecordingSink.UNBOUNDED);
-    stream.ready();
+    stream.onReady();
     member.settle();
 
     assertThat(count(events(sink))).isEqualTo(99);
@@ -79,7 +79,7 @@ class SlowStreamTest {
 
   // Case 33.
   @Test
-  void slowStream_itsPositionIsCompacted_getsMatchedEventsAndIsThenCancelled() {
+  void slowStream_itsPositionIsCompacted_getsMatchedEventsAndIsThenCanceled() {
     SingleLoop member = new SingleLoop(SMALL_RING);
     RecordingSink sink = new RecordingSink(2);
     WatchStream stream = member.hub.open(sink, member.loop);
@@ -94,15 +94,15 @@ class SlowStreamTest {
     assertThat(sink.take()).hasSize(3);
 
     sink.room(RecordingSink.UNBOUNDED);
-    stream.ready();
+    stream.onReady();
     member.settle();
 
     List<WatchMessage> messages = sink.take();
     assertThat(messages).hasSize(2);
     assertThat(((Events) messages.get(0)).revision()).isEqualTo(3);
     assertThat(messages.get(1)).isEqualTo(new Compacted(0, 45));
-    assertThat(member.hub.counts().watchers()).isEqualTo(2);
-    assertThat(member.hub.counts().slowWatchers()).isZero();
+    assertThat(member.hub.stats().watchers()).isEqualTo(2);
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
   @Test
@@ -178,13 +178,14 @@ class SlowStreamTest {
 
     List<Events> messages = events(sink);
 
-    long before = messages.stream().takeWhile(message -> message.to().watchId() == 0).count();
+    long before =
+        messages.stream().takeWhile(message -> message.recipient().watchId() == 0).count();
     assertThat(before).isLessThanOrEqualTo(2);
     assertThat(count(messages)).isEqualTo(20_002);
   }
 
   @Test
-  void watchersOfOneCohort_someCompacted_onlyThoseAreCancelled() {
+  void watchersOfOneWatcherGroup_someCompacted_onlyThoseAreCanceled() {
     SingleLoop member = new SingleLoop(SMALL_RING);
     for (int i = 0; i < 200; i++) {
       member.put(i < 100 ? "a" : "b");
@@ -198,11 +199,11 @@ class SlowStreamTest {
 
     member.compact(110);
     sink.room(RecordingSink.UNBOUNDED);
-    stream.ready();
+    stream.onReady();
     member.settle();
 
     assertThat(sink.take()).containsExactly(new Compacted(5, 110), new Compacted(6, 110));
-    assertThat(member.hub.counts().slowWatchers()).isZero();
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
   @Test
@@ -215,7 +216,7 @@ class SlowStreamTest {
     for (int i = 0; i < 10_000; i++) {
       String key = "k" + i % 100;
       readingStream.create(
-          i % 2 == 0 ? fromNow(key) : watch(key, key + "\1", new WatchCreate.Start.Now()));
+          i % 2 == 0 ? fromNow(key) : watch(key, key + "\1", new CreateWatchRequest.Start.Now()));
       stuckStream.create(fromNow(key));
     }
     assertThat(reading.take()).hasSize(10_000).allMatch(Created.class::isInstance);
@@ -225,20 +226,21 @@ class SlowStreamTest {
     for (int i = 0; i < 3_000; i++) {
       member.publish(Op.put("k" + i % 100, value));
       member.settle();
-      assertThat(member.hub.ringBytes()).isLessThanOrEqualTo(WatchLimits.STANDARD.ring().bytes());
-      assertThat(member.hub.heldBytes()).isLessThanOrEqualTo(WatchLimits.STANDARD.heldBytes());
+      assertThat(member.hub.ringBytes()).isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().bytes());
+      assertThat(member.hub.pendingBytes())
+          .isLessThanOrEqualTo(WatchLimits.DEFAULT.maxPendingBytes());
     }
 
     assertThat(count(events(reading))).isEqualTo(3_000 * 100);
     assertThat(stuck.take()).isEmpty();
-    assertThat(member.hub.counts().slowWatchers()).isEqualTo(10_000);
-    assertThat(member.hub.counts().pendingEvents()).isEqualTo(100);
+    assertThat(member.hub.stats().slowWatchers()).isEqualTo(10_000);
+    assertThat(member.hub.stats().pendingEvents()).isEqualTo(100);
 
     stuck.room(RecordingSink.UNBOUNDED);
-    stuckStream.ready();
+    stuckStream.onReady();
     member.settle();
     assertThat(count(events(stuck))).isEqualTo(3_000 * 100);
-    assertThat(member.hub.counts().slowWatchers()).isZero();
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
   @Test
@@ -256,11 +258,11 @@ class SlowStreamTest {
     member.put("a");
     member.settle();
 
-    assertThat(member.hub.heldBytes()).isLessThanOrEqualTo(SMALL_RING.heldBytes());
-    assertThat(member.hub.counts().pendingEvents()).isLessThan(50);
+    assertThat(member.hub.pendingBytes()).isLessThanOrEqualTo(SMALL_RING.maxPendingBytes());
+    assertThat(member.hub.stats().pendingEvents()).isLessThan(50);
     for (int i = 0; i < 50; i++) {
       sinks.get(i).room(RecordingSink.UNBOUNDED);
-      streams.get(i).ready();
+      streams.get(i).onReady();
     }
     member.settle();
     assertThat(sinks).allSatisfy(sink -> assertThat(count(events(sink))).isEqualTo(1));

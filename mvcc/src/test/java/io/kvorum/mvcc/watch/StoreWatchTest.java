@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.ChangeSet;
-import io.kvorum.mvcc.CompactOutcome;
+import io.kvorum.mvcc.CompactResult;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the hub against the real store. Unsynced watchers must get the same events as synced ones.
 class StoreWatchTest {
-  private static final WatchCreate.Option PREVIOUS = WatchCreate.Option.PREVIOUS_PAIR;
+  private static final CreateWatchRequest.Option PREVIOUS = CreateWatchRequest.Option.PREV_KV;
 
   @TempDir private Path directory;
   private final TaskQueue loop = new TaskQueue();
@@ -37,7 +37,7 @@ class StoreWatchTest {
   @BeforeEach
   void open() {
     store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
-    hub = new WatchHub(store, WatchLimits.STANDARD, workers, System::nanoTime);
+    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
   }
 
@@ -57,12 +57,12 @@ class StoreWatchTest {
 
   private void publish(ApplyBatch batch) {
     List<ChangeSet> changes = batch.commit(store.appliedIndex() + 1, 3);
-    hub.publish(changes, store.head(), store.compactedRevision());
+    hub.publish(changes, store.currentRevision(), store.compactedRevision());
   }
 
   private void compact(long revision) {
     ApplyBatch batch = store.newBatch();
-    assertThat(batch.compact(revision)).isInstanceOf(CompactOutcome.Done.class);
+    assertThat(batch.compact(revision)).isInstanceOf(CompactResult.Success.class);
     publish(batch);
     store.compactPhysically(revision).join();
   }
@@ -82,7 +82,7 @@ class StoreWatchTest {
   @Test
   void randomTransactions_watchedLiveAndFromHistory_giveTheSameEvents() {
     SplittableRandom random = new SplittableRandom(5);
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.Now(), PREVIOUS));
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.Now(), PREVIOUS));
     for (int i = 0; i < 500; i++) {
       write(
           txn -> {
@@ -99,23 +99,23 @@ class StoreWatchTest {
     List<WatchEvent> live = settledEvents();
 
     // The second hub has an empty ring, so its watcher reads the store.
-    hub = new WatchHub(store, WatchLimits.STANDARD, workers, System::nanoTime);
+    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
-    stream.create(SingleLoop.watch("k", "l", new WatchCreate.Start.At(1), PREVIOUS));
-    List<WatchEvent> late = settledEvents();
+    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.At(1), PREVIOUS));
+    List<WatchEvent> unsynced = settledEvents();
 
     assertThat(live).hasSizeGreaterThan(500);
-    assertThat(late).isEqualTo(live);
+    assertThat(unsynced).isEqualTo(live);
   }
 
   // spec/mvcc.md §12 cases 2, 3, 21.
   @Test
-  void historyCompactedAndDropped_lateWatchers_seeTheRestOrAreCancelled() {
+  void historyCompactedAndDropped_unsyncedWatchers_seeTheRestOrAreCanceled() {
     write(txn -> txn.put(bytes("k"), bytes("1"), 0));
     write(txn -> txn.put(bytes("k"), bytes("2"), 0));
     write(txn -> txn.deleteRange(KeyRange.single(bytes("k")), false));
     write(txn -> txn.put(bytes("k"), bytes("3"), 0));
-    hub = new WatchHub(store, WatchLimits.STANDARD, workers, System::nanoTime);
+    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
     stream.create(SingleLoop.since(2, "k"));
     compact(4);

@@ -18,11 +18,11 @@ class WatchEventTest {
   }
 
   @Test
-  void put_encoded_hasAllFieldsOfThePair() {
-    KeyValue pair = new KeyValue(KEY, ByteString.copyFromUtf8("vv"), 3, 300, 2, 7);
+  void put_encoded_hasAllFieldsOfTheKeyValue() {
+    KeyValue keyValue = new KeyValue(KEY, ByteString.copyFromUtf8("vv"), 3, 300, 2, 7);
     KeyValue before = new KeyValue(KEY, ByteString.EMPTY, 3, 3, 1, -1);
 
-    WatchEvent event = WatchEvent.of(new Change(Change.Kind.PUT, pair, Optional.of(before)));
+    WatchEvent event = WatchEvent.of(new Change(Change.Kind.PUT, keyValue, Optional.of(before)));
 
     assertThat(hex(event.body()))
         .isEqualTo("1210" + "0a016b" + "1003" + "18ac02" + "2002" + "2a027676" + "3007");

@@ -25,7 +25,7 @@ class WatchHubPropertyTest {
       }
       events += simulation.events();
       compacted += simulation.compactedCancels();
-      progress += simulation.progressNotices();
+      progress += simulation.progressNotifications();
       reads += simulation.historyReads();
     }
 

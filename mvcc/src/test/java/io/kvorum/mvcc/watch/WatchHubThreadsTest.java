@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.RevisionCursor.Previous;
+import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,49 +27,50 @@ class WatchHubThreadsTest {
       new WatchLimits(
           new WatchLimits.Ring(1 << 20, 64, 1 << 20),
           new WatchLimits.Slice(100, 1 << 20),
-          new WatchLimits.Large(1 << 20, 1 << 20, 2),
+          new WatchLimits.LargeRevision(1 << 20, 1 << 20, 2),
           1 << 20,
-          new WatchLimits.Turn(16, 4));
+          new WatchLimits.RunBudget(16, 4));
 
   /// A precomputed history in which only the current revision advances.
-  private record Recorded(List<ChangeSet> revisions, AtomicLong newest) implements History {
-    static Recorded of(int count) {
+  private record PrecomputedHistory(List<ChangeSet> revisions, AtomicLong newest)
+      implements HistorySource {
+    static PrecomputedHistory of(int count) {
       List<ChangeSet> revisions = new ArrayList<>();
       for (int i = 0; i < count; i++) {
         ByteString key = ByteString.copyFromUtf8("k" + i % KEYS);
-        KeyValue pair = new KeyValue(key, key, 2, i + 2, 1, 0);
+        KeyValue keyValue = new KeyValue(key, key, 2, i + 2, 1, 0);
         revisions.add(
-            new ChangeSet(i + 2, List.of(new Change(Change.Kind.PUT, pair, Optional.empty()))));
+            new ChangeSet(i + 2, List.of(new Change(Change.Kind.PUT, keyValue, Optional.empty()))));
       }
-      return new Recorded(revisions, new AtomicLong(1));
+      return new PrecomputedHistory(revisions, new AtomicLong(1));
     }
 
     @Override
-    public long head() {
+    public long currentRevision() {
       return newest.get();
     }
 
     @Override
     public Slice read(long from, int maxEvents, long maxBytes) {
-      long to = Math.min(head() + 1, from + maxEvents);
+      long to = Math.min(currentRevision() + 1, from + maxEvents);
       return new Slice.Read(revisions.subList((int) from - 2, (int) to - 2));
     }
 
     @Override
-    public Opened open(long revision, Previous previous) {
+    public OpenResult open(long revision, PrevKvMode prevKvMode) {
       throw new UnsupportedOperationException("no revision is large");
     }
   }
 
   /// A sink that fills up after a few messages and drains in a later event loop task.
   private static final class SlowSink implements WatchSink {
-    private static final int ROOM = 7;
+    private static final int CAPACITY = 7;
 
     private final ExecutorService loop;
     private final CountDownLatch complete;
     private final List<WatchEvent> events = new ArrayList<>();
     private Optional<WatchStream> stream = Optional.empty();
-    private int room = ROOM;
+    private int remaining = CAPACITY;
 
     SlowSink(ExecutorService loop, CountDownLatch complete) {
       this.loop = loop;
@@ -78,7 +79,7 @@ class WatchHubThreadsTest {
 
     @Override
     public boolean isReady() {
-      return room > 0;
+      return remaining > 0;
     }
 
     @Override
@@ -89,11 +90,11 @@ class WatchHubThreadsTest {
           complete.countDown();
         }
       }
-      if (--room == 0) {
+      if (--remaining == 0) {
         loop.execute(
             () -> {
-              room = ROOM;
-              stream.ifPresent(WatchStream::ready);
+              remaining = CAPACITY;
+              stream.ifPresent(WatchStream::onReady);
             });
       }
     }
@@ -101,7 +102,7 @@ class WatchHubThreadsTest {
 
   @Test
   void fastApplier_slowStreams_getEveryEventOnceInOrder() throws InterruptedException {
-    Recorded history = Recorded.of(REVISIONS);
+    PrecomputedHistory history = PrecomputedHistory.of(REVISIONS);
     List<ExecutorService> loops =
         List.of(Executors.newSingleThreadExecutor(), Executors.newSingleThreadExecutor());
     ExecutorService workers = Executors.newFixedThreadPool(2);
@@ -112,7 +113,7 @@ class WatchHubThreadsTest {
         ExecutorService loop = loops.get(i % 2);
         SlowSink sink = new SlowSink(loop, complete);
         sinks.add(sink);
-        WatchCreate create = SingleLoop.since(1, "k" + i % KEYS);
+        CreateWatchRequest create = SingleLoop.since(1, "k" + i % KEYS);
         loop.execute(
             () -> {
               WatchStream stream = hub.open(sink, loop);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.mvcc.Change;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -87,6 +87,7 @@ class WatchRingTest {
   void revisionLeftOut_appended_violatesAnInvariant() {
     WatchRing ring = new WatchRing(new WatchLimits.Ring(100, 4, 100), 7);
 
-    assertThatThrownBy(() -> ring.append(block(8, 1))).isInstanceOf(InvariantViolation.class);
+    assertThatThrownBy(() -> ring.append(block(8, 1)))
+        .isInstanceOf(InvariantViolationException.class);
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.watch.CreateWatchRequest.Option;
 import io.kvorum.mvcc.watch.SimulatedHistory.Op;
-import io.kvorum.mvcc.watch.WatchCreate.Option;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -28,9 +28,9 @@ final class WatchSimulation {
       new WatchLimits(
           new WatchLimits.Ring(3_000, 16, 500),
           new WatchLimits.Slice(5, 2_000),
-          new WatchLimits.Large(900, 500, 2),
+          new WatchLimits.LargeRevision(900, 500, 2),
           2_000,
-          new WatchLimits.Turn(4, 3));
+          new WatchLimits.RunBudget(4, 3));
 
   private final SplittableRandom random;
   private final SimulatedHistory history = new SimulatedHistory(2);
@@ -40,7 +40,7 @@ final class WatchSimulation {
   private final List<Client> clients = new ArrayList<>();
   private final List<ChangeSet> unpublished = new ArrayList<>();
   private int compactedCancels;
-  private int progressNotices;
+  private int progressNotifications;
   private int events;
 
   WatchSimulation(long seed) {
@@ -51,8 +51,8 @@ final class WatchSimulation {
     return compactedCancels;
   }
 
-  int progressNotices() {
-    return progressNotices;
+  int progressNotifications() {
+    return progressNotifications;
   }
 
   int events() {
@@ -67,7 +67,7 @@ final class WatchSimulation {
     for (int step = 0; step < steps; step++) {
       step();
       assertThat(hub.ringBytes()).isLessThanOrEqualTo(SMALL.ring().bytes());
-      assertThat(hub.heldBytes()).isLessThanOrEqualTo(LOOPS * SMALL.heldBytes());
+      assertThat(hub.pendingBytes()).isLessThanOrEqualTo(LOOPS * SMALL.maxPendingBytes());
     }
     settle();
   }
@@ -105,16 +105,16 @@ final class WatchSimulation {
 
   private void publish() {
     // Sometimes publish only the new revision, as after a snapshot install.
-    List<ChangeSet> handedOver = random.nextInt(20) == 0 ? List.of() : unpublished;
-    hub.publish(handedOver, history.head(), history.compactedRevision());
+    List<ChangeSet> published = random.nextInt(20) == 0 ? List.of() : unpublished;
+    hub.publish(published, history.currentRevision(), history.compactedRevision());
     unpublished.clear();
   }
 
   private void compactOrRest() {
     if (random.nextInt(4) == 0) {
-      long low = Math.max(history.compactedRevision() + 1, history.head() - 30);
-      if (low <= history.head()) {
-        history.compact(random.nextLong(low, history.head() + 1));
+      long low = Math.max(history.compactedRevision() + 1, history.currentRevision() - 30);
+      if (low <= history.currentRevision()) {
+        history.compact(random.nextLong(low, history.currentRevision() + 1));
         publish();
       }
     }
@@ -143,23 +143,23 @@ final class WatchSimulation {
     publish();
     for (Client client : clients) {
       client.sink.room(RecordingSink.UNBOUNDED);
-      client.stream.ready();
+      client.stream.onReady();
     }
     TaskQueue.runAll(loops.get(0), loops.get(1), workers);
     for (Client client : clients) {
       client.assertComplete();
       client.assertStreamProgress();
     }
-    assertThat(hub.counts().slowWatchers()).isZero();
-    assertThat(hub.counts().pendingEvents()).isZero();
-    assertThat(hub.counts().streams()).isEqualTo(clients.size());
-    assertThat(hub.counts().watchers())
+    assertThat(hub.stats().slowWatchers()).isZero();
+    assertThat(hub.stats().pendingEvents()).isZero();
+    assertThat(hub.stats().streams()).isEqualTo(clients.size());
+    assertThat(hub.stats().watchers())
         .isEqualTo(clients.stream().mapToLong(c -> c.watchers.size() + c.ended.size()).sum());
-    assertThat(hub.heldBytes()).isZero();
+    assertThat(hub.pendingBytes()).isZero();
     assertThat(history.opened()).isZero();
     clients.forEach(Client::close);
-    assertThat(hub.counts().streams()).isZero();
-    assertThat(hub.counts().watchers()).isZero();
+    assertThat(hub.stats().streams()).isZero();
+    assertThat(hub.stats().watchers()).isZero();
   }
 
   /// One client stream, with a model of each of its watchers.
@@ -168,17 +168,17 @@ final class WatchSimulation {
     private final WatchStream stream;
     private final Map<Long, WatcherModel> watchers = new LinkedHashMap<>();
     private final Map<Long, WatcherModel> ended = new LinkedHashMap<>();
-    private final ArrayDeque<WatchCreate> asked = new ArrayDeque<>();
+    private final ArrayDeque<CreateWatchRequest> pendingCreates = new ArrayDeque<>();
     private boolean progressed;
     private boolean closed;
 
     Client(TaskQueue loop) {
       sink.observe(this::receive);
       stream = hub.open(sink, loop);
-      sink.tell(stream);
+      sink.attach(stream);
     }
 
-    private WatchCreate anything() {
+    private CreateWatchRequest randomCreate() {
       ByteString from = ByteString.copyFromUtf8(key());
       ByteString to =
           switch (random.nextInt(4)) {
@@ -186,26 +186,26 @@ final class WatchSimulation {
             case 1 -> ByteString.copyFromUtf8(key() + "~");
             default -> ByteString.EMPTY;
           };
-      WatchCreate.WatcherId id =
+      CreateWatchRequest.WatcherId id =
           random.nextInt(4) == 0
-              ? new WatchCreate.WatcherId.Chosen(random.nextInt(-2, 12))
-              : new WatchCreate.WatcherId.Next();
-      WatchCreate.Start start =
+              ? new CreateWatchRequest.WatcherId.Explicit(random.nextInt(-2, 12))
+              : new CreateWatchRequest.WatcherId.Auto();
+      CreateWatchRequest.Start start =
           random.nextInt(3) == 0
-              ? new WatchCreate.Start.Now()
-              : new WatchCreate.Start.At(random.nextLong(history.head() + 6));
+              ? new CreateWatchRequest.Start.Now()
+              : new CreateWatchRequest.Start.At(random.nextLong(history.currentRevision() + 6));
       Set<Option> options = EnumSet.noneOf(Option.class);
       for (Option option : Option.values()) {
         if (random.nextInt(4) == 0) {
           options.add(option);
         }
       }
-      return new WatchCreate(id, KeyRange.of(from, to), start, options);
+      return new CreateWatchRequest(id, KeyRange.of(from, to), start, options);
     }
 
     private void create() {
-      asked.add(anything());
-      stream.create(asked.getLast());
+      pendingCreates.add(randomCreate());
+      stream.create(pendingCreates.getLast());
     }
 
     private void cancelOne() {
@@ -216,7 +216,7 @@ final class WatchSimulation {
       boolean wasReady = sink.isReady();
       sink.room(random.nextInt(1, 8));
       if (!wasReady) {
-        stream.ready();
+        stream.onReady();
       }
     }
 
@@ -232,33 +232,33 @@ final class WatchSimulation {
         case WatchMessage.Created(long id, long revision) -> {
           assertThat(watchers).doesNotContainKey(id);
           assertThat(ended).doesNotContainKey(id);
-          watchers.put(id, new WatcherModel(history, asked.remove(), revision));
+          watchers.put(id, new WatcherModel(history, pendingCreates.remove(), revision));
         }
-        case WatchMessage.Refused _ -> asked.remove();
+        case WatchMessage.Rejected _ -> pendingCreates.remove();
         case WatchMessage.Denied _ -> throw new AssertionError("nobody denies anything here");
         case WatchMessage.Events told -> {
-          known(watchers.get(told.to().watchId())).told(told);
+          known(watchers.get(told.recipient().watchId())).onEvents(told);
           events += told.events().size();
         }
-        case WatchMessage.ManyEvents _ -> throw new AssertionError("recorded as Events");
+        case WatchMessage.ChunkedEvents _ -> throw new AssertionError("recorded as Events");
         case WatchMessage.Progress(long id, long revision) -> {
-          known(watchers.get(id)).progressed(revision);
-          progressNotices++;
+          known(watchers.get(id)).onProgress(revision);
+          progressNotifications++;
         }
         case WatchMessage.StreamProgress(long revision) -> {
           assertThat(ended).isEmpty();
           assertThat(watchers).isNotEmpty();
-          watchers.values().forEach(watcher -> watcher.progressed(revision));
+          watchers.values().forEach(watcher -> watcher.onProgress(revision));
           progressed = true;
-          progressNotices++;
+          progressNotifications++;
         }
         case WatchMessage.Compacted(long id, long revision) -> {
           WatcherModel watcher = known(watchers.remove(id));
-          watcher.compacted(revision);
+          watcher.onCompacted(revision);
           ended.put(id, watcher);
           compactedCancels++;
         }
-        case WatchMessage.Cancelled(long id, long _) ->
+        case WatchMessage.Canceled(long id, long _) ->
             assertThat(watchers.remove(id) != null || ended.remove(id) != null).isTrue();
       }
     }
@@ -281,7 +281,8 @@ final class WatchSimulation {
       boolean due =
           ended.isEmpty()
               && !watchers.isEmpty()
-              && watchers.values().stream().allMatch(w -> w.allowsProgressAt(history.head()));
+              && watchers.values().stream()
+                  .allMatch(w -> w.allowsProgressAt(history.currentRevision()));
       assertThat(progressed).isEqualTo(due);
     }
   }

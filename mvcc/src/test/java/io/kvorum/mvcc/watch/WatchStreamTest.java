@@ -9,17 +9,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.watch.CreateWatchRequest.Option;
+import io.kvorum.mvcc.watch.CreateWatchRequest.Start;
 import io.kvorum.mvcc.watch.SimulatedHistory.Op;
-import io.kvorum.mvcc.watch.WatchCreate.Option;
-import io.kvorum.mvcc.watch.WatchCreate.Start;
-import io.kvorum.mvcc.watch.WatchMessage.Cancelled;
+import io.kvorum.mvcc.watch.WatchMessage.Canceled;
 import io.kvorum.mvcc.watch.WatchMessage.Compacted;
 import io.kvorum.mvcc.watch.WatchMessage.Created;
 import io.kvorum.mvcc.watch.WatchMessage.Denied;
 import io.kvorum.mvcc.watch.WatchMessage.Events;
 import io.kvorum.mvcc.watch.WatchMessage.Progress;
-import io.kvorum.mvcc.watch.WatchMessage.Refused;
-import io.kvorum.mvcc.watch.WatchMessage.Refused.Reason;
+import io.kvorum.mvcc.watch.WatchMessage.Rejected;
+import io.kvorum.mvcc.watch.WatchMessage.Rejected.Reason;
 import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +72,7 @@ class WatchStreamTest {
   }
 
   @Test
-  void serverChosenIds_watcherCancelled_areNeverUsedAgain() {
+  void serverChosenIds_watcherCanceled_areNeverUsedAgain() {
     stream.create(fromNow("a"));
     stream.create(fromNow("a"));
     stream.cancel(1);
@@ -80,11 +80,11 @@ class WatchStreamTest {
 
     assertThat(sink.take())
         .containsExactly(
-            new Created(0, 1), new Created(1, 1), new Cancelled(1, 1), new Created(2, 1));
+            new Created(0, 1), new Created(1, 1), new Canceled(1, 1), new Created(2, 1));
   }
 
   @Test
-  void clientChosenIds_inUse_areRefusedAndSkipped() {
+  void clientChosenIds_inUse_areRejectedAndSkipped() {
     stream.create(withId(1, fromNow("a")));
     stream.create(withId(-7, fromNow("a")));
     stream.create(withId(1, fromNow("b")));
@@ -95,14 +95,14 @@ class WatchStreamTest {
         .containsExactly(
             new Created(1, 1),
             new Created(-7, 1),
-            new Refused(Reason.DUPLICATE_ID, 1),
+            new Rejected(Reason.DUPLICATE_ID, 1),
             new Created(0, 1),
             new Created(2, 1));
   }
 
   // Cases 19, 31.
   @Test
-  void refusedCreates_reasonsInOrder_leaveNoTrace() {
+  void rejectedCreates_reasonsInOrder_leaveNoTrace() {
     stream.create(withId(3, fromNow("a")));
     stream.create(withId(3, watch("b", "b", new Start.At(-1))));
     stream.create(withId(3, watch("b", "b", new Start.At(5))));
@@ -112,11 +112,11 @@ class WatchStreamTest {
     assertThat(sink.take())
         .containsExactly(
             new Created(3, 1),
-            new Refused(Reason.NEGATIVE_START, 1),
-            new Refused(Reason.EMPTY_RANGE, 1),
-            new Refused(Reason.DUPLICATE_ID, 1),
-            new Refused(Reason.EMPTY_RANGE, 1));
-    assertThat(member.hub.counts().watchers()).isEqualTo(1);
+            new Rejected(Reason.NEGATIVE_START, 1),
+            new Rejected(Reason.EMPTY_RANGE, 1),
+            new Rejected(Reason.DUPLICATE_ID, 1),
+            new Rejected(Reason.EMPTY_RANGE, 1));
+    assertThat(member.hub.stats().watchers()).isEqualTo(1);
   }
 
   @Test
@@ -124,7 +124,7 @@ class WatchStreamTest {
     stream.deny("no");
 
     assertThat(sink.take()).containsExactly(new Denied(OptionalLong.empty(), "no", 1));
-    assertThat(member.hub.counts().watchers()).isZero();
+    assertThat(member.hub.stats().watchers()).isZero();
   }
 
   @Test
@@ -134,7 +134,7 @@ class WatchStreamTest {
     member.put("a");
     assertThat(settled()).hasSize(3);
 
-    stream.end(
+    stream.terminate(
         range ->
             range.contains(ByteString.copyFromUtf8("a"))
                 ? Optional.of("no more")
@@ -155,8 +155,8 @@ class WatchStreamTest {
     stream.create(fromNow("a"));
     assertThat(settled()).hasSize(2);
 
-    stream.end(1, "no more");
-    stream.end(1, "again");
+    stream.terminate(1, "no more");
+    stream.terminate(1, "again");
     member.put("a");
 
     List<WatchMessage> messages = settled();
@@ -184,7 +184,7 @@ class WatchStreamTest {
   }
 
   @Test
-  void compactedWatcher_cancelledByClient_isAnsweredOnceMoreAndItsIdIsFree() {
+  void compactedWatcher_canceledByClient_getsCancelResponseAndFreesId() {
     member.put("a");
     member.put("a");
     member.compact(3);
@@ -198,25 +198,25 @@ class WatchStreamTest {
         .containsExactly(
             new Created(5, 3),
             new Compacted(5, 3),
-            new Refused(Reason.DUPLICATE_ID, 3),
-            new Cancelled(5, 3),
+            new Rejected(Reason.DUPLICATE_ID, 3),
+            new Canceled(5, 3),
             new Created(5, 3));
   }
 
   @Test
-  void cancel_unknownId_isNotAnswered() {
+  void cancel_unknownId_getsNoResponse() {
     stream.cancel(0);
 
     assertThat(sink.take()).isEmpty();
   }
 
   @Test
-  void cancelledWatcher_eventsPublished_seesNone() {
+  void canceledWatcher_eventsPublished_seesNone() {
     stream.create(fromNow("a"));
     member.put("a");
     stream.cancel(0);
 
-    assertThat(settled()).containsExactly(new Created(0, 1), new Cancelled(0, 2));
+    assertThat(settled()).containsExactly(new Created(0, 1), new Canceled(0, 2));
   }
 
   // Case 35: the watcher gets everything after the revision that was readable at its creation.
@@ -246,9 +246,9 @@ class WatchStreamTest {
     List<WatchMessage> messages = settled();
 
     assertThat(messages).hasSize(3);
-    assertThat(((Events) messages.get(2)).to().watchId()).isEqualTo(1);
-    assertThat(member.hub.counts().slowWatchers()).isZero();
-    assertThat(member.hub.counts().watchers()).isEqualTo(2);
+    assertThat(((Events) messages.get(2)).recipient().watchId()).isEqualTo(1);
+    assertThat(member.hub.stats().slowWatchers()).isZero();
+    assertThat(member.hub.stats().watchers()).isEqualTo(2);
   }
 
   // Case 24: a watcher gets all events of a transaction in one response, live or from history.
@@ -269,22 +269,22 @@ class WatchStreamTest {
   // Case 23.
   @Test
   void overlappingWatchers_oneEvent_eachGetsItWithItsOwnOptions() {
-    stream.create(fromNow("a", Option.PREVIOUS_PAIR, Option.FRAGMENTS));
+    stream.create(fromNow("a", Option.PREV_KV, Option.FRAGMENT));
     stream.create(watch("", "\0", new Start.Now()));
-    stream.create(watch("a", "c", new Start.Now(), Option.NO_PUTS));
+    stream.create(watch("a", "c", new Start.Now(), Option.NO_PUT));
     member.put("a");
 
-    assertThat(settled().subList(3, 5).stream().map(message -> ((Events) message).to()))
+    assertThat(settled().subList(3, 5).stream().map(message -> ((Events) message).recipient()))
         .containsExactly(
-            new WatchMessage.Delivered(0, true, true), new WatchMessage.Delivered(1, false, false));
+            new WatchMessage.Recipient(0, true, true), new WatchMessage.Recipient(1, false, false));
   }
 
   // Case 26.
   @Test
   void filters_everyEventDropped_noEmptyResponseAndProgressStillWorks() {
-    stream.create(fromNow("a", Option.NO_PUTS));
-    stream.create(fromNow("a", Option.NO_DELETES));
-    stream.create(fromNow("a", Option.NO_PUTS, Option.NO_DELETES));
+    stream.create(fromNow("a", Option.NO_PUT));
+    stream.create(fromNow("a", Option.NO_DELETE));
+    stream.create(fromNow("a", Option.NO_PUT, Option.NO_DELETE));
     member.put("a");
     member.publish(Op.delete("a"));
     member.settle();
@@ -293,14 +293,14 @@ class WatchStreamTest {
     List<WatchMessage> messages = sink.take();
 
     assertThat(texts(messages.get(3))).containsExactly("PUT a");
-    assertThat(((Events) messages.get(3)).to().watchId()).isEqualTo(1);
+    assertThat(((Events) messages.get(3)).recipient().watchId()).isEqualTo(1);
     assertThat(texts(messages.get(4))).containsExactly("DELETE a");
     assertThat(messages.subList(5, messages.size())).containsExactly(new StreamProgress(3));
   }
 
   // Case 28.
   @Test
-  void noWatchers_progressRequested_isNotAnswered() {
+  void noWatchers_progressRequested_getsNoResponse() {
     stream.requestProgress();
 
     assertThat(settled()).isEmpty();
@@ -308,7 +308,7 @@ class WatchStreamTest {
 
   // Case 27.
   @Test
-  void watcherInThePast_progressRequestedAtOnce_isWithheldUntilItsEventsAreSent() {
+  void unsyncedWatcher_progressRequestedImmediately_isWithheldUntilItsEventsAreSent() {
     member.put("a");
     member.put("b");
     member.settle();
@@ -336,7 +336,7 @@ class WatchStreamTest {
   }
 
   @Test
-  void compactedWatcher_notCancelledYet_blocksProgress() {
+  void compactedWatcher_notCanceledYet_blocksProgress() {
     member.put("a");
     member.put("a");
     member.compact(3);
@@ -349,7 +349,7 @@ class WatchStreamTest {
     stream.cancel(1);
     stream.requestProgress();
 
-    assertThat(sink.take()).containsExactly(new Cancelled(1, 3), new StreamProgress(3));
+    assertThat(sink.take()).containsExactly(new Canceled(1, 3), new StreamProgress(3));
   }
 
   // Published events are sent before the progress notification that covers them.
@@ -367,9 +367,9 @@ class WatchStreamTest {
 
   // Case 29.
   @Test
-  void progressTimer_fires_notifiesOnlyIdleWatchersThatAsked() {
-    stream.create(fromNow("a", Option.PROGRESS_NOTICES));
-    stream.create(fromNow("b", Option.PROGRESS_NOTICES));
+  void progressTimer_fires_notifiesOnlyIdleWatchersThatOptedIn() {
+    stream.create(fromNow("a", Option.PROGRESS_NOTIFY));
+    stream.create(fromNow("b", Option.PROGRESS_NOTIFY));
     stream.create(fromNow("c"));
     member.put("a");
     member.put("z");
@@ -383,14 +383,14 @@ class WatchStreamTest {
   }
 
   @Test
-  void progressTimer_watcherLateFutureOrCompacted_sendsNothing() {
+  void progressTimer_watcherUnsyncedFutureOrCompacted_sendsNothing() {
     member.put("a");
     member.put("a");
     member.compact(3);
     member.settle();
-    stream.create(since(3, "a", Option.PROGRESS_NOTICES));
-    stream.create(since(9, "a", Option.PROGRESS_NOTICES));
-    stream.create(since(2, "a", Option.PROGRESS_NOTICES));
+    stream.create(since(3, "a", Option.PROGRESS_NOTIFY));
+    stream.create(since(9, "a", Option.PROGRESS_NOTIFY));
+    stream.create(since(2, "a", Option.PROGRESS_NOTIFY));
     sink.take();
 
     stream.tick();
@@ -400,8 +400,8 @@ class WatchStreamTest {
 
   // spec/mvcc.md §6: an event carries the previous key-value unless it creates the key.
   @Test
-  void createUpdateDelete_watched_carryThePreviousPair() {
-    stream.create(fromNow("a", Option.PREVIOUS_PAIR));
+  void createUpdateDelete_watched_carryThePreviousKeyValue() {
+    stream.create(fromNow("a", Option.PREV_KV));
     member.put("a");
     member.put("a");
     member.publish(Op.delete("a"));
@@ -428,12 +428,12 @@ class WatchStreamTest {
 
     stream.close();
     stream.close();
-    stream.ready();
+    stream.onReady();
     stream.cancel(0);
 
     assertThat(settled()).isEmpty();
-    assertThat(member.hub.counts().streams()).isZero();
-    assertThat(member.hub.counts().watchers()).isZero();
-    assertThat(member.hub.counts().slowWatchers()).isZero();
+    assertThat(member.hub.stats().streams()).isZero();
+    assertThat(member.hub.stats().watchers()).isZero();
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.invariant.Invariant;
-import io.kvorum.raft.log.FrameBuffer.FramePlace;
+import io.kvorum.raft.log.FrameBuffer.FrameContext;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,8 +34,8 @@ final class ActiveSegment implements Closeable {
   }
 
   /// Starts a new segment in a zero-filled, synced file that still has a temporary name.
-  static ActiveSegment begin(LogFile blank, SegmentHeader header, FrameBuffer buffer) {
-    return new ActiveSegment(blank, header, buffer, LogScan.Position.startOf(header));
+  static ActiveSegment begin(LogFile preallocated, SegmentHeader header, FrameBuffer buffer) {
+    return new ActiveSegment(preallocated, header, buffer, LogScan.Position.startOf(header));
   }
 
   /// Resumes a segment whose frames are synced up to `end`.
@@ -65,11 +65,11 @@ final class ActiveSegment implements Closeable {
   }
 
   /// Completes the current frame and returns its location.
-  EntryIndex.FrameAt finishFrame() {
+  EntryIndex.FrameLocation finishFrame() {
     long offset = writtenBytes + buffer.frameStart();
-    chain = buffer.finishFrame(new FramePlace(salt, offset, nextSequence, syncedSequence, chain));
+    chain = buffer.finishFrame(new FrameContext(salt, offset, nextSequence, syncedSequence, chain));
     nextSequence++;
-    return new EntryIndex.FrameAt(header.number(), Math.toIntExact(offset));
+    return new EntryIndex.FrameLocation(header.number(), Math.toIntExact(offset));
   }
 
   /// Whether any frames are unsynced.
@@ -109,7 +109,7 @@ final class ActiveSegment implements Closeable {
         nextSequence - 1);
     file.writeFully(header.encode(), 0);
     file.forceData(); // the size was synced during preallocation
-    files.rename(temporaryName, SegmentName.of(header.number()));
+    files.rename(temporaryName, LogFileNames.segment(header.number()));
     files.forceDirectory();
     syncedSequence = nextSequence - 1;
   }

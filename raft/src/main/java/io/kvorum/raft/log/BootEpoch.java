@@ -13,7 +13,7 @@ import java.util.UUID;
 final class BootEpoch {
   private static final long MAGIC = 0x4b5645504f434831L; // KVEPOCH1
   private static final int BYTES = 40;
-  private static final int CHECKED_BYTES = 36;
+  private static final int CHECKSUM_OFFSET = 36;
 
   private final LogFiles files;
   private final UUID logId;
@@ -36,21 +36,21 @@ final class BootEpoch {
   }
 
   private long read() throws IOException {
-    if (!files.list().contains(SegmentName.EPOCH)) {
-      throw UnusableLogException.corrupt(SegmentName.EPOCH, "the file is missing");
+    if (!files.list().contains(LogFileNames.EPOCH)) {
+      throw UnusableLogException.corrupt(LogFileNames.EPOCH, "the file is missing");
     }
     ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-    try (LogFile file = files.openToRead(SegmentName.EPOCH)) {
+    try (LogFile file = files.openForRead(LogFileNames.EPOCH)) {
       if (file.size() != BYTES) {
         throw UnusableLogException.corrupt(
-            SegmentName.EPOCH, "unexpected size of " + file.size() + " bytes");
+            LogFileNames.EPOCH, "unexpected size of " + file.size() + " bytes");
       }
       file.readFully(bytes, 0);
     }
     bytes.flip();
-    if (bytes.getInt(CHECKED_BYTES) != Checksum.of(bytes.slice(0, CHECKED_BYTES))
+    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.of(bytes.slice(0, CHECKSUM_OFFSET))
         || bytes.getLong() != MAGIC) {
-      throw UnusableLogException.corrupt(SegmentName.EPOCH, "checksum mismatch");
+      throw UnusableLogException.corrupt(LogFileNames.EPOCH, "checksum mismatch");
     }
     UUID owner = new UUID(bytes.getLong(), bytes.getLong());
     if (!owner.equals(logId)) {
@@ -66,12 +66,12 @@ final class BootEpoch {
     bytes.putLong(logId.getMostSignificantBits()).putLong(logId.getLeastSignificantBits());
     bytes.putLong(epoch).putInt(0);
     bytes.putInt(Checksum.of(bytes.duplicate().flip())).flip();
-    String temporary = SegmentName.EPOCH + SegmentName.TEMPORARY;
+    String temporary = LogFileNames.EPOCH + LogFileNames.TEMP_SUFFIX;
     try (LogFile file = files.create(temporary)) {
       file.writeFully(bytes, 0);
       file.forceAll();
     }
-    files.rename(temporary, SegmentName.EPOCH);
+    files.rename(temporary, LogFileNames.EPOCH);
     files.forceDirectory();
   }
 }

@@ -47,7 +47,7 @@ public final class DirectoryFiles implements LogFiles {
   }
 
   @Override
-  public AutoCloseableLock lock(String name) throws IOException {
+  public DirectoryLock lock(String name) throws IOException {
     FileChannel channel = PrivateFiles.open(directory.resolve(name), CREATE, WRITE);
     try {
       FileLock lock = tryLock(channel);
@@ -89,7 +89,7 @@ public final class DirectoryFiles implements LogFiles {
   }
 
   @Override
-  public LogFile openToRead(String name) throws IOException {
+  public LogFile openForRead(String name) throws IOException {
     return openFile(name, READ);
   }
 
@@ -126,20 +126,20 @@ public final class DirectoryFiles implements LogFiles {
     try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
     } catch (IOException e) {
-      throw named(directory, e);
+      throw withPath(directory, e);
     }
   }
 
   /// Adds the path to a system call error, which [FileChannel] reports without one. Subclasses of
   /// `IOException` either include the path already or indicate something else, such as an
   /// interrupt.
-  private static IOException named(Path path, IOException failure) {
+  private static IOException withPath(Path path, IOException failure) {
     if (failure.getClass() != IOException.class) {
       return failure;
     }
-    IOException named = new FileSystemException(path.toString(), null, failure.getMessage());
-    named.initCause(failure);
-    return named;
+    IOException wrapped = new FileSystemException(path.toString(), null, failure.getMessage());
+    wrapped.initCause(failure);
+    return wrapped;
   }
 
   private LogFile openFile(String name, OpenOption... options) throws IOException {
@@ -163,7 +163,7 @@ public final class DirectoryFiles implements LogFiles {
       try {
         return channel.write(source, position);
       } catch (IOException e) {
-        throw named(path, e);
+        throw withPath(path, e);
       }
     }
 
@@ -172,7 +172,7 @@ public final class DirectoryFiles implements LogFiles {
       try {
         return channel.read(target, position);
       } catch (IOException e) {
-        throw named(path, e);
+        throw withPath(path, e);
       }
     }
 
@@ -181,7 +181,7 @@ public final class DirectoryFiles implements LogFiles {
       try {
         channel.force(false);
       } catch (IOException e) {
-        throw named(path, e);
+        throw withPath(path, e);
       }
     }
 
@@ -190,7 +190,7 @@ public final class DirectoryFiles implements LogFiles {
       try {
         channel.force(true);
       } catch (IOException e) {
-        throw named(path, e);
+        throw withPath(path, e);
       }
     }
 
@@ -199,7 +199,7 @@ public final class DirectoryFiles implements LogFiles {
       try {
         return channel.size();
       } catch (IOException e) {
-        throw named(path, e);
+        throw withPath(path, e);
       }
     }
 
@@ -208,7 +208,7 @@ public final class DirectoryFiles implements LogFiles {
       try {
         channel.truncate(size);
       } catch (IOException e) {
-        throw named(path, e);
+        throw withPath(path, e);
       }
     }
 

@@ -18,27 +18,27 @@ final class EntryIndex {
 
   private static final int INITIAL_SLOTS = 64;
 
-  private long[] firsts = new long[INITIAL_SLOTS];
+  private long[] firstIndexes = new long[INITIAL_SLOTS];
   private long[] segments = new long[INITIAL_SLOTS];
   private int[] offsets = new int[INITIAL_SLOTS];
   private int from;
   private int to;
   private long lastIndex;
-  private volatile View published = new View(firsts, segments, offsets, 0, 0, 1, 0);
+  private volatile View published = new View(firstIndexes, segments, offsets, 0, 0, 1, 0);
 
   /// Adds a frame containing entries `first` through `last`, invalidating any existing entries at
   /// or after `first`.
-  void note(FrameAt frame, long first, long last) {
+  void add(FrameLocation frame, long first, long last) {
     boolean truncates = to > from && first <= lastIndex;
     if (truncates) {
       truncateFrom(first);
     }
-    boolean isNear =
+    boolean isWithinStride =
         !truncates
             && to > from
             && segments[to - 1] == frame.segment()
             && frame.offset() - offsets[to - 1] < STRIDE_BYTES;
-    if (!isNear) {
+    if (!isWithinStride) {
       push(frame, first);
     }
     lastIndex = last;
@@ -46,7 +46,7 @@ final class EntryIndex {
 
   /// Removes all entries. The next entry can have any index.
   void clear() {
-    copyWith(0, 0, INITIAL_SLOTS);
+    reallocate(0, 0, INITIAL_SLOTS);
   }
 
   /// Removes the slots for segments below `segment`.
@@ -56,13 +56,13 @@ final class EntryIndex {
       keep++;
     }
     if (keep > from) {
-      copyWith(keep, to - keep, Math.max(INITIAL_SLOTS, to - keep));
+      reallocate(keep, to - keep, Math.max(INITIAL_SLOTS, to - keep));
     }
   }
 
   /// Makes the entries `[firstIndex, upToIndex]` visible to readers.
   void publish(long firstIndex, long upToIndex) {
-    published = new View(firsts, segments, offsets, from, to, firstIndex, upToIndex);
+    published = new View(firstIndexes, segments, offsets, from, to, firstIndex, upToIndex);
   }
 
   /// The entries currently visible to readers. Thread-safe.
@@ -72,24 +72,24 @@ final class EntryIndex {
 
   private void truncateFrom(long index) {
     int keep = to;
-    while (keep > from && firsts[keep - 1] >= index) {
+    while (keep > from && firstIndexes[keep - 1] >= index) {
       keep--;
     }
-    copyWith(from, keep - from, firsts.length);
+    reallocate(from, keep - from, firstIndexes.length);
   }
 
-  private void push(FrameAt frame, long first) {
-    if (to == firsts.length) {
-      copyWith(from, to - from, 2 * firsts.length);
+  private void push(FrameLocation frame, long first) {
+    if (to == firstIndexes.length) {
+      reallocate(from, to - from, 2 * firstIndexes.length);
     }
-    firsts[to] = first;
+    firstIndexes[to] = first;
     segments[to] = frame.segment();
     offsets[to] = frame.offset();
     to++;
   }
 
-  private void copyWith(int start, int count, int capacity) {
-    firsts = Arrays.copyOf(Arrays.copyOfRange(firsts, start, start + count), capacity);
+  private void reallocate(int start, int count, int capacity) {
+    firstIndexes = Arrays.copyOf(Arrays.copyOfRange(firstIndexes, start, start + count), capacity);
     segments = Arrays.copyOf(Arrays.copyOfRange(segments, start, start + count), capacity);
     offsets = Arrays.copyOf(Arrays.copyOfRange(offsets, start, start + count), capacity);
     from = 0;
@@ -97,12 +97,12 @@ final class EntryIndex {
   }
 
   /// The location of a frame on disk.
-  record FrameAt(long segment, int offset) {}
+  record FrameLocation(long segment, int offset) {}
 
   /// A read-only view of the index. Effectively immutable, although it shares arrays with the
   /// writer.
   static final class View {
-    private final long[] firsts;
+    private final long[] firstIndexes;
     private final long[] segments;
     private final int[] offsets;
     private final int from;
@@ -111,14 +111,14 @@ final class EntryIndex {
     private final long lastIndex;
 
     private View(
-        long[] firsts,
+        long[] firstIndexes,
         long[] segments,
         int[] offsets,
         int from,
         int to,
         long firstIndex,
         long lastIndex) {
-      this.firsts = firsts;
+      this.firstIndexes = firstIndexes;
       this.segments = segments;
       this.offsets = offsets;
       this.from = from;
@@ -137,19 +137,19 @@ final class EntryIndex {
 
     /// The slot that covers the entry `index`.
     int slotOf(long index) {
-      int found = Arrays.binarySearch(firsts, from, to, index);
+      int found = Arrays.binarySearch(firstIndexes, from, to, index);
       int slot = found >= 0 ? found : -found - 2;
       Invariant.check(slot >= from, "no slot covers entry %d", index);
       return slot;
     }
 
-    FrameAt frame(int slot) {
-      return new FrameAt(segments[slot], offsets[slot]);
+    FrameLocation frame(int slot) {
+      return new FrameLocation(segments[slot], offsets[slot]);
     }
 
     /// The exclusive end of the index range that the slot covers.
     long endOf(int slot) {
-      return slot + 1 < to ? firsts[slot + 1] : lastIndex + 1;
+      return slot + 1 < to ? firstIndexes[slot + 1] : lastIndex + 1;
     }
   }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.log.SegmentReader.Found;
+import io.kvorum.raft.log.SegmentReader.ReadResult;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -63,22 +63,22 @@ final class EntryReader {
   }
 
   private void readSlot(SegmentReader reader, long offset, long end) throws IOException {
-    long at = offset;
+    long position = offset;
     while (next < end && budgetBytes > 0) {
-      if (!(reader.at(at) instanceof Found.Frame frame)) {
-        throw UnusableLogException.corrupt(reader.name() + " at " + at, "a batch is damaged");
+      if (!(reader.readFrame(position) instanceof ReadResult.Frame frame)) {
+        throw UnusableLogException.corrupt(reader.name() + " at " + position, "a batch is damaged");
       }
-      RecordReader records = new RecordReader(frame.records(), reader.name() + " at " + at);
+      RecordReader records = new RecordReader(frame.records(), reader.name() + " at " + position);
       while (records.hasNext() && next < end && budgetBytes > 0) {
-        if (records.next() instanceof LogRecord.EntryAt entry && entry.id().index() == next) {
-          take(entry.id(), entry);
+        if (records.next() instanceof LogRecord.EntryRecord entry && entry.id().index() == next) {
+          addEntry(entry.id(), entry);
         }
       }
-      at = frame.end();
+      position = frame.end();
     }
   }
 
-  private void take(EntryId id, LogRecord.EntryAt entry) {
+  private void addEntry(EntryId id, LogRecord.EntryRecord entry) {
     int bytes = entry.payload().remaining();
     if (bytes > budgetBytes && !entries.isEmpty()) {
       budgetBytes = 0;

@@ -11,7 +11,7 @@ final class FrameBuffer {
   private static final int INITIAL_BYTES = 256 << 10;
 
   /// Large enough for any typical batch, yet small relative to a member's total memory.
-  private static final int RETAINED_BYTES = 16 << 20;
+  private static final int MAX_RETAINED_BYTES = 16 << 20;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
   private int frameStart;
@@ -19,7 +19,7 @@ final class FrameBuffer {
   /// Starts a frame. The caller must write exactly `payloadBytes` of records to the returned
   /// buffer.
   ByteBuffer startFrame(int payloadBytes) {
-    reserve(Math.toIntExact(FrameLayout.frameBytes(payloadBytes)));
+    ensureCapacity(Math.toIntExact(FrameLayout.frameBytes(payloadBytes)));
     frameStart = buffer.position();
     buffer.putInt(payloadBytes).putInt(FrameLayout.KIND_BATCH);
     buffer.position(frameStart + FrameLayout.HEADER_BYTES);
@@ -32,7 +32,7 @@ final class FrameBuffer {
   }
 
   /// Completes the frame for the given log position and returns the new chained checksum.
-  int finishFrame(FramePlace place) {
+  int finishFrame(FrameContext context) {
     int payloadBytes = buffer.position() - frameStart - FrameLayout.HEADER_BYTES;
     Invariant.check(
         payloadBytes == buffer.getInt(frameStart) && payloadBytes > 0,
@@ -47,16 +47,16 @@ final class FrameBuffer {
       buffer.put((byte) 0);
     }
     int end = trailer + FrameLayout.TRAILER_BYTES;
-    buffer.putLong(frameStart + FrameLayout.SEQUENCE_AT, place.sequence());
-    buffer.putLong(frameStart + FrameLayout.SYNCED_AT, place.syncedSequence());
+    buffer.putLong(frameStart + FrameLayout.SEQUENCE_OFFSET, context.sequence());
+    buffer.putLong(frameStart + FrameLayout.SYNCED_OFFSET, context.syncedSequence());
     buffer.putInt(
-        frameStart + FrameLayout.ZERO_SECTORS_AT,
-        FrameLayout.zeroSectors(buffer, frameStart, end, place.offset()));
-    ByteBuffer header = buffer.slice(frameStart, FrameLayout.HEADER_CHECKSUM_AT);
+        frameStart + FrameLayout.ZERO_SECTORS_OFFSET,
+        FrameLayout.zeroSectors(buffer, frameStart, end, context.offset()));
+    ByteBuffer header = buffer.slice(frameStart, FrameLayout.HEADER_CHECKSUM_OFFSET);
     buffer.putInt(
-        frameStart + FrameLayout.HEADER_CHECKSUM_AT, Checksum.salted(place.salt(), header));
-    int checksum = Checksum.salted(place.salt(), buffer.slice(frameStart, trailer - frameStart));
-    int chain = Checksum.chain(place.chainBefore(), checksum);
+        frameStart + FrameLayout.HEADER_CHECKSUM_OFFSET, Checksum.salted(context.salt(), header));
+    int checksum = Checksum.salted(context.salt(), buffer.slice(frameStart, trailer - frameStart));
+    int chain = Checksum.chain(context.previousChain(), checksum);
     buffer.putInt(checksum).putInt(chain);
     return chain;
   }
@@ -76,18 +76,18 @@ final class FrameBuffer {
   }
 
   void clear() {
-    if (buffer.capacity() > RETAINED_BYTES) {
+    if (buffer.capacity() > MAX_RETAINED_BYTES) {
       buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
     }
     buffer.clear();
   }
 
-  private void reserve(int bytes) {
+  private void ensureCapacity(int bytes) {
     if (buffer.remaining() >= bytes) {
       return;
     }
-    long wanted = Math.max((long) buffer.position() + bytes, 2L * buffer.capacity());
-    ByteBuffer larger = ByteBuffer.allocateDirect((int) Math.min(wanted, Integer.MAX_VALUE));
+    long newCapacity = Math.max((long) buffer.position() + bytes, 2L * buffer.capacity());
+    ByteBuffer larger = ByteBuffer.allocateDirect((int) Math.min(newCapacity, Integer.MAX_VALUE));
     buffer = larger.put(frames());
   }
 
@@ -95,5 +95,6 @@ final class FrameBuffer {
   ///
   /// @param offset the file offset
   /// @param syncedSequence the highest sequence known to be synced
-  record FramePlace(int salt, long offset, long sequence, long syncedSequence, int chainBefore) {}
+  record FrameContext(
+      int salt, long offset, long sequence, long syncedSequence, int previousChain) {}
 }

@@ -10,11 +10,11 @@ final class FrameLayout {
   static final int TRAILER_BYTES = 8;
   static final int KIND_BATCH = 1;
 
-  static final int KIND_AT = 4;
-  static final int SEQUENCE_AT = 8;
-  static final int SYNCED_AT = 16;
-  static final int ZERO_SECTORS_AT = 24;
-  static final int HEADER_CHECKSUM_AT = 28;
+  static final int KIND_OFFSET = 4;
+  static final int SEQUENCE_OFFSET = 8;
+  static final int SYNCED_OFFSET = 16;
+  static final int ZERO_SECTORS_OFFSET = 24;
+  static final int HEADER_CHECKSUM_OFFSET = 28;
 
   private FrameLayout() {}
 
@@ -28,9 +28,9 @@ final class FrameLayout {
   static int zeroSectors(ByteBuffer buffer, int start, int end, long fileOffset) {
     int zeros = 0;
     long firstSector = nextSector(fileOffset + HEADER_BYTES);
-    int at = start + (int) (firstSector - fileOffset);
-    for (; at + SECTOR_BYTES <= end - TRAILER_BYTES; at += SECTOR_BYTES) {
-      if (isZero(buffer, at, at + SECTOR_BYTES)) {
+    int position = start + (int) (firstSector - fileOffset);
+    for (; position + SECTOR_BYTES <= end - TRAILER_BYTES; position += SECTOR_BYTES) {
+      if (isZero(buffer, position, position + SECTOR_BYTES)) {
         zeros++;
       }
     }
@@ -44,14 +44,14 @@ final class FrameLayout {
 
   /// Whether `[from, to)` of the buffer is all zero.
   static boolean isZero(ByteBuffer buffer, int from, int to) {
-    int at = from;
-    for (; at + Long.BYTES <= to; at += Long.BYTES) {
-      if (buffer.getLong(at) != 0) {
+    int position = from;
+    for (; position + Long.BYTES <= to; position += Long.BYTES) {
+      if (buffer.getLong(position) != 0) {
         return false;
       }
     }
-    for (; at < to; at++) {
-      if (buffer.get(at) != 0) {
+    for (; position < to; position++) {
+      if (buffer.get(position) != 0) {
         return false;
       }
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// marker, and the valid entries (raft-W5). Built during recovery and then maintained by the `log`
 /// thread.
 ///
-/// Each [#take] overload returns a validation error, or null if the record is valid. An error
+/// Each [#apply] overload returns a validation error, or null if the record is valid. An error
 /// indicates corruption during recovery and a bug in the writer.
 final class LogContents {
   private HardState hardState = HardState.NONE;
@@ -53,8 +53,8 @@ final class LogContents {
   }
 
   /// The first entry of each term that starts after [#previous], in index order.
-  List<EntryId> furtherTerms() {
-    return terms.further();
+  List<EntryId> termStarts() {
+    return terms.termStarts();
   }
 
   /// The index of the second-to-last configuration entry, or 0. That entry must be committed,
@@ -66,10 +66,12 @@ final class LogContents {
 
   /// The index of the last configuration entry up to `index`, or 0.
   long configurationUpTo(long index) {
-    return configurationIndexes.stream().filter(at -> at <= index).reduce(0L, Math::max);
+    return configurationIndexes.stream()
+        .filter(entryIndex -> entryIndex <= index)
+        .reduce(0L, Math::max);
   }
 
-  @Nullable String take(HardState next) {
+  @Nullable String apply(HardState next) {
     if (next.ballot().term() < hardState.ballot().term()) {
       return "term regressed from %d to %d"
           .formatted(hardState.ballot().term(), next.ballot().term());
@@ -92,7 +94,7 @@ final class LogContents {
     return null;
   }
 
-  @Nullable String take(EntryId id, EntryKind kind) {
+  @Nullable String apply(EntryId id, EntryKind kind) {
     if (id.index() > last().index() + 1) {
       return "entry %s follows %s".formatted(id, last());
     }
@@ -113,7 +115,7 @@ final class LogContents {
     return null;
   }
 
-  @Nullable String take(SnapshotMarker next, MarkerMode mode) {
+  @Nullable String apply(SnapshotMarker next, MarkerMode mode) {
     if (mode != modeOf(next) && !isBehind(next)) {
       return "marker %s is %s, but the log contains (%s, %s]"
           .formatted(next.id(), mode, previous(), last());
@@ -130,10 +132,10 @@ final class LogContents {
   /// Determines whether writing this marker keeps the existing entries (raft-S5). They are kept if
   /// the log contains the marker's entry.
   MarkerMode modeOf(SnapshotMarker next) {
-    return holds(next.id()) || isBehind(next) ? MarkerMode.KEPT : MarkerMode.REPLACED;
+    return contains(next.id()) || isBehind(next) ? MarkerMode.KEPT : MarkerMode.REPLACED;
   }
 
-  private boolean holds(EntryId id) {
+  private boolean contains(EntryId id) {
     return id.index() >= previous().index()
         && id.index() <= last().index()
         && terms.termAt(id.index()) == id.term();
@@ -151,7 +153,7 @@ final class LogContents {
     long upTo = Math.min(index, last().index());
     if (upTo > previous().index()) {
       terms.dropTo(upTo);
-      configurationIndexes.removeIf(at -> at <= upTo);
+      configurationIndexes.removeIf(entryIndex -> entryIndex <= upTo);
     }
   }
 
@@ -165,6 +167,6 @@ final class LogContents {
       last = new EntryId(terms.termAt(index - 1), index - 1);
       terms.truncateFrom(index);
     }
-    configurationIndexes.removeIf(at -> at >= index);
+    configurationIndexes.removeIf(entryIndex -> entryIndex >= index);
   }
 }

@@ -27,26 +27,26 @@ public interface LogFile extends Closeable {
 
   /// Writes all remaining bytes of `source`.
   default void writeFully(ByteBuffer source, long position) throws IOException {
-    long at = position;
+    long offset = position;
     while (source.hasRemaining()) {
-      int written = write(source, at);
+      int written = write(source, offset);
       if (written <= 0) {
         throw new IOException("a write of " + source.remaining() + " bytes wrote " + written);
       }
-      at += written;
+      offset += written;
     }
   }
 
   /// Fills `target`, reading from `position`.
   default void readFully(ByteBuffer target, long position) throws IOException {
-    long at = position;
+    long offset = position;
     while (target.hasRemaining()) {
-      int read = read(target, at);
+      int read = read(target, offset);
       if (read < 0) {
         throw new EOFException(
-            "unexpected end of file at " + at + ", " + target.remaining() + " bytes missing");
+            "unexpected end of file at " + offset + ", " + target.remaining() + " bytes missing");
       }
-      at += read;
+      offset += read;
     }
   }
 }

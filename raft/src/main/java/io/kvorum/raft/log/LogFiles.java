@@ -12,7 +12,7 @@ public interface LogFiles {
   /// Locks the directory for this process until the returned lock is closed (raft-W13).
   ///
   /// @throws UnusableLogException if the directory is already locked
-  AutoCloseableLock lock(String name) throws IOException;
+  DirectoryLock lock(String name) throws IOException;
 
   /// The names of all files, in no particular order.
   List<String> list() throws IOException;
@@ -24,7 +24,7 @@ public interface LogFiles {
   LogFile open(String name) throws IOException;
 
   /// Opens an existing file for reading, independently of any other handle.
-  LogFile openToRead(String name) throws IOException;
+  LogFile openForRead(String name) throws IOException;
 
   /// Renames a file, atomically replacing any existing file with the new name.
   void rename(String from, String to) throws IOException;
@@ -38,7 +38,7 @@ public interface LogFiles {
   long usableBytes() throws IOException;
 
   /// A directory lock, released on close.
-  interface AutoCloseableLock extends AutoCloseable {
+  interface DirectoryLock extends AutoCloseable {
     @Override
     void close() throws IOException;
   }

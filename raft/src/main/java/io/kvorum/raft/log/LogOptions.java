@@ -26,7 +26,7 @@ public record LogOptions(
     LongSupplier nanoClock,
     DiskListener listener) {
   private static final int MIB = 1 << 20;
-  private static final int SMALLEST_SEGMENT_BYTES = 4096;
+  private static final int MIN_SEGMENT_BYTES = 4096;
 
   /// Whether batches are synced.
   public enum Sync {
@@ -40,23 +40,23 @@ public record LogOptions(
   @FunctionalInterface
   public interface DiskListener {
     /// Called after a batch is synced.
-    void synced(long durationNanos);
+    void onSync(long durationNanos);
 
     /// Called after the operating system accepts a write.
-    default void written(long bytes, long durationNanos) {}
+    default void onWrite(long bytes, long durationNanos) {}
   }
 
   public LogOptions {
     Invariant.check(
-        segmentBytes >= SMALLEST_SEGMENT_BYTES && segmentBytes % 512 == 0,
+        segmentBytes >= MIN_SEGMENT_BYTES && segmentBytes % 512 == 0,
         "segment size %d is too small or not sector-aligned",
         segmentBytes);
     Invariant.check(
-        firstSegmentBytes >= SMALLEST_SEGMENT_BYTES && firstSegmentBytes % 512 == 0,
+        firstSegmentBytes >= MIN_SEGMENT_BYTES && firstSegmentBytes % 512 == 0,
         "first segment size %d is too small or not sector-aligned",
         firstSegmentBytes);
     Invariant.check(
-        reserveBytes >= SMALLEST_SEGMENT_BYTES && reserveBytes % 512 == 0,
+        reserveBytes >= MIN_SEGMENT_BYTES && reserveBytes % 512 == 0,
         "reserve size %d is too small or not sector-aligned",
         reserveBytes);
   }

@@ -13,7 +13,7 @@ sealed interface LogRecord {
   /// A log entry.
   ///
   /// @param payload a view that is valid only until the next frame is read
-  record EntryAt(EntryId id, EntryKind kind, ByteBuffer payload) implements LogRecord {}
+  record EntryRecord(EntryId id, EntryKind kind, ByteBuffer payload) implements LogRecord {}
 
   record Marker(SnapshotMarker marker, MarkerMode mode) implements LogRecord {}
 

@@ -35,51 +35,51 @@ final class LogRecovery {
   /// @param headers the headers of all segments, in order
   /// @param scan the scan of those segments
   /// @param marker the marker to pass to the core
-  record Recovered(
+  record Result(
       List<SegmentHeader> headers,
       LogScan scan,
       HardState hardState,
       Optional<SnapshotMarker> marker) {}
 
-  Recovered run(LongSupplier store) throws IOException {
+  Result run(LongSupplier store) throws IOException {
     deleteLeftovers();
     List<SegmentHeader> headers = readHeaders();
-    LogScan scan = LogScan.all(files, headers);
-    forgetUnknownTerm(scan.contents());
+    LogScan scan = LogScan.scanAll(files, headers);
+    dropEntryAfterUnknownTerm(scan.contents());
     long storeAppliedIndex = store.getAsLong();
-    HardState hardState = checked(scan.contents(), storeAppliedIndex);
+    HardState hardState = validate(scan.contents(), storeAppliedIndex);
     if (needsRewrite(scan)) {
-      report(scan);
-      if (scan.hasRemains()) {
-        scan.copyRemains();
+      logRewrite(scan);
+      if (scan.hasTornTail()) {
+        scan.saveTornTail();
       }
-      new TailRewrite(files, options, headers, scan).run();
+      new TailRewriter(files, options, headers, scan).run();
       headers = readHeaders();
-      scan = LogScan.all(files, headers);
+      scan = LogScan.scanAll(files, headers);
       Invariant.check(!needsRewrite(scan), "the log still needs a rewrite after being rewritten");
-      forgetUnknownTerm(scan.contents());
-      HardState again = checked(scan.contents(), storeAppliedIndex);
-      Invariant.check(hardState.equals(again), "%s was rewritten as %s", hardState, again);
+      dropEntryAfterUnknownTerm(scan.contents());
+      HardState revalidated = validate(scan.contents(), storeAppliedIndex);
+      Invariant.check(
+          hardState.equals(revalidated), "%s was rewritten as %s", hardState, revalidated);
     }
     if (isUnsynced(scan)) {
-      confirmClose(scan);
+      rewriteCloseFrame(scan);
     }
-    return new Recovered(
-        headers, scan, hardState, usableMarker(scan.contents(), storeAppliedIndex));
+    return new Result(headers, scan, hardState, usableMarker(scan.contents(), storeAppliedIndex));
   }
 
   private void deleteLeftovers() throws IOException {
     for (String name : files.list()) {
-      if (name.endsWith(SegmentName.TEMPORARY)
-          || (name.equals(SegmentName.SPARE) && !isSpareUsable())) {
+      if (name.endsWith(LogFileNames.TEMP_SUFFIX)
+          || (name.equals(LogFileNames.SPARE) && !isSpareUsable())) {
         files.delete(name);
       }
     }
   }
 
   private boolean isSpareUsable() throws IOException {
-    try (LogFile spare = files.openToRead(SegmentName.SPARE)) {
-      return SegmentSupply.isUsable(spare, options);
+    try (LogFile spare = files.openForRead(LogFileNames.SPARE)) {
+      return SegmentPreallocator.isUsable(spare, options);
     }
   }
 
@@ -93,7 +93,7 @@ final class LogRecovery {
       long number = numbers.get(i);
       if (number != numbers.getFirst() + i) {
         throw UnusableLogException.corrupt(
-            SegmentName.of(numbers.getFirst() + i), "the segment is missing");
+            LogFileNames.segment(numbers.getFirst() + i), "the segment is missing");
       }
       try (SegmentReader reader = SegmentReader.open(files, number)) {
         headers.add(reader.header());
@@ -105,7 +105,7 @@ final class LogRecovery {
 
   static List<Long> segmentNumbers(LogFiles files) throws IOException {
     return files.list().stream()
-        .map(SegmentName::number)
+        .map(LogFileNames::parseSegmentNumber)
         .filter(java.util.OptionalLong::isPresent)
         .map(java.util.OptionalLong::getAsLong)
         .sorted()
@@ -117,12 +117,12 @@ final class LogRecovery {
       throw new UnusableLogException(
           Reason.FOREIGN,
           "segment %s belongs to %s, but this is %s"
-              .formatted(SegmentName.of(header.number()), header.identity(), identity));
+              .formatted(LogFileNames.segment(header.number()), header.identity(), identity));
     }
   }
 
   private boolean needsRewrite(LogScan scan) {
-    return scan.hasRemains() || (isUnsynced(scan) && !scan.isClosed());
+    return scan.hasTornTail() || (isUnsynced(scan) && !scan.isClosed());
   }
 
   private boolean isUnsynced(LogScan scan) {
@@ -134,18 +134,18 @@ final class LogRecovery {
   /// (raft-W9). The next frame is appended after it. Rewriting identical bytes is safe even if
   /// interrupted, whereas overwriting them with different bytes could leave a mix that looks like
   /// corruption.
-  private void confirmClose(LogScan scan) throws IOException {
+  private void rewriteCloseFrame(LogScan scan) throws IOException {
     long from = scan.firstUnsynced().offset();
     ByteBuffer frame = ByteBuffer.allocate(Math.toIntExact(scan.end().offset() - from));
-    try (LogFile segment = files.open(SegmentName.of(scan.lastHeader().number()))) {
+    try (LogFile segment = files.open(LogFileNames.segment(scan.lastHeader().number()))) {
       segment.readFully(frame, from);
       segment.writeFully(frame.flip(), from);
       segment.forceData();
     }
   }
 
-  private static void report(LogScan scan) {
-    if (scan.hasRemains()) {
+  private static void logRewrite(LogScan scan) {
+    if (scan.hasTornTail()) {
       LOG.atWarn()
           .addKeyValue("segment", scan.lastHeader().number())
           .addKeyValue("offset", scan.end().offset())
@@ -162,7 +162,7 @@ final class LogRecovery {
   /// A compacted log can start with an entry that overwrote an older one, in which case the term of
   /// the preceding entry is unknown. The first entry is then dropped and serves only as the base
   /// id.
-  private static void forgetUnknownTerm(LogContents contents) {
+  private static void dropEntryAfterUnknownTerm(LogContents contents) {
     EntryId previous = contents.previous();
     if (previous.term() == 0 && previous.index() > 0) {
       contents.dropThrough(contents.firstIndex());
@@ -171,7 +171,7 @@ final class LogRecovery {
 
   /// Validates raft-RC2 to raft-RC4 and checks that there is no gap between the state store and the
   /// log (raft-S10). Returns the hard state with the highest known commit index.
-  private static HardState checked(LogContents contents, long storeAppliedIndex)
+  private static HardState validate(LogContents contents, long storeAppliedIndex)
       throws UnusableLogException {
     HardState stored = contents.hardState();
     EntryId last = contents.last();
@@ -189,7 +189,8 @@ final class LogRecovery {
       throw UnusableLogException.corrupt(
           "hard state", "term %d is older than entry %s".formatted(stored.ballot().term(), last));
     }
-    if (storeAppliedIndex < contents.firstIndex() - 1 && !isFounding(contents, storeAppliedIndex)) {
+    if (storeAppliedIndex < contents.firstIndex() - 1
+        && !isBootstrapState(contents, storeAppliedIndex)) {
       throw new UnusableLogException(
           Reason.GAP,
           "the state store has applied %d, but the log starts at %d"
@@ -199,13 +200,14 @@ final class LogRecovery {
   }
 
   /// The bootstrap marker represents an empty state, so it needs no snapshot (raft-M14).
-  private static boolean isFounding(LogContents contents, long storeAppliedIndex) {
+  private static boolean isBootstrapState(LogContents contents, long storeAppliedIndex) {
     return storeAppliedIndex == 0 && contents.previous().equals(new EntryId(1, 1));
   }
 
   private static Optional<SnapshotMarker> usableMarker(LogContents contents, long appliedIndex) {
     return Optional.ofNullable(contents.marker())
         .filter(
-            marker -> marker.id().index() <= appliedIndex || isFounding(contents, appliedIndex));
+            marker ->
+                marker.id().index() <= appliedIndex || isBootstrapState(contents, appliedIndex));
   }
 }

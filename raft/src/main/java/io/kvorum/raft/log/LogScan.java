@@ -1,9 +1,9 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.log.EntryIndex.FrameAt;
+import io.kvorum.raft.log.EntryIndex.FrameLocation;
 import io.kvorum.raft.log.LogRecord.MarkerMode;
-import io.kvorum.raft.log.SegmentReader.Found;
+import io.kvorum.raft.log.SegmentReader.ReadResult;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,8 +23,8 @@ final class LogScan {
   private Position end;
   private long syncedSequence;
   private boolean isClosed;
-  private boolean hasRemains;
-  private long remainsEnd;
+  private boolean hasTornTail;
+  private long tornTailEnd;
 
   /// A frame boundary.
   ///
@@ -44,17 +44,17 @@ final class LogScan {
   }
 
   /// Scans the given segments to the end of the last one.
-  static LogScan all(LogFiles files, List<SegmentHeader> headers) throws IOException {
-    return before(files, headers, Long.MAX_VALUE);
+  static LogScan scanAll(LogFiles files, List<SegmentHeader> headers) throws IOException {
+    return scanUpTo(files, headers, Long.MAX_VALUE);
   }
 
   /// Scans up to `lastEnd` in the last segment, which must be a frame boundary.
-  static LogScan before(LogFiles files, List<SegmentHeader> headers, long lastEnd)
+  static LogScan scanUpTo(LogFiles files, List<SegmentHeader> headers, long lastEnd)
       throws IOException {
     LogScan scan = new LogScan(files, headers);
     for (int i = 0; i < headers.size(); i++) {
       boolean isLast = i == headers.size() - 1;
-      scan.segment(headers.get(i), isLast ? lastEnd : headers.get(i + 1).start().previousEnd());
+      scan.scanSegment(headers.get(i), isLast ? lastEnd : headers.get(i + 1).start().previousEnd());
     }
     return scan;
   }
@@ -89,19 +89,19 @@ final class LogScan {
   }
 
   /// Whether nonzero bytes follow the last valid frame.
-  boolean hasRemains() {
-    return hasRemains;
+  boolean hasTornTail() {
+    return hasTornTail;
   }
 
   /// Saves the bytes after the last valid frame to a separate file.
-  void copyRemains() throws IOException {
+  void saveTornTail() throws IOException {
     try (SegmentReader reader = SegmentReader.open(files, lastHeader().number())) {
-      new TornTail(reader, end.offset(), end.sequence()).copyTo(files, remainsEnd);
+      new TornTail(reader, end.offset(), end.sequence()).copyTo(files, tornTailEnd);
     }
   }
 
-  private void segment(SegmentHeader header, long segmentEnd) throws IOException {
-    String name = SegmentName.of(header.number());
+  private void scanSegment(SegmentHeader header, long segmentEnd) throws IOException {
+    String name = LogFileNames.segment(header.number());
     Position start = Position.startOf(header);
     if (start.sequence() != end.sequence() || start.chain() != end.chain()) {
       throw UnusableLogException.corrupt(name, "not contiguous with the previous segment");
@@ -114,16 +114,16 @@ final class LogScan {
     syncedSequence = Math.max(syncedSequence, header.syncedSequence());
     end = start;
     try (SegmentReader reader = SegmentReader.open(files, header.number())) {
-      frames(reader, segmentEnd);
+      scanFrames(reader, segmentEnd);
     }
   }
 
-  private void frames(SegmentReader reader, long segmentEnd) throws IOException {
+  private void scanFrames(SegmentReader reader, long segmentEnd) throws IOException {
     while (end.offset() < segmentEnd) {
-      switch (reader.at(end.offset())) {
-        case Found.Frame frame -> frame(reader, frame);
-        case Found.NoFrame noFrame -> {
-          endOfFrames(reader, segmentEnd);
+      switch (reader.readFrame(end.offset())) {
+        case ReadResult.Frame frame -> scanFrame(reader, frame);
+        case ReadResult.NoFrame noFrame -> {
+          checkTail(reader, segmentEnd);
           return;
         }
       }
@@ -133,14 +133,14 @@ final class LogScan {
     }
   }
 
-  private void frame(SegmentReader reader, Found.Frame frame) throws IOException {
+  private void scanFrame(SegmentReader reader, ReadResult.Frame frame) throws IOException {
     if (!frame.isSuccessorOf(end.chain(), end.sequence())) {
       throw corrupt(
           reader, "found batch %d, expected batch %d".formatted(frame.sequence(), end.sequence()));
     }
     syncedSequence = Math.max(syncedSequence, frame.syncedSequence());
     isClosed = false;
-    take(reader, frame);
+    replay(reader, frame);
     unsynced.addLast(end);
     while (!unsynced.isEmpty() && unsynced.getFirst().sequence() <= syncedSequence) {
       unsynced.removeFirst();
@@ -148,42 +148,44 @@ final class LogScan {
     end = new Position(frame.end(), frame.sequence() + 1, frame.chain());
   }
 
-  private void endOfFrames(SegmentReader reader, long segmentEnd) throws IOException {
+  private void checkTail(SegmentReader reader, long segmentEnd) throws IOException {
     if (segmentEnd != Long.MAX_VALUE) {
       throw corrupt(reader, "a batch is damaged, and a later segment exists");
     }
-    remainsEnd = new TornTail(reader, end.offset(), end.sequence()).judge();
-    hasRemains = remainsEnd > end.offset();
+    tornTailEnd = new TornTail(reader, end.offset(), end.sequence()).validate();
+    hasTornTail = tornTailEnd > end.offset();
   }
 
-  private void take(SegmentReader reader, Found.Frame frame) throws IOException {
-    RecordReader records = new RecordReader(frame.records(), where(reader));
-    FrameAt place = new FrameAt(reader.header().number(), Math.toIntExact(end.offset()));
+  private void replay(SegmentReader reader, ReadResult.Frame frame) throws IOException {
+    RecordReader records = new RecordReader(frame.records(), describePosition(reader));
+    FrameLocation location =
+        new FrameLocation(reader.header().number(), Math.toIntExact(end.offset()));
     long first = 0;
     while (records.hasNext()) {
       LogRecord record = records.next();
-      String problem = take(record);
+      String problem = replay(record);
       if (problem != null) {
         throw corrupt(reader, problem);
       }
-      if (record instanceof LogRecord.EntryAt(EntryId id, var kind, var payload) && first == 0) {
+      if (record instanceof LogRecord.EntryRecord(EntryId id, var kind, var payload)
+          && first == 0) {
         first = id.index();
       }
     }
     if (first > 0) {
-      index.note(place, first, contents.last().index());
+      index.add(location, first, contents.last().index());
     }
   }
 
-  private @Nullable String take(LogRecord record) {
+  private @Nullable String replay(LogRecord record) {
     return switch (record) {
-      case LogRecord.State(var state) -> contents.take(state);
-      case LogRecord.EntryAt(var id, var kind, var payload) -> contents.take(id, kind);
+      case LogRecord.State(var state) -> contents.apply(state);
+      case LogRecord.EntryRecord(var id, var kind, var payload) -> contents.apply(id, kind);
       case LogRecord.Marker(var marker, var mode) -> {
         if (mode == MarkerMode.REPLACED) {
           index.clear();
         }
-        yield contents.take(marker, mode);
+        yield contents.apply(marker, mode);
       }
       case LogRecord.CleanClose cleanClose -> {
         isClosed = true;
@@ -192,11 +194,11 @@ final class LogScan {
     };
   }
 
-  private UnusableLogException corrupt(SegmentReader reader, String what) {
-    return UnusableLogException.corrupt(where(reader), what);
+  private UnusableLogException corrupt(SegmentReader reader, String detail) {
+    return UnusableLogException.corrupt(describePosition(reader), detail);
   }
 
-  private String where(SegmentReader reader) {
+  private String describePosition(SegmentReader reader) {
     return reader.name() + " at " + end.offset();
   }
 }

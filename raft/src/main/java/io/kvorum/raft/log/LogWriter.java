@@ -18,12 +18,12 @@ import java.util.concurrent.locks.LockSupport;
 /// files (raft-W12). After the first failure it executes and reports nothing further (raft-W8).
 public final class LogWriter implements AutoCloseable {
   /// The maximum payload per append, which bounds the latency of later commands.
-  private static final long GROUP_BYTES = 8L << 20;
+  private static final long MAX_BATCH_BYTES = 8L << 20;
 
   private final LogStore store;
   private final Listener listener;
-  private final long limitEntries;
-  private final long limitBytes;
+  private final long maxEntries;
+  private final long maxBytes;
   private final ConcurrentLinkedQueue<Task> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedEntries = new AtomicLong();
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -33,8 +33,8 @@ public final class LogWriter implements AutoCloseable {
   private LogWriter(LogStore store, Limits limits, Listener listener) {
     this.store = store;
     this.listener = listener;
-    this.limitEntries = limits.entries();
-    this.limitBytes = limits.bytes();
+    this.maxEntries = limits.entries();
+    this.maxBytes = limits.bytes();
     this.thread = Thread.ofPlatform().name("log").unstarted(this::run);
   }
 
@@ -65,11 +65,11 @@ public final class LogWriter implements AutoCloseable {
   /// Receives write completions. Called on the `log` thread and must not block.
   public interface Listener {
     /// Called when all commands up to `lastSequence` are durable.
-    void persisted(long lastSequence);
+    void onPersisted(long lastSequence);
 
     /// Called at most once, when the log fails. Commands not yet reported as persisted may or may
     /// not be on disk and will never be reported. The member must halt.
-    void failed(Throwable cause);
+    void onFailure(Throwable cause);
   }
 
   private sealed interface Task {
@@ -77,13 +77,13 @@ public final class LogWriter implements AutoCloseable {
 
     record DropPrefix(long index) implements Task {}
 
-    record End() implements Task {}
+    record Shutdown() implements Task {}
   }
 
   /// Whether the queue can accept another command, of any size. If not, the producer should wait
   /// for the next completion.
   public boolean hasRoom() {
-    return queuedEntries.get() < limitEntries && queuedBytes.get() < limitBytes;
+    return queuedEntries.get() < maxEntries && queuedBytes.get() < maxBytes;
   }
 
   /// Enqueues a command without blocking. Must be called by a single producer, in sequence order.
@@ -108,7 +108,7 @@ public final class LogWriter implements AutoCloseable {
   /// until done. Must not be called on the `log` thread.
   @Override
   public void close() {
-    enqueue(new Task.End());
+    enqueue(new Task.Shutdown());
     boolean wasInterrupted = false;
     while (thread.isAlive()) {
       try {
@@ -131,20 +131,20 @@ public final class LogWriter implements AutoCloseable {
 
   private void run() {
     try {
-      Group group = new Group();
-      while (!group.isLast) {
-        fill(group);
-        execute(group);
+      Batch batch = new Batch();
+      while (!batch.isLast) {
+        fill(batch);
+        execute(batch);
       }
       store.close();
     } catch (Throwable e) {
-      listener.failed(e);
-      abandon();
+      listener.onFailure(e);
+      closeQuietly();
     }
   }
 
   /// Closes the store after a failure.
-  private void abandon() {
+  private void closeQuietly() {
     try {
       store.close();
     } catch (Exception e) {
@@ -153,8 +153,8 @@ public final class LogWriter implements AutoCloseable {
   }
 
   /// Waits for work, then fills the batch from the queue.
-  private void fill(Group group) {
-    group.clear();
+  private void fill(Batch batch) {
+    batch.clear();
     while (queue.isEmpty()) {
       isIdle = true;
       if (queue.isEmpty()) {
@@ -162,24 +162,24 @@ public final class LogWriter implements AutoCloseable {
       }
       isIdle = false;
     }
-    while (group.takesMore()) {
+    while (batch.canAcceptMore()) {
       Task task = queue.poll();
       if (task == null) {
         return;
       }
-      group.add(task);
+      batch.add(task);
     }
   }
 
-  private void execute(Group group) throws IOException {
-    if (!group.commands.isEmpty()) {
-      store.append(group.commands);
-      queuedEntries.addAndGet(-group.entries);
-      queuedBytes.addAndGet(-group.bytes);
-      listener.persisted(group.commands.getLast().sequence());
+  private void execute(Batch batch) throws IOException {
+    if (!batch.commands.isEmpty()) {
+      store.append(batch.commands);
+      queuedEntries.addAndGet(-batch.entries);
+      queuedBytes.addAndGet(-batch.bytes);
+      listener.onPersisted(batch.commands.getLast().sequence());
     }
-    if (group.dropIndex > 0) {
-      store.dropPrefix(group.dropIndex);
+    if (batch.dropIndex > 0) {
+      store.dropPrefix(batch.dropIndex);
     }
   }
 
@@ -196,7 +196,7 @@ public final class LogWriter implements AutoCloseable {
   }
 
   /// The work for one loop iteration: storage commands, followed by at most one prefix drop.
-  private static final class Group {
+  private static final class Batch {
     private final List<Persist> commands = new ArrayList<>();
     private long entries;
     private long bytes;
@@ -210,8 +210,8 @@ public final class LogWriter implements AutoCloseable {
       dropIndex = 0;
     }
 
-    boolean takesMore() {
-      return bytes < GROUP_BYTES && dropIndex == 0 && !isLast;
+    boolean canAcceptMore() {
+      return bytes < MAX_BATCH_BYTES && dropIndex == 0 && !isLast;
     }
 
     void add(Task task) {
@@ -222,7 +222,7 @@ public final class LogWriter implements AutoCloseable {
           bytes += LogWriter.bytes(command);
         }
         case Task.DropPrefix(var index) -> dropIndex = index;
-        case Task.End end -> isLast = true;
+        case Task.Shutdown shutdown -> isLast = true;
       }
     }
   }

@@ -12,7 +12,7 @@ import java.util.Collection;
 
 /// Encodes log records (raft-W3). See decision 4 for the layout and [RecordReader] for decoding.
 final class RecordCodec {
-  static final int HEAD_BYTES = 8;
+  static final int HEADER_BYTES = 8;
   static final int HARD_STATE = 1;
   static final int ENTRY = 2;
   static final int MARKER = 3;
@@ -24,31 +24,31 @@ final class RecordCodec {
   private RecordCodec() {}
 
   static void putHardState(ByteBuffer target, HardState state) {
-    putHead(target, HARD_STATE, state.ballot().vote().isPresent() ? 1 : 0, HARD_STATE_BYTES);
+    putHeader(target, HARD_STATE, state.ballot().vote().isPresent() ? 1 : 0, HARD_STATE_BYTES);
     target.putLong(state.ballot().term());
     target.putLong(state.ballot().vote().map(MemberId::value).orElse(0L));
     target.putLong(state.commitIndex());
   }
 
   static int hardStateBytes() {
-    return HEAD_BYTES + HARD_STATE_BYTES;
+    return HEADER_BYTES + HARD_STATE_BYTES;
   }
 
   /// Copies the payload into the buffer. This is the only copy made on the write path.
   static void putEntry(ByteBuffer target, Entry entry) {
     ByteString payload = entry.payload();
-    putHead(target, ENTRY, entry.kind().code(), ENTRY_ID_BYTES + payload.size());
+    putHeader(target, ENTRY, entry.kind().code(), ENTRY_ID_BYTES + payload.size());
     putId(target, entry.id());
     payload.copyTo(target);
   }
 
   static long entryBytes(Entry entry) {
-    return HEAD_BYTES + ENTRY_ID_BYTES + (long) entry.payload().size();
+    return HEADER_BYTES + ENTRY_ID_BYTES + (long) entry.payload().size();
   }
 
   static void putMarker(ByteBuffer target, SnapshotMarker marker, LogRecord.MarkerMode mode) {
     Configuration configuration = marker.configuration();
-    putHead(target, MARKER, mode.code(), ENTRY_ID_BYTES + configurationBytes(configuration));
+    putHeader(target, MARKER, mode.code(), ENTRY_ID_BYTES + configurationBytes(configuration));
     putId(target, marker.id());
     target.put((byte) (configuration.autoLeave() ? 1 : 0));
     putMembers(target, configuration.voters());
@@ -58,11 +58,11 @@ final class RecordCodec {
   }
 
   static int markerBytes(SnapshotMarker marker) {
-    return HEAD_BYTES + ENTRY_ID_BYTES + configurationBytes(marker.configuration());
+    return HEADER_BYTES + ENTRY_ID_BYTES + configurationBytes(marker.configuration());
   }
 
   static void putCleanClose(ByteBuffer target) {
-    putHead(target, CLEAN_CLOSE, 0, 0);
+    putHeader(target, CLEAN_CLOSE, 0, 0);
   }
 
   private static int configurationBytes(Configuration configuration) {
@@ -74,8 +74,8 @@ final class RecordCodec {
     return 1 + 4 * Integer.BYTES + members * Long.BYTES;
   }
 
-  private static void putHead(ByteBuffer target, int kind, int detail, int bodyBytes) {
-    target.put((byte) kind).put((byte) detail).putShort((short) 0).putInt(bodyBytes);
+  private static void putHeader(ByteBuffer target, int kind, int subtype, int bodyBytes) {
+    target.put((byte) kind).put((byte) subtype).putShort((short) 0).putInt(bodyBytes);
   }
 
   private static void putId(ByteBuffer target, EntryId id) {

@@ -16,13 +16,13 @@ import java.util.TreeSet;
 /// Decodes the records of a verified frame. Since the frame's checksum matched, an undecodable
 /// record must come from a newer version or a bug. Such records are rejected, never skipped.
 final class RecordReader {
-  private final String where;
+  private final String location;
   private final ByteBuffer records;
 
-  /// Reads the remaining bytes of `records`. `where` identifies the frame in error messages.
-  RecordReader(ByteBuffer records, String where) {
+  /// Reads the remaining bytes of `records`. `location` identifies the frame in error messages.
+  RecordReader(ByteBuffer records, String location) {
     this.records = records;
-    this.where = where;
+    this.location = location;
   }
 
   boolean hasNext() {
@@ -32,62 +32,62 @@ final class RecordReader {
   LogRecord next() throws UnusableLogException {
     try {
       int kind = records.get();
-      int detail = records.get();
-      int zero = records.getShort();
+      int subtype = records.get();
+      int reserved = records.getShort();
       int bodyBytes = records.getInt();
-      if (zero != 0 || bodyBytes < 0 || bodyBytes > records.remaining()) {
+      if (reserved != 0 || bodyBytes < 0 || bodyBytes > records.remaining()) {
         throw malformed(kind);
       }
       ByteBuffer body = records.slice(records.position(), bodyBytes);
       records.position(records.position() + bodyBytes);
-      LogRecord decoded = decode(kind, detail, body);
+      LogRecord decoded = decode(kind, subtype, body);
       if (body.hasRemaining()) {
         throw malformed(kind);
       }
       return decoded;
     } catch (BufferUnderflowException e) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.CORRUPT, where + ": truncated record", e);
+          UnusableLogException.Reason.CORRUPT, location + ": truncated record", e);
     }
   }
 
-  private LogRecord decode(int kind, int detail, ByteBuffer body) throws UnusableLogException {
+  private LogRecord decode(int kind, int subtype, ByteBuffer body) throws UnusableLogException {
     return switch (kind) {
-      case RecordCodec.HARD_STATE -> hardState(detail, body);
-      case RecordCodec.ENTRY -> entry(detail, body);
+      case RecordCodec.HARD_STATE -> hardState(subtype, body);
+      case RecordCodec.ENTRY -> entry(subtype, body);
       case RecordCodec.MARKER ->
-          new LogRecord.Marker(new SnapshotMarker(id(body), configuration(body)), mode(detail));
+          new LogRecord.Marker(new SnapshotMarker(id(body), configuration(body)), mode(subtype));
       case RecordCodec.CLEAN_CLOSE -> new LogRecord.CleanClose();
       default -> throw unknown("record kind " + kind);
     };
   }
 
-  private LogRecord hardState(int detail, ByteBuffer body) throws UnusableLogException {
+  private LogRecord hardState(int subtype, ByteBuffer body) throws UnusableLogException {
     long term = body.getLong();
     MemberId vote = new MemberId(body.getLong());
     long commitIndex = body.getLong();
-    if (detail > 1) {
-      throw unknown("hard state " + detail);
+    if (subtype > 1) {
+      throw unknown("hard state " + subtype);
     }
-    Optional<MemberId> cast = detail == 1 ? Optional.of(vote) : Optional.empty();
-    return new LogRecord.State(new HardState(new Ballot(term, cast), commitIndex));
+    Optional<MemberId> votedFor = subtype == 1 ? Optional.of(vote) : Optional.empty();
+    return new LogRecord.State(new HardState(new Ballot(term, votedFor), commitIndex));
   }
 
-  private LogRecord entry(int detail, ByteBuffer body) throws UnusableLogException {
-    if (!EntryKind.isCode(detail)) {
-      throw unknown("entry kind " + detail);
+  private LogRecord entry(int subtype, ByteBuffer body) throws UnusableLogException {
+    if (!EntryKind.isValidCode(subtype)) {
+      throw unknown("entry kind " + subtype);
     }
     EntryId id = id(body);
     ByteBuffer payload = body.slice();
     body.position(body.limit());
-    return new LogRecord.EntryAt(id, EntryKind.ofCode(detail), payload);
+    return new LogRecord.EntryRecord(id, EntryKind.ofCode(subtype), payload);
   }
 
-  private LogRecord.MarkerMode mode(int detail) throws UnusableLogException {
-    return switch (detail) {
+  private LogRecord.MarkerMode mode(int subtype) throws UnusableLogException {
+    return switch (subtype) {
       case 1 -> LogRecord.MarkerMode.KEPT;
       case 2 -> LogRecord.MarkerMode.REPLACED;
-      default -> throw unknown("marker " + detail);
+      default -> throw unknown("marker " + subtype);
     };
   }
 
@@ -111,11 +111,11 @@ final class RecordReader {
 
   private UnusableLogException malformed(int kind) {
     return UnusableLogException.corrupt(
-        where, "a record of kind " + kind + " has an invalid length");
+        location, "a record of kind " + kind + " has an invalid length");
   }
 
-  private UnusableLogException unknown(String what) {
+  private UnusableLogException unknown(String description) {
     return new UnusableLogException(
-        UnusableLogException.Reason.NEWER_FORMAT, where + ": " + what + " is unknown");
+        UnusableLogException.Reason.NEWER_FORMAT, location + ": " + description + " is unknown");
   }
 }

@@ -20,20 +20,20 @@ record SegmentHeader(
     EntryId previous,
     long firstSequence,
     long syncedSequence,
-    Junction start) {
+    Boundary start) {
   static final int BYTES = 512;
   static final int FORMAT_VERSION = 1;
 
   private static final long MAGIC = 0x4b56524146544c47L; // KVRAFTLG
-  private static final int CHECKED_BYTES = 96;
+  private static final int CHECKSUM_OFFSET = 96;
 
   /// The boundary between two consecutive segments.
   ///
   /// @param previousEnd the end offset of the previous segment; any later bytes in it are unused
   /// @param chain the chained checksum of the last frame before the boundary
-  record Junction(int previousEnd, int chain) {
+  record Boundary(int previousEnd, int chain) {
     /// The boundary before the first segment of a log.
-    static final Junction NONE = new Junction(0, 1);
+    static final Boundary NONE = new Boundary(0, 1);
   }
 
   /// A checksum salt specific to this segment and log, so that a misplaced frame fails
@@ -69,7 +69,7 @@ record SegmentHeader(
           "segment %s has format %d, this version reads formats up to %d"
               .formatted(name, version, FORMAT_VERSION));
     }
-    if (bytes.getInt(CHECKED_BYTES) != Checksum.of(bytes.duplicate().limit(CHECKED_BYTES))
+    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.of(bytes.duplicate().limit(CHECKSUM_OFFSET))
         || version != FORMAT_VERSION) {
       throw UnusableLogException.corrupt(name, "header checksum mismatch");
     }
@@ -88,7 +88,7 @@ record SegmentHeader(
         new EntryId(fields.getLong(), fields.getLong()),
         fields.getLong(),
         fields.getLong(),
-        new Junction(fields.getInt(), fields.getInt()));
+        new Boundary(fields.getInt(), fields.getInt()));
   }
 
   private static void putUuid(ByteBuffer target, UUID uuid) {

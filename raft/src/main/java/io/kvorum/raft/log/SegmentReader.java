@@ -16,7 +16,7 @@ final class SegmentReader implements Closeable {
   private final int salt;
   private final long fileBytes;
   private ByteBuffer window = ByteBuffer.allocate(0);
-  private long windowAt;
+  private long windowOffset;
 
   private SegmentReader(LogFile file, SegmentHeader header, long fileBytes) {
     this.file = file;
@@ -27,8 +27,8 @@ final class SegmentReader implements Closeable {
 
   /// Opens segment `number` and validates its header.
   static SegmentReader open(LogFiles files, long number) throws IOException {
-    String name = SegmentName.of(number);
-    LogFile file = files.openToRead(name);
+    String name = LogFileNames.segment(number);
+    LogFile file = files.openForRead(name);
     try {
       long fileBytes = file.size();
       if (fileBytes < SegmentHeader.BYTES) {
@@ -48,7 +48,7 @@ final class SegmentReader implements Closeable {
   }
 
   /// The result of reading at a possible frame boundary.
-  sealed interface Found {
+  sealed interface ReadResult {
     /// A frame with valid checksums.
     ///
     /// @param records a view that is valid only until the next read
@@ -62,47 +62,47 @@ final class SegmentReader implements Closeable {
         long end,
         int checksum,
         int chain)
-        implements Found {
+        implements ReadResult {
       /// Whether this frame has the expected sequence and continues the given checksum chain.
-      boolean isSuccessorOf(int chainBefore, long expectedSequence) {
-        return sequence == expectedSequence && chain == Checksum.chain(chainBefore, checksum);
+      boolean isSuccessorOf(int previousChain, long expectedSequence) {
+        return sequence == expectedSequence && chain == Checksum.chain(previousChain, checksum);
       }
     }
 
     /// There is no valid frame at this offset.
-    record NoFrame() implements Found {}
+    record NoFrame() implements ReadResult {}
   }
 
   /// Reads the frame at `offset`, if there is a valid one.
-  Found at(long offset) throws IOException {
+  ReadResult readFrame(long offset) throws IOException {
     if (offset + FrameLayout.HEADER_BYTES > fileBytes) {
-      return new Found.NoFrame();
+      return new ReadResult.NoFrame();
     }
-    ByteBuffer head = view(offset, FrameLayout.HEADER_BYTES);
-    if (!isHeader(head)) {
-      return new Found.NoFrame();
+    ByteBuffer frameHeader = view(offset, FrameLayout.HEADER_BYTES);
+    if (!isHeader(frameHeader)) {
+      return new ReadResult.NoFrame();
     }
-    if (head.getInt(FrameLayout.KIND_AT) != FrameLayout.KIND_BATCH) {
+    if (frameHeader.getInt(FrameLayout.KIND_OFFSET) != FrameLayout.KIND_BATCH) {
       throw new UnusableLogException(
           UnusableLogException.Reason.NEWER_FORMAT,
           "%s: frame kind %d at %d is unknown"
-              .formatted(name(), head.getInt(FrameLayout.KIND_AT), offset));
+              .formatted(name(), frameHeader.getInt(FrameLayout.KIND_OFFSET), offset));
     }
-    int payloadBytes = head.getInt(0);
+    int payloadBytes = frameHeader.getInt(0);
     long frameBytes = FrameLayout.frameBytes(payloadBytes);
     if (offset + frameBytes > fileBytes) {
-      return new Found.NoFrame();
+      return new ReadResult.NoFrame();
     }
     ByteBuffer frame = view(offset, Math.toIntExact(frameBytes));
     int trailer = frame.limit() - FrameLayout.TRAILER_BYTES;
     int checksum = frame.getInt(trailer);
     boolean isComplete = frame.get(frame.limit() - 1) != 0; // see Checksum#chain
     if (!isComplete || checksum != Checksum.salted(salt, frame.slice(0, trailer))) {
-      return new Found.NoFrame();
+      return new ReadResult.NoFrame();
     }
-    return new Found.Frame(
-        frame.getLong(FrameLayout.SEQUENCE_AT),
-        frame.getLong(FrameLayout.SYNCED_AT),
+    return new ReadResult.Frame(
+        frame.getLong(FrameLayout.SEQUENCE_OFFSET),
+        frame.getLong(FrameLayout.SYNCED_OFFSET),
         payloadBytes,
         frame.slice(FrameLayout.HEADER_BYTES, payloadBytes),
         offset + frameBytes,
@@ -110,20 +110,20 @@ final class SegmentReader implements Closeable {
         frame.getInt(trailer + Integer.BYTES));
   }
 
-  /// Whether `head` is a frame header with a valid header checksum.
-  boolean isHeader(ByteBuffer head) {
-    return head.getInt(0) > 0
-        && head.getInt(FrameLayout.HEADER_CHECKSUM_AT)
-            == Checksum.salted(salt, head.slice(0, FrameLayout.HEADER_CHECKSUM_AT));
+  /// Whether `frameHeader` is a frame header with a valid header checksum.
+  boolean isHeader(ByteBuffer frameHeader) {
+    return frameHeader.getInt(0) > 0
+        && frameHeader.getInt(FrameLayout.HEADER_CHECKSUM_OFFSET)
+            == Checksum.salted(salt, frameHeader.slice(0, FrameLayout.HEADER_CHECKSUM_OFFSET));
   }
 
   /// Returns a view of the bytes `[offset, offset + bytes)`, which must be within the file. Valid
   /// only until the next call.
   ByteBuffer view(long offset, int bytes) throws IOException {
-    if (offset < windowAt || offset + bytes > windowAt + window.limit()) {
+    if (offset < windowOffset || offset + bytes > windowOffset + window.limit()) {
       load(offset, bytes);
     }
-    return window.slice((int) (offset - windowAt), bytes);
+    return window.slice((int) (offset - windowOffset), bytes);
   }
 
   SegmentHeader header() {
@@ -135,7 +135,7 @@ final class SegmentReader implements Closeable {
   }
 
   String name() {
-    return SegmentName.of(header.number());
+    return LogFileNames.segment(header.number());
   }
 
   @Override
@@ -151,6 +151,6 @@ final class SegmentReader implements Closeable {
     }
     window.clear().limit((int) Math.min(window.capacity(), fileBytes - offset));
     file.readFully(window, offset);
-    windowAt = offset;
+    windowOffset = offset;
   }
 }

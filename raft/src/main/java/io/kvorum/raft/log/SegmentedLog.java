@@ -7,7 +7,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.log.LogFiles.AutoCloseableLock;
+import io.kvorum.raft.log.LogFiles.DirectoryLock;
 import io.kvorum.raft.log.LogRecord.MarkerMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,16 +32,16 @@ public final class SegmentedLog implements LogStore {
 
   /// The maximum size of a frame shared by several commands. Bounded because a frame must be read
   /// in full to be verified.
-  private static final long SHARED_FRAME_BYTES = 1 << 20;
+  private static final long MAX_SHARED_FRAME_BYTES = 1 << 20;
 
   private static final long SLOW_SYNC_NANOS = 500_000_000L; // raft-W14
 
   private final OwnerThread owner = new OwnerThread("SegmentedLog");
   private final LogFiles files;
   private final LogOptions options;
-  private final AutoCloseableLock lock;
-  private final SegmentSupply supply;
-  private final BackgroundSteps deletions;
+  private final DirectoryLock lock;
+  private final SegmentPreallocator preallocator;
+  private final BackgroundTaskQueue deletions;
   private final FrameBuffer buffer = new FrameBuffer();
   private final Deque<SegmentHeader> segments = new ArrayDeque<>();
   private final LogContents contents;
@@ -51,38 +51,38 @@ public final class SegmentedLog implements LogStore {
   /// Whether the last frame in the log is a clean-close frame.
   private boolean isMarkedClosed;
 
-  private @Nullable Throwable poison;
+  private @Nullable Throwable failureCause;
   private boolean isClosed;
 
   private SegmentedLog(
-      LogFiles files, LogOptions options, AutoCloseableLock lock, LogRecovery.Recovered recovered)
+      LogFiles files, LogOptions options, DirectoryLock lock, LogRecovery.Result result)
       throws IOException {
-    LogScan scan = recovered.scan();
+    LogScan scan = result.scan();
     this.files = files;
     this.options = options;
     this.lock = lock;
-    this.supply = new SegmentSupply(files, options);
-    this.deletions = new BackgroundSteps(options.background());
-    this.segments.addAll(recovered.headers());
+    this.preallocator = new SegmentPreallocator(files, options);
+    this.deletions = new BackgroundTaskQueue(options.background());
+    this.segments.addAll(result.headers());
     this.contents = scan.contents();
     this.index = scan.index();
     this.isMarkedClosed = scan.isClosed();
     SegmentHeader last = scan.lastHeader();
-    LogFile file = files.open(SegmentName.of(last.number()));
+    LogFile file = files.open(LogFileNames.segment(last.number()));
     this.active = ActiveSegment.resume(file, last, buffer, scan.end());
     index.publish(contents.firstIndex(), contents.last().index());
   }
 
-  /// Creates a log that starts after `founding`, the configuration and empty state shared by all
-  /// initial members (raft-M14). The log is durable on return; call [#open] to use it.
+  /// Creates a log that starts after `initialMarker`, the configuration and empty state shared by
+  /// all initial members (raft-M14). The log is durable on return; call [#open] to use it.
   ///
   /// @throws UnusableLogException if a log already exists
   public static void create(
-      LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker founding)
+      LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker initialMarker)
       throws IOException {
-    AutoCloseableLock lock = files.lock(SegmentName.LOCK);
+    DirectoryLock lock = files.lock(LogFileNames.LOCK);
     try (lock) {
-      LogFoundation.lay(files, identity, options, founding);
+      LogBootstrap.create(files, identity, options, initialMarker);
     }
   }
 
@@ -92,25 +92,24 @@ public final class SegmentedLog implements LogStore {
   /// @param storeAppliedIndex supplies the state store's durable applied index. Called after the
   ///   segments have been read, so that the store can be opened concurrently
   /// @throws UnusableLogException if the log cannot be used; its segments are left unchanged
-  public static Recovery open(
+  public static OpenedLog open(
       LogFiles files, LogIdentity identity, LogOptions options, LongSupplier storeAppliedIndex)
       throws IOException {
-    AutoCloseableLock lock = files.lock(SegmentName.LOCK);
+    DirectoryLock lock = files.lock(LogFileNames.LOCK);
     try {
-      LogRecovery.Recovered recovered =
-          new LogRecovery(files, identity, options).run(storeAppliedIndex);
+      LogRecovery.Result result = new LogRecovery(files, identity, options).run(storeAppliedIndex);
       long bootEpoch = new BootEpoch(files, identity.logId()).advance();
-      SegmentedLog log = new SegmentedLog(files, options, lock, recovered);
-      RecoveredLog said =
+      SegmentedLog log = new SegmentedLog(files, options, lock, result);
+      RecoveredLog metadata =
           new RecoveredLog(
-              recovered.hardState(),
-              recovered.marker(),
+              result.hardState(),
+              result.marker(),
               log.contents.previous(),
               log.contents.last(),
-              log.contents.furtherTerms(),
-              log.contents.configurationUpTo(recovered.hardState().commitIndex()),
+              log.contents.termStarts(),
+              log.contents.configurationUpTo(result.hardState().commitIndex()),
               bootEpoch);
-      return new Recovery(log, said);
+      return new OpenedLog(log, metadata);
     } catch (Throwable failure) {
       lock.close();
       throw failure;
@@ -119,9 +118,9 @@ public final class SegmentedLog implements LogStore {
 
   @Override
   public void append(List<Persist> commands) throws IOException {
-    enter();
+    checkUsable();
     try {
-      supply.checkHealthy();
+      preallocator.checkHealthy();
       deletions.checkHealthy();
       int next = 0;
       while (next < commands.size()) {
@@ -132,9 +131,9 @@ public final class SegmentedLog implements LogStore {
       write(active);
       sync();
       index.publish(contents.firstIndex(), contents.last().index());
-      supply.keepPace((double) active.end().offset() / active.header().capacity());
+      preallocator.preallocateAhead((double) active.end().offset() / active.header().capacity());
     } catch (IOException | RuntimeException e) {
-      poison = e;
+      failureCause = e;
       throw e;
     }
   }
@@ -156,7 +155,7 @@ public final class SegmentedLog implements LogStore {
 
   @Override
   public void dropPrefix(long upToIndex) throws IOException {
-    enter();
+    checkUsable();
     SnapshotMarker marker = contents.marker();
     long limit = marker == null ? 0 : Math.min(upToIndex, marker.id().index());
     try {
@@ -164,18 +163,18 @@ public final class SegmentedLog implements LogStore {
         write(active);
         sync(); // the marker must be durable first
       }
-      while (segments.size() > 1 && second().previous().index() <= limit) {
+      while (segments.size() > 1 && secondSegment().previous().index() <= limit) {
         dropFirstSegment();
       }
     } catch (IOException | RuntimeException e) {
-      poison = e;
+      failureCause = e;
       throw e;
     }
   }
 
   /// The free space status of the log's disk. Thread-safe.
   public LogSpace space() throws IOException {
-    return supply.space();
+    return preallocator.space();
   }
 
   /// Durably records a clean shutdown (raft-W13), unless the log has failed. Idempotent: once the
@@ -188,28 +187,28 @@ public final class SegmentedLog implements LogStore {
     owner.check();
     isClosed = true;
     try (lock;
-        ActiveSegment closing = active) {
+        ActiveSegment segment = active) {
       deletions.close();
-      supply.close();
-      if (poison == null) {
-        poison = new IllegalStateException("the log is closed");
-        if (closing.isUnsynced()) {
+      preallocator.close();
+      if (failureCause == null) {
+        failureCause = new IllegalStateException("the log is closed");
+        if (segment.isUnsynced()) {
           sync();
         }
         if (!isMarkedClosed) {
-          putCleanClose(closing);
+          putCleanClose(segment);
         }
       }
     }
   }
 
-  private void putCleanClose(ActiveSegment closing) throws IOException {
-    if (!closing.hasRoomFor(FrameLayout.frameBytes(RecordCodec.HEAD_BYTES))) {
+  private void putCleanClose(ActiveSegment segment) throws IOException {
+    if (!segment.hasRoomFor(FrameLayout.frameBytes(RecordCodec.HEADER_BYTES))) {
       return; // already synced; recovery only has to rewrite the last frame
     }
-    RecordCodec.putCleanClose(closing.startFrame(RecordCodec.HEAD_BYTES));
-    closing.finishFrame();
-    write(closing);
+    RecordCodec.putCleanClose(segment.startFrame(RecordCodec.HEADER_BYTES));
+    segment.finishFrame();
+    write(segment);
     sync();
   }
 
@@ -222,7 +221,7 @@ public final class SegmentedLog implements LogStore {
     while (end < commands.size()) {
       Persist command = commands.get(end);
       bytes += recordBytes(command);
-      if (end > start && (bytes > SHARED_FRAME_BYTES || startsAFrame(command, last))) {
+      if (end > start && (bytes > MAX_SHARED_FRAME_BYTES || requiresNewFrame(command, last))) {
         break;
       }
       if (!command.entries().isEmpty()) {
@@ -233,7 +232,7 @@ public final class SegmentedLog implements LogStore {
     return end;
   }
 
-  private static boolean startsAFrame(Persist command, long lastIndex) {
+  private static boolean requiresNewFrame(Persist command, long lastIndex) {
     return command.snapshot().isPresent()
         || (!command.entries().isEmpty() && command.entries().getFirst().index() <= lastIndex);
   }
@@ -260,22 +259,22 @@ public final class SegmentedLog implements LogStore {
       return;
     }
     if (!active.hasRoomFor(FrameLayout.frameBytes(recordBytes))) {
-      cut(FrameLayout.frameBytes(recordBytes));
+      rollSegment(FrameLayout.frameBytes(recordBytes));
     }
     ByteBuffer records = active.startFrame(Math.toIntExact(recordBytes));
     long firstEntry = 0;
     for (Persist command : commands) {
       putMarkerAndEntries(records, command);
-      take(command.hardState());
+      applyHardState(command.hardState());
       if (firstEntry == 0 && !command.entries().isEmpty()) {
         firstEntry = command.entries().getFirst().index();
       }
     }
-    state.ifPresent(newest -> RecordCodec.putHardState(records, newest));
-    EntryIndex.FrameAt place = active.finishFrame();
+    state.ifPresent(latest -> RecordCodec.putHardState(records, latest));
+    EntryIndex.FrameLocation location = active.finishFrame();
     isMarkedClosed = false;
     if (firstEntry > 0) {
-      index.note(place, firstEntry, contents.last().index());
+      index.add(location, firstEntry, contents.last().index());
     }
   }
 
@@ -286,22 +285,22 @@ public final class SegmentedLog implements LogStore {
       if (mode == MarkerMode.REPLACED) {
         index.clear();
       }
-      requireLegal(contents.take(marker, mode));
+      requireValid(contents.apply(marker, mode));
       RecordCodec.putMarker(records, marker, mode);
     }
     for (Entry entry : command.entries()) {
-      requireLegal(contents.take(entry.id(), entry.kind()));
+      requireValid(contents.apply(entry.id(), entry.kind()));
       RecordCodec.putEntry(records, entry);
     }
   }
 
-  private void take(Optional<HardState> state) {
+  private void applyHardState(Optional<HardState> state) {
     if (state.isPresent()) {
-      requireLegal(contents.take(state.get()));
+      requireValid(contents.apply(state.get()));
     }
   }
 
-  private static void requireLegal(@Nullable String problem) {
+  private static void requireValid(@Nullable String problem) {
     Invariant.check(problem == null, "illegal storage command: %s", problem);
   }
 
@@ -309,7 +308,7 @@ public final class SegmentedLog implements LogStore {
     long start = options.nanoClock().getAsLong();
     int bytes = segment.write();
     if (bytes > 0) {
-      options.listener().written(bytes, options.nanoClock().getAsLong() - start);
+      options.listener().onWrite(bytes, options.nanoClock().getAsLong() - start);
     }
   }
 
@@ -320,7 +319,7 @@ public final class SegmentedLog implements LogStore {
     long start = options.nanoClock().getAsLong();
     active.force();
     long nanos = options.nanoClock().getAsLong() - start;
-    options.listener().synced(nanos);
+    options.listener().onSync(nanos);
     if (nanos > SLOW_SYNC_NANOS) {
       LOG.atWarn().addKeyValue("millis", nanos / 1_000_000).log("slow log fsync");
     }
@@ -328,34 +327,35 @@ public final class SegmentedLog implements LogStore {
 
   /// Rolls over to a new segment, which starts with its own synced opening frame (decision 4,
   /// *Cut*).
-  private void cut(long neededBytes) throws IOException {
+  private void rollSegment(long neededBytes) throws IOException {
     write(active);
     if (active.isUnsynced()) {
       sync();
     }
     long opening = FrameLayout.frameBytes(OpeningFrame.payloadBytes(contents));
-    SegmentSupply.Blank blank = supply.take(SegmentHeader.BYTES + opening + neededBytes);
+    SegmentPreallocator.PreallocatedFile preallocated =
+        preallocator.take(SegmentHeader.BYTES + opening + neededBytes);
     LogScan.Position end = active.end();
     SegmentHeader header =
         new SegmentHeader(
             active.header().identity(),
-            blank.capacity(),
+            preallocated.capacity(),
             active.header().number() + 1,
             contents.last(),
             end.sequence(),
             end.sequence(),
-            new SegmentHeader.Junction(Math.toIntExact(end.offset()), end.chain()));
+            new SegmentHeader.Boundary(Math.toIntExact(end.offset()), end.chain()));
     active.close();
-    active = ActiveSegment.begin(blank.file(), header, buffer);
+    active = ActiveSegment.begin(preallocated.file(), header, buffer);
     OpeningFrame.put(active, contents);
-    active.publish(files, blank.name());
+    active.publish(files, preallocated.name());
     segments.addLast(header);
   }
 
-  private SegmentHeader second() {
-    var all = segments.iterator();
-    all.next();
-    return all.next();
+  private SegmentHeader secondSegment() {
+    var iterator = segments.iterator();
+    iterator.next();
+    return iterator.next();
   }
 
   /// Drops the first segment. The file is deleted in the background because deletion can be slow.
@@ -363,22 +363,22 @@ public final class SegmentedLog implements LogStore {
   /// be treated as corruption. If a crash preempts a deletion, the segment is simply part of the
   /// log again after recovery.
   private void dropFirstSegment() {
-    EntryId before = second().previous();
+    EntryId before = secondSegment().previous();
     long number = segments.removeFirst().number();
     contents.dropThrough(before.index());
     index.dropSegmentsBelow(number + 1);
     index.publish(contents.firstIndex(), contents.last().index());
-    deletions.add(
+    deletions.submit(
         () -> {
-          files.delete(SegmentName.of(number));
+          files.delete(LogFileNames.segment(number));
           files.forceDirectory();
         });
   }
 
-  private void enter() throws IOException {
+  private void checkUsable() throws IOException {
     owner.check();
-    if (poison != null) {
-      throw new IOException("the log is unusable after an earlier failure", poison);
+    if (failureCause != null) {
+      throw new IOException("the log is unusable after an earlier failure", failureCause);
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.List;
 /// has all its sectors but fails verification was corrupted afterward, as was one that a later
 /// frame records as synced.
 final class TornTail {
-  private static final int COPIES_KEPT = 8;
+  private static final int MAX_RETAINED_COPIES = 8;
 
   private final SegmentReader reader;
   private final long offset;
@@ -29,31 +29,34 @@ final class TornTail {
   /// Returns the end offset of the torn write, or `offset` if there is none.
   ///
   /// @throws UnusableLogException if durable data is corrupt
-  long judge() throws IOException {
+  long validate() throws IOException {
     if (missingSequence <= reader.header().syncedSequence()) {
-      throw damaged("batch " + missingSequence + " was synced, but is missing");
+      throw corruption("batch " + missingSequence + " was synced, but is missing");
     }
     long end = endOfNonZero();
     if (end > offset) {
-      refuseIfSynced(end);
-      refuseUnlessInterrupted(end);
+      failIfSynced(end);
+      failUnlessTorn(end);
     }
     return end;
   }
 
   /// Saves a durable copy of `[offset, end)` so that an operator can inspect the truncated bytes.
   void copyTo(LogFiles files, long end) throws IOException {
-    String name = SegmentName.torn(reader.header().number(), offset);
+    String name = LogFileNames.torn(reader.header().number(), offset);
     List<String> copies =
-        files.list().stream().filter(other -> other.startsWith(SegmentName.TORN)).sorted().toList();
-    for (int i = 0; i <= copies.size() - COPIES_KEPT; i++) {
+        files.list().stream()
+            .filter(other -> other.startsWith(LogFileNames.TORN_PREFIX))
+            .sorted()
+            .toList();
+    for (int i = 0; i <= copies.size() - MAX_RETAINED_COPIES; i++) {
       files.delete(copies.get(i));
     }
-    String temporary = name + SegmentName.TEMPORARY;
+    String temporary = name + LogFileNames.TEMP_SUFFIX;
     try (LogFile copy = files.create(temporary)) {
-      for (long at = offset; at < end; at += FrameLayout.SECTOR_BYTES) {
-        int bytes = (int) Math.min(FrameLayout.SECTOR_BYTES, end - at);
-        copy.writeFully(reader.view(at, bytes), at - offset);
+      for (long position = offset; position < end; position += FrameLayout.SECTOR_BYTES) {
+        int bytes = (int) Math.min(FrameLayout.SECTOR_BYTES, end - position);
+        copy.writeFully(reader.view(position, bytes), position - offset);
       }
       copy.forceAll();
     }
@@ -63,31 +66,31 @@ final class TornTail {
 
   private long endOfNonZero() throws IOException {
     long end = offset;
-    for (long at = offset; at < reader.fileBytes(); ) {
-      int bytes = (int) (Math.min(sectorEnd(at), reader.fileBytes()) - at);
-      ByteBuffer sector = reader.view(at, bytes);
+    for (long position = offset; position < reader.fileBytes(); ) {
+      int bytes = (int) (Math.min(sectorEnd(position), reader.fileBytes()) - position);
+      ByteBuffer sector = reader.view(position, bytes);
       if (!FrameLayout.isZero(sector, 0, bytes)) {
         int last = bytes - 1;
         while (sector.get(last) == 0) {
           last--;
         }
-        end = at + last + 1;
+        end = position + last + 1;
       }
-      at += bytes;
+      position += bytes;
     }
     return end;
   }
 
   /// raft-W10 (a): fails if a later valid frame records the missing one as synced. This includes a
   /// clean-close frame, which is written only after everything else is synced.
-  private void refuseIfSynced(long end) throws IOException {
-    for (long at = offset + FrameLayout.ALIGNMENT;
-        at + FrameLayout.HEADER_BYTES <= end;
-        at += FrameLayout.ALIGNMENT) {
-      if (reader.view(at, FrameLayout.HEADER_BYTES).getInt(0) > 0
-          && reader.at(at) instanceof SegmentReader.Found.Frame later
+  private void failIfSynced(long end) throws IOException {
+    for (long position = offset + FrameLayout.ALIGNMENT;
+        position + FrameLayout.HEADER_BYTES <= end;
+        position += FrameLayout.ALIGNMENT) {
+      if (reader.view(position, FrameLayout.HEADER_BYTES).getInt(0) > 0
+          && reader.readFrame(position) instanceof SegmentReader.ReadResult.Frame later
           && later.syncedSequence() >= missingSequence) {
-        throw damaged(
+        throw corruption(
             "batch %d is damaged, but batch %d records it as synced"
                 .formatted(missingSequence, later.sequence()));
       }
@@ -96,41 +99,41 @@ final class TornTail {
 
   /// raft-W10 (b) and (c): fails unless part of the frame is missing, as it would be after a torn
   /// write.
-  private void refuseUnlessInterrupted(long end) throws IOException {
-    long firstShareEnd = Math.min(sectorEnd(offset), reader.fileBytes());
+  private void failUnlessTorn(long end) throws IOException {
+    long firstSectorEnd = Math.min(sectorEnd(offset), reader.fileBytes());
     boolean wroteNoRecord = end <= offset + FrameLayout.HEADER_BYTES;
-    if (wroteNoRecord || isZero(offset, firstShareEnd)) {
+    if (wroteNoRecord || isZero(offset, firstSectorEnd)) {
       return;
     }
-    boolean endsEarly = reader.fileBytes() < reader.header().capacity();
+    boolean isFileTruncated = reader.fileBytes() < reader.header().capacity();
     if (offset + FrameLayout.HEADER_BYTES > reader.fileBytes()) {
-      refuseUnless(endsEarly, "its header does not fit");
+      failUnless(isFileTruncated, "its header does not fit");
       return;
     }
-    ByteBuffer head = reader.view(offset, FrameLayout.HEADER_BYTES);
-    if (!reader.isHeader(head)) {
-      long headEnd = offset + FrameLayout.HEADER_BYTES;
-      refuseUnless(
-          firstShareEnd < headEnd && isZero(firstShareEnd, headEnd), "its header is damaged");
+    ByteBuffer header = reader.view(offset, FrameLayout.HEADER_BYTES);
+    if (!reader.isHeader(header)) {
+      long headerEnd = offset + FrameLayout.HEADER_BYTES;
+      failUnless(
+          firstSectorEnd < headerEnd && isZero(firstSectorEnd, headerEnd), "its header is damaged");
       return;
     }
-    long frameEnd = offset + FrameLayout.frameBytes(head.getInt(0));
-    int zeroSectors = head.getInt(FrameLayout.ZERO_SECTORS_AT);
+    long frameEnd = offset + FrameLayout.frameBytes(header.getInt(0));
+    int zeroSectors = header.getInt(FrameLayout.ZERO_SECTORS_OFFSET);
     if (frameEnd > reader.fileBytes()) {
-      refuseUnless(endsEarly, "it is longer than the segment");
+      failUnless(isFileTruncated, "it is longer than the segment");
       return;
     }
-    refuseUnless(lacksASector(firstShareEnd, frameEnd, zeroSectors), "no part of it is missing");
+    failUnless(isMissingSector(firstSectorEnd, frameEnd, zeroSectors), "no part of it is missing");
   }
 
-  private boolean lacksASector(long from, long frameEnd, int zeroSectors) throws IOException {
+  private boolean isMissingSector(long from, long frameEnd, int zeroSectors) throws IOException {
     if (isZero(frameEnd - 1, frameEnd)) {
       return true;
     }
     int zeros = 0;
-    for (long at = from; at < frameEnd; at += FrameLayout.SECTOR_BYTES) {
-      if (isZero(at, Math.min(at + FrameLayout.SECTOR_BYTES, frameEnd))) {
-        if (at < offset + FrameLayout.HEADER_BYTES) {
+    for (long position = from; position < frameEnd; position += FrameLayout.SECTOR_BYTES) {
+      if (isZero(position, Math.min(position + FrameLayout.SECTOR_BYTES, frameEnd))) {
+        if (position < offset + FrameLayout.HEADER_BYTES) {
           return true;
         }
         zeros++;
@@ -139,10 +142,10 @@ final class TornTail {
     return zeros > zeroSectors;
   }
 
-  private void refuseUnless(boolean interrupted, String what) throws UnusableLogException {
-    if (!interrupted) {
-      throw damaged(
-          "batch %d is damaged and not just incomplete: %s".formatted(missingSequence, what));
+  private void failUnless(boolean isTorn, String detail) throws UnusableLogException {
+    if (!isTorn) {
+      throw corruption(
+          "batch %d is damaged and not just incomplete: %s".formatted(missingSequence, detail));
     }
   }
 
@@ -151,11 +154,11 @@ final class TornTail {
     return FrameLayout.isZero(reader.view(from, bytes), 0, bytes);
   }
 
-  private static long sectorEnd(long at) {
-    return FrameLayout.nextSector(at + 1);
+  private static long sectorEnd(long position) {
+    return FrameLayout.nextSector(position + 1);
   }
 
-  private UnusableLogException damaged(String what) {
-    return UnusableLogException.corrupt(reader.name() + " at " + offset, what);
+  private UnusableLogException corruption(String detail) {
+    return UnusableLogException.corrupt(reader.name() + " at " + offset, detail);
   }
 }

@@ -18,10 +18,11 @@ public final class UnusableLogException extends IOException {
   }
 
   /// Reports corruption of durable data. The member must be replaced.
-  static UnusableLogException corrupt(String where, String what) {
+  static UnusableLogException corrupt(String location, String detail) {
     return new UnusableLogException(
         Reason.CORRUPT,
-        "the log is damaged: %s: %s; remove this member and add it again".formatted(where, what));
+        "the log is damaged: %s: %s; remove this member and add it again"
+            .formatted(location, detail));
   }
 
   public Reason reason() {

@@ -39,8 +39,8 @@ public final class ConfigChanger {
         if (from.isJoint()) {
           yield new Outcome.Illegal(Reason.ALREADY_JOINT);
         }
-        Set<MemberId> named = new HashSet<>();
-        if (!steps.stream().allMatch(step -> named.add(step.member()))) {
+        Set<MemberId> seen = new HashSet<>();
+        if (!steps.stream().allMatch(step -> seen.add(step.member()))) {
           yield new Outcome.Illegal(Reason.MEMBER_NAMED_TWICE);
         }
         yield alter(from, new Alter(steps, transition));

@@ -76,7 +76,7 @@ public record Configuration(
   }
 
   /// Whether `member` is the only voter, in which case commits and reads involve no other member.
-  public boolean isLoneVoter(MemberId member) {
+  public boolean isSoleVoter(MemberId member) {
     return voters.size() == 1
         && voters.contains(member)
         && (outgoing.isEmpty() || (outgoing.size() == 1 && outgoing.contains(member)));

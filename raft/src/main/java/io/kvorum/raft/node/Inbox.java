@@ -100,8 +100,8 @@ final class Inbox {
 
   /// Wakes the consumer if it is still parked after an input was added with [Wake#LATER].
   void wakeIfAsleep() {
-    Node newest = top.get();
-    if (newest != SLEEPING && newest.asleep) {
+    Node head = top.get();
+    if (head != SLEEPING && head.asleep) {
       wake();
     }
   }
@@ -111,11 +111,11 @@ final class Inbox {
     LockSupport.unpark(consumer);
   }
 
-  /// Passes all queued inputs to `receiver` in FIFO order. Must be called by the consumer thread.
-  void drain(Consumer<Input> receiver) {
+  /// Passes all queued inputs to `handler` in FIFO order. Must be called by the consumer thread.
+  void drain(Consumer<Input> handler) {
     Node node = reverse(top.getAndSet(EMPTY));
     while (node != null) {
-      receiver.accept(node.input);
+      handler.accept(node.input);
       node = node.next;
     }
   }
@@ -128,9 +128,9 @@ final class Inbox {
     }
   }
 
-  private static @Nullable Node reverse(Node newest) {
+  private static @Nullable Node reverse(Node head) {
     Node reversed = null;
-    Node node = newest;
+    Node node = head;
     while (node != null && node != EMPTY && node != SLEEPING) {
       Node next = node.next;
       node.next = reversed;

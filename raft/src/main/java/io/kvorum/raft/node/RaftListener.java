@@ -2,50 +2,51 @@ package io.kvorum.raft.node;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import java.util.List;
 
-/// Receives events from a [RaftNode]. All methods are called on the `raft` thread except [#failed],
-/// which can be called on any thread. They must not block, since that would delay the next batch.
+/// Receives events from a [RaftNode]. All methods are called on the `raft` thread except
+/// [#onFailure], which can be called on any thread. They must not block, since that would delay the
+/// next batch.
 public interface RaftListener {
   /// Delivers entries to apply, in index order, including each leader's initial no-op entry. Every
   /// entry is delivered once per boot and is durable locally. `RaftOptions.Limits` bounds the
   /// payload that has been delivered but not yet applied.
-  void committed(List<Entry> entries);
+  void onCommitted(List<Entry> entries);
 
   /// Instructs the state machine to install the snapshot identified by `marker`, after applying the
   /// entries already delivered. The snapshot files are durable locally. No further entries are
   /// delivered until the snapshot's index is reported as applied. A later call made before then
   /// supersedes this one.
-  void install(SnapshotMarker marker);
+  void onInstallSnapshot(SnapshotMarker marker);
 
   /// Called when a follower needs entries that were dropped from the log. Respond with
   /// [RaftNode#snapshotReady] once a snapshot is available; otherwise the request is repeated
   /// later.
-  void snapshotWanted(SnapshotWanted wanted);
+  void onSnapshotRequested(SnapshotRequest request);
 
   /// Instructs the listener to stream the ready snapshot to the envelope's recipient, followed by
   /// the envelope itself. The listener must always call [RaftNode#snapshotSent] afterward, because
   /// nothing else is sent to that member until it does.
-  void snapshotOffered(Envelope offer);
+  void onSnapshotOffered(Envelope offer);
 
   /// The read can be served once everything up to `index` is applied.
-  void readIndexReady(long token, long index);
+  void onReadIndexReady(long token, long index);
 
   /// Leadership could not be confirmed. The read can be retried with a new token.
-  void readIndexAborted(long token);
+  void onReadIndexAborted(long token);
 
   /// The proposal was not appended to any log and never will be.
-  void proposalRefused(long token, ProposalRefusal refusal);
+  void onProposalRejected(long token, ProposalRejection rejection);
 
   /// Called when the role, term or leader changes.
-  void statusChanged(RaftStatus status);
+  void onStatusChanged(RaftStatus status);
 
   /// Called on the leader when its heartbeats are sent `nanos` late.
-  default void heartbeatDelayed(long nanos) {}
+  default void onHeartbeatDelayed(long nanos) {}
 
   /// Called on a fatal error, after which the member must halt. Called once, as the last event.
-  void failed(Throwable cause);
+  void onFailure(Throwable cause);
 }

@@ -8,14 +8,14 @@ import io.kvorum.raft.Input;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.PeerProgress;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftMessage;
+import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.Ready;
-import io.kvorum.raft.Ready.ReadVerdict;
+import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.StartRefused;
 import io.kvorum.raft.log.LogStore;
 import io.kvorum.raft.log.LogWriter;
 import io.kvorum.raft.log.RecoveredLog;
@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// All methods are thread-safe and can be called before [#start]. Inputs submitted before then are
 /// queued, and the status reports no leader.
-public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoCloseable {
+public final class RaftNode implements LeaderOperations, SnapshotSender.Callbacks, AutoCloseable {
   /// The writer's queue is unbounded because `RaftOptions.Limits` already bounds in-flight writes.
-  private static final LogWriter.Limits CORE_BOUNDS_WRITES =
+  private static final LogWriter.Limits UNBOUNDED_WRITES =
       new LogWriter.Limits(Long.MAX_VALUE, Long.MAX_VALUE);
 
   private final RaftNodeOptions options;
@@ -63,7 +63,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   ///
   /// @param recovered the metadata recovered when `log` was opened
   /// @param random used to randomize election timeouts
-  /// @throws StartRefused if the log and the applied state are inconsistent
+  /// @throws RaftRecoveryException if the log and the applied state are inconsistent
   public RaftNode(
       RaftNodeOptions options,
       LogStore log,
@@ -76,9 +76,9 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     this.nanoClock = nanoClock;
     this.core =
         new RaftCore(
-            options.self(), options.core(), Recovered.startState(log, recovered, applied), random);
+            options.self(), options.core(), StartStateLoader.load(log, recovered, applied), random);
     this.inbox = new Inbox(options.inboxEntries(), options.inboxBytes());
-    this.status = statusNow(core.roleNow());
+    this.status = buildStatus(core.currentRole());
   }
 
   /// Starts the `raft` thread. Can be called only once. The node takes ownership of the log and is
@@ -86,11 +86,11 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   ///
   /// @param listener can be called before this method returns
   /// @param peers the transport for outgoing messages
-  public void start(RaftListener listener, RaftPeers peers) {
+  public void start(RaftListener listener, RaftMessageSender peers) {
     Invariant.check(loop == null, "the raft thread is already started");
-    Loop started = new Loop(listener, peers);
-    loop = started;
-    started.thread.start();
+    Loop current = new Loop(listener, peers);
+    loop = current;
+    current.thread.start();
   }
 
   /// Proposes a command. If the listener receives a rejection for `token`, the command was not
@@ -104,11 +104,11 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
 
   /// Like [#propose], but does not wake the `raft` thread; the command is picked up after [#wake]
   /// or at the next tick. A wakeup costs the caller as much as the proposal itself.
-  public boolean proposeQuietly(long token, ByteString payload) {
+  public boolean proposeWithoutWakeup(long token, ByteString payload) {
     return !isClosing && inbox.offer(new Input.Propose(token, payload), payload.size(), Wake.LATER);
   }
 
-  /// Wakes the `raft` thread to process the commands queued by [#proposeQuietly].
+  /// Wakes the `raft` thread to process the commands queued by [#proposeWithoutWakeup].
   public void wake() {
     inbox.wakeIfAsleep();
   }
@@ -151,43 +151,45 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   }
 
   /// Reports that the connection to `peer` failed. Messages sent to it may have been lost.
-  public void unreachable(MemberId peer) {
+  public void reportUnreachable(MemberId peer) {
     inbox.put(new Input.PeerUnreachable(peer));
   }
 
   /// Reports that `peer` is refusing connections, so its process has probably exited.
-  public void gone(MemberId peer) {
-    inbox.put(new Input.PeerGone(peer));
+  public void reportPeerDown(MemberId peer) {
+    inbox.put(new Input.PeerDown(peer));
   }
 
   /// Reports that a connection to `peer` has been established.
-  public void reached(MemberId peer) {
-    inbox.put(new Input.PeerReached(peer));
+  public void reportPeerConnected(MemberId peer) {
+    inbox.put(new Input.PeerConnected(peer));
   }
 
   /// Reports that the configuration entry at `index` was applied or rejected, resulting in
-  /// `configuration`. The applier must call this before [#applied] reaches that index (raft-M2).
-  public void configurationApplied(long index, Configuration configuration) {
+  /// `configuration`. The applier must call this before [#reportApplied] reaches that index
+  /// (raft-M2).
+  public void reportConfigurationApplied(long index, Configuration configuration) {
     inbox.put(new Input.ConfigurationApplied(index, configuration));
   }
 
   /// Reports that every entry up to `index` has been applied.
-  public void applied(long index) {
+  public void reportApplied(long index) {
     inbox.put(new Input.Applied(index));
   }
 
   /// Reports that the state machine has durably stored every entry up to `index`. The log can then
   /// drop those entries, except for the tail retained for slow followers.
-  public void stateDurable(long index) {
+  public void reportStateDurable(long index) {
     inbox.put(new Input.StateDurable(index));
   }
 
-  /// Reports that a write to the state store is blocked, until [#stateStoreResumed] (raft-H1).
-  public void stateStoreBlocked() {
+  /// Reports that a write to the state store is blocked, until [#reportStateStoreResumed]
+  /// (raft-H1).
+  public void reportStateStoreBlocked() {
     inbox.put(new Input.StateStoreBlocked());
   }
 
-  public void stateStoreResumed() {
+  public void reportStateStoreResumed() {
     inbox.put(new Input.StateStoreResumed());
   }
 
@@ -213,16 +215,16 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   }
 
   @Override
-  public Map<MemberId, Long> matchedIndexes() {
+  public Map<MemberId, Long> matchIndexes() {
     Map<MemberId, Long> matched = new TreeMap<>();
-    progress.forEach((member, known) -> matched.put(member, known.matchIndex()));
+    progress.forEach((member, follower) -> matched.put(member, follower.matchIndex()));
     return matched;
   }
 
   @Override
   public boolean isDiskStalled(MemberId member) {
-    PeerProgress known = progress.get(member);
-    return known != null && known.isDiskStalled();
+    PeerProgress follower = progress.get(member);
+    return follower != null && follower.isDiskStalled();
   }
 
   /// Shuts the node down gracefully: stops accepting requests, persists everything already
@@ -231,9 +233,9 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   @Override
   public void close() {
     isClosing = true;
-    Loop started = loop;
-    if (started != null) {
-      started.close();
+    Loop current = loop;
+    if (current != null) {
+      current.close();
     }
   }
 
@@ -242,13 +244,13 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   /// still be closed.
   public void halt() {
     isClosing = true;
-    Loop started = loop;
-    if (started != null) {
-      started.halt();
+    Loop current = loop;
+    if (current != null) {
+      current.halt();
     }
   }
 
-  private RaftStatus statusNow(Ready.RoleChange role) {
+  private RaftStatus buildStatus(Ready.RoleChange role) {
     return new RaftStatus(
         options.self(),
         role.role(),
@@ -274,18 +276,18 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
   private final class Loop implements LogWriter.Listener {
     final Thread thread = Thread.ofPlatform().name("raft").unstarted(this::run);
     private final RaftListener listener;
-    private final RaftPeers peers;
+    private final RaftMessageSender peers;
     private final LogWriter writer;
-    private final LogReads reads;
+    private final AsyncLogReader reads;
     private final AtomicBoolean isFailed = new AtomicBoolean();
     private long nextTickNanos;
 
-    Loop(RaftListener listener, RaftPeers peers) {
+    Loop(RaftListener listener, RaftMessageSender peers) {
       this.listener = listener;
       this.peers = peers;
-      this.writer = LogWriter.start(log, CORE_BOUNDS_WRITES, this);
+      this.writer = LogWriter.start(log, UNBOUNDED_WRITES, this);
       this.reads =
-          new LogReads(
+          new AsyncLogReader(
               log, (read, entries) -> inbox.put(new Input.LogReadDone(read, entries)), this::fail);
     }
 
@@ -293,7 +295,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       Invariant.check(
           !Thread.currentThread().equals(thread), "close() must not be called on the raft thread");
       inbox.wake();
-      joinUninterrupted();
+      joinUninterruptibly();
       reads.close();
       writer.close();
     }
@@ -303,7 +305,7 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       inbox.wake();
     }
 
-    private void joinUninterrupted() {
+    private void joinUninterruptibly() {
       boolean wasInterrupted = false;
       while (thread.isAlive()) {
         try {
@@ -321,24 +323,24 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
       try {
         inbox.attach();
         nextTickNanos = nanoClock.getAsLong() + options.tick().toNanos();
-        carryOut();
+        processReady();
         while (!isClosing && !isFailed.get()) {
           inbox.await(nextTickNanos - nanoClock.getAsLong());
           inbox.drain(core::step);
           tickIfDue();
-          carryOut();
+          processReady();
         }
         inbox.drain(core::step); // inputs accepted before close()
-        carryOut();
+        processReady();
         while (!core.isStorageIdle() && !isFailed.get()) {
           inbox.await(options.tick().toNanos());
           inbox.drain(core::step);
-          carryOut();
+          processReady();
         }
         core.step(new Input.Stop());
-        carryOut();
-      } catch (Throwable broken) {
-        fail(broken);
+        processReady();
+      } catch (Throwable t) {
+        fail(t);
       }
       if (isFailed.get()) {
         status = withoutLeader(status);
@@ -356,12 +358,12 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
         diskLatencyTicks = core.diskLatencyTicks();
         nextTickNanos = now + options.tick().toNanos();
         if (delayNanos > options.tick().toNanos() && status.role() == RoleKind.LEADER) {
-          listener.heartbeatDelayed(delayNanos);
+          listener.onHeartbeatDelayed(delayNanos);
         }
       }
     }
 
-    private void carryOut() {
+    private void processReady() {
       for (Ready ready = core.drain(); !ready.isEmpty(); ready = core.drain()) {
         if (isFailed.get()) {
           return;
@@ -369,21 +371,21 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
         publish(ready);
         ready.messages().forEach(this::send); // does not wait for the disk: see Ready
         ready.persist().ifPresent(this::write);
-        ready.install().ifPresent(listener::install);
-        ready.snapshotsWanted().forEach(listener::snapshotWanted);
+        ready.install().ifPresent(listener::onInstallSnapshot);
+        ready.snapshotRequests().forEach(listener::onSnapshotRequested);
         ready.logReads().forEach(reads::start);
         if (!ready.committed().isEmpty()) {
-          listener.committed(ready.committed());
+          listener.onCommitted(ready.committed());
         }
-        for (ReadVerdict verdict : ready.reads()) {
-          switch (verdict) {
-            case ReadVerdict.Confirmed(var token, var index) ->
-                listener.readIndexReady(token, index);
-            case ReadVerdict.Aborted(var token) -> listener.readIndexAborted(token);
+        for (ReadIndexResult result : ready.reads()) {
+          switch (result) {
+            case ReadIndexResult.Confirmed(var token, var index) ->
+                listener.onReadIndexReady(token, index);
+            case ReadIndexResult.Aborted(var token) -> listener.onReadIndexAborted(token);
           }
         }
-        for (Ready.RefusedProposal refused : ready.refusals()) {
-          listener.proposalRefused(refused.token(), refused.refusal());
+        for (Ready.RejectedProposal rejected : ready.rejections()) {
+          listener.onProposalRejected(rejected.token(), rejected.rejection());
         }
         ready.dropLogTo().ifPresent(writer::dropPrefix);
       }
@@ -394,21 +396,21 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     /// immediately rather than left to time out.
     private void send(Envelope envelope) {
       if (envelope.message() instanceof RaftMessage.SnapshotOffer) {
-        listener.snapshotOffered(envelope);
+        listener.onSnapshotOffered(envelope);
       } else if (!peers.send(envelope)
           && envelope.message() instanceof RaftMessage.ForwardedProposal(var token, var payload)) {
-        listener.proposalRefused(token, ProposalRefusal.NO_LEADER);
+        listener.onProposalRejected(token, ProposalRejection.NO_LEADER);
       }
     }
 
     /// Publishes the status first, because the callbacks that follow depend on it.
     private void publish(Ready ready) {
-      RaftStatus next = statusNow(core.roleNow());
+      RaftStatus next = buildStatus(core.currentRole());
       if (!next.equals(status)) {
         status = next;
       }
       if (ready.roleChange().isPresent()) {
-        listener.statusChanged(next);
+        listener.onStatusChanged(next);
       }
     }
 
@@ -417,18 +419,18 @@ public final class RaftNode implements Leadership, SnapshotSender.Reports, AutoC
     }
 
     @Override
-    public void persisted(long lastSequence) {
+    public void onPersisted(long lastSequence) {
       inbox.put(new Input.Persisted(lastSequence));
     }
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailure(Throwable cause) {
       fail(cause);
     }
 
     private void fail(Throwable cause) {
       if (isFailed.compareAndSet(false, true)) {
-        listener.failed(cause);
+        listener.onFailure(cause);
         inbox.wake();
       }
     }

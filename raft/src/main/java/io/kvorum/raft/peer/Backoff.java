@@ -8,28 +8,28 @@ import java.util.random.RandomGenerator;
 ///
 /// Confined to the link's event loop.
 final class Backoff {
-  private final long firstMillis;
-  private final long lastMillis;
+  private final long initialMillis;
+  private final long maxMillis;
   private final RandomGenerator random;
   private long nextMillis;
 
-  Backoff(Duration first, Duration last, RandomGenerator random) {
-    this.firstMillis = Math.max(1, first.toMillis());
-    this.lastMillis = Math.max(firstMillis, last.toMillis());
+  Backoff(Duration initial, Duration max, RandomGenerator random) {
+    this.initialMillis = Math.max(1, initial.toMillis());
+    this.maxMillis = Math.max(initialMillis, max.toMillis());
     this.random = random;
-    this.nextMillis = firstMillis;
+    this.nextMillis = initialMillis;
   }
 
   /// Returns the delay before the next attempt, in milliseconds: between 50% and 100% of the
   /// current step.
   long nextMillis() {
     long step = nextMillis;
-    nextMillis = Math.min(lastMillis, step * 2);
+    nextMillis = Math.min(maxMillis, step * 2);
     return step - random.nextLong(step / 2 + 1);
   }
 
   /// Resets the delay after a successful attempt.
   void reset() {
-    nextMillis = firstMillis;
+    nextMillis = initialMillis;
   }
 }

@@ -18,38 +18,38 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
 
   /// The maximum size of a handshake or its reply. Bounds the memory that an unidentified sender
   /// can consume.
-  static final int HANDSHAKE_BYTES = 1024;
+  static final int MAX_HANDSHAKE_BYTES = 1024;
 
   /// The first two bytes of the alert that a TLS port sends in response to plaintext.
   private static final int TLS_ALERT = 0x1503;
 
   /// A frame's capacity is at most this multiple of the bytes received. A large factor minimizes
   /// copying.
-  private static final int GROWTH = 8;
+  private static final int GROWTH_FACTOR = 8;
 
   private static final byte[] EMPTY = new byte[0];
 
-  private int maxBytes = HANDSHAKE_BYTES;
+  private int maxBytes = MAX_HANDSHAKE_BYTES;
   private long length; // of the next frame; may be partially read
   private int lengthBytes;
   private byte @Nullable [] frame; // null between frames
   private int filled;
-  private boolean isBroken;
-  private boolean hasPassedOn; // since the last socket read
+  private boolean isDiscarding;
+  private boolean hasEmitted; // since the last socket read
 
   /// Sets the maximum size of subsequent frames.
-  void allow(int bytes) {
+  void setMaxFrameBytes(int bytes) {
     maxBytes = bytes;
   }
 
   /// The declared length of the frame being received, or 0 between frames.
-  long announcedBytes() {
+  long pendingFrameBytes() {
     return frame == null ? 0 : length;
   }
 
   /// Releases the partial frame and ignores all further input.
   void discard() {
-    isBroken = true;
+    isDiscarding = true;
     frame = null;
   }
 
@@ -57,7 +57,7 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf in = (ByteBuf) message;
     try {
-      while (in.isReadable() && !isBroken) {
+      while (in.isReadable() && !isDiscarding) {
         if (frame == null) {
           readLength(context, in);
         } else {
@@ -76,8 +76,8 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
       return;
     }
     if (length > maxBytes) {
-      isBroken = true;
-      passOn(
+      isDiscarding = true;
+      emit(
           context,
           new BadFrame(
               length >>> Short.SIZE == TLS_ALERT
@@ -95,7 +95,8 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     int bytes = (int) Math.min(length - filled, in.readableBytes());
     byte[] target = current;
     if (filled + bytes > target.length) {
-      target = Arrays.copyOf(target, (int) Math.min(length, (long) GROWTH * (filled + bytes)));
+      target =
+          Arrays.copyOf(target, (int) Math.min(length, (long) GROWTH_FACTOR * (filled + bytes)));
       frame = target;
     }
     in.readBytes(target, filled, bytes);
@@ -104,22 +105,22 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
       frame = null;
       length = 0;
       lengthBytes = 0;
-      passOn(context, target);
+      emit(context, target);
     }
   }
 
-  private void passOn(ChannelHandlerContext context, Object whole) {
-    hasPassedOn = true;
-    context.fireChannelRead(whole);
+  private void emit(ChannelHandlerContext context, Object decoded) {
+    hasEmitted = true;
+    context.fireChannelRead(decoded);
   }
 
   /// With auto-read disabled, keeps reading until the requested frame is complete.
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
-    if (!hasPassedOn && !context.channel().config().isAutoRead()) {
+    if (!hasEmitted && !context.channel().config().isAutoRead()) {
       context.read();
     }
-    hasPassedOn = false;
+    hasEmitted = false;
     context.fireChannelReadComplete();
   }
 

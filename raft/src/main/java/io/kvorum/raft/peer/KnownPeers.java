@@ -3,7 +3,7 @@ package io.kvorum.raft.peer;
 import io.kvorum.raft.log.LogFile;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.HandshakeRule.Known;
+import io.kvorum.raft.peer.HandshakeValidator.KnownPeer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -31,16 +31,16 @@ public final class KnownPeers {
   static final int MAX_MEMBERS = 4096;
 
   static final String FILE = "known-peers";
-  private static final String TEMPORARY = FILE + ".tmp";
+  private static final String TEMP_FILE = FILE + ".tmp";
   private static final long MAGIC = 0x4b56525045455253L; // KVRPEERS
-  private static final int FORMAT = 1;
-  private static final int HEAD_BYTES = 32;
+  private static final int FORMAT_VERSION = 1;
+  private static final int HEADER_BYTES = 32;
   private static final int MEMBER_BYTES = 32;
   private static final int CRC_BYTES = 4;
 
   private final LogFiles files;
   private final UUID owner;
-  private final Map<MemberId, Known> members = new TreeMap<>();
+  private final Map<MemberId, KnownPeer> members = new TreeMap<>();
   private @Nullable IOException failure;
 
   private KnownPeers(LogFiles files, UUID owner) {
@@ -61,7 +61,7 @@ public final class KnownPeers {
     return peers;
   }
 
-  Optional<Known> find(MemberId member) {
+  Optional<KnownPeer> find(MemberId member) {
     return Optional.ofNullable(members.get(member));
   }
 
@@ -71,11 +71,11 @@ public final class KnownPeers {
   }
 
   /// Records an accepted peer. Durable on return.
-  void remember(PeerIdentity peer) throws IOException {
+  void save(PeerIdentity peer) throws IOException {
     if (failure != null) {
       throw new IOException("an earlier write of " + FILE + " failed", failure);
     }
-    Known seen = new Known(peer.storeUuid(), peer.bootEpoch());
+    KnownPeer seen = new KnownPeer(peer.storeUuid(), peer.bootEpoch());
     if (seen.equals(members.put(peer.member(), seen))) {
       return;
     }
@@ -89,35 +89,35 @@ public final class KnownPeers {
 
   private void write() throws IOException {
     ByteBuffer bytes =
-        ByteBuffer.allocate(HEAD_BYTES + members.size() * MEMBER_BYTES + CRC_BYTES)
+        ByteBuffer.allocate(HEADER_BYTES + members.size() * MEMBER_BYTES + CRC_BYTES)
             .putLong(MAGIC)
-            .putInt(FORMAT)
+            .putInt(FORMAT_VERSION)
             .putInt(members.size());
     putUuid(bytes, owner);
-    for (Map.Entry<MemberId, Known> member : members.entrySet()) {
+    for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       bytes.putLong(member.getKey().value());
       putUuid(bytes, member.getValue().storeUuid());
       bytes.putLong(member.getValue().bootEpoch());
     }
     bytes.putInt(crcBefore(bytes)).flip();
-    if (files.list().contains(TEMPORARY)) {
-      files.delete(TEMPORARY);
+    if (files.list().contains(TEMP_FILE)) {
+      files.delete(TEMP_FILE);
     }
-    try (LogFile file = files.create(TEMPORARY)) {
+    try (LogFile file = files.create(TEMP_FILE)) {
       file.writeFully(bytes, 0);
       file.forceAll();
     }
-    files.rename(TEMPORARY, FILE);
+    files.rename(TEMP_FILE, FILE);
     files.forceDirectory();
   }
 
   private void read() throws IOException {
     ByteBuffer bytes;
-    try (LogFile file = files.openToRead(FILE)) {
+    try (LogFile file = files.openForRead(FILE)) {
       long size = file.size();
-      if (size < HEAD_BYTES + CRC_BYTES
-          || size > HEAD_BYTES + (long) MAX_MEMBERS * MEMBER_BYTES + CRC_BYTES) {
-        throw damaged("it has " + size + " bytes");
+      if (size < HEADER_BYTES + CRC_BYTES
+          || size > HEADER_BYTES + (long) MAX_MEMBERS * MEMBER_BYTES + CRC_BYTES) {
+        throw corruption("it has " + size + " bytes");
       }
       bytes = ByteBuffer.allocate((int) size);
       file.readFully(bytes, 0);
@@ -125,30 +125,31 @@ public final class KnownPeers {
     bytes.position(bytes.limit() - CRC_BYTES);
     int expected = crcBefore(bytes);
     if (bytes.getInt() != expected || bytes.rewind().getLong() != MAGIC) {
-      throw damaged("checksum mismatch");
+      throw corruption("checksum mismatch");
     }
     int format = bytes.getInt();
-    if (format != FORMAT) {
+    if (format != FORMAT_VERSION) {
       throw new UnusableKnownPeersException(
-          "%s has format %d, but this version reads format %d".formatted(FILE, format, FORMAT));
+          "%s has format %d, but this version reads format %d"
+              .formatted(FILE, format, FORMAT_VERSION));
     }
     int count = bytes.getInt();
-    UUID writer = getUuid(bytes);
-    if (!writer.equals(owner)) {
+    UUID storedOwner = getUuid(bytes);
+    if (!storedOwner.equals(owner)) {
       throw new UnusableKnownPeersException(
-          "%s belongs to the store %s, not to %s".formatted(FILE, writer, owner));
+          "%s belongs to the store %s, not to %s".formatted(FILE, storedOwner, owner));
     }
     if (bytes.remaining() != (long) count * MEMBER_BYTES + CRC_BYTES) {
-      throw damaged("it has " + bytes.limit() + " bytes for " + count + " members");
+      throw corruption("it has " + bytes.limit() + " bytes for " + count + " members");
     }
     for (int i = 0; i < count; i++) {
-      members.put(new MemberId(bytes.getLong()), new Known(getUuid(bytes), bytes.getLong()));
+      members.put(new MemberId(bytes.getLong()), new KnownPeer(getUuid(bytes), bytes.getLong()));
     }
   }
 
-  private static UnusableKnownPeersException damaged(String what) {
+  private static UnusableKnownPeersException corruption(String detail) {
     return new UnusableKnownPeersException(
-        "%s is damaged: %s; remove this member and add it again".formatted(FILE, what));
+        "%s is damaged: %s; remove this member and add it again".formatted(FILE, detail));
   }
 
   private static int crcBefore(ByteBuffer bytes) {

@@ -31,37 +31,37 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   /// The fragment size for large messages. A heartbeat is delayed by at most one fragment plus the
   /// bytes in flight.
-  private static final int PART_BYTES = 128 << 10;
+  private static final int FRAGMENT_BYTES = 128 << 10;
 
   private final PeerLinks links;
   private final MemberId peer;
   private final Channel channel;
-  private final Optional<PeerAddress> dialled;
-  private final boolean isTwoWay;
-  private final FrameDecoder frames;
-  private final MessageAssembly assembly;
+  private final Optional<PeerAddress> dialedAddress;
+  private final boolean isBidirectional;
+  private final FrameDecoder decoder;
+  private final MessageReassembler reassembler;
   private long receivedBytes;
   private boolean hasReceived;
   private @Nullable PeerLink sender; // null unless used for sending
-  private Iterator<Envelope> parts = Collections.emptyIterator(); // of the message being sent
-  private boolean hasEnded;
+  private Iterator<Envelope> fragments = Collections.emptyIterator(); // of the message being sent
+  private boolean isClosed;
 
-  /// @param dialled the dialed address, or empty for an inbound connection
-  /// @param isTwoWay whether the accepting member can also send on this connection
+  /// @param dialedAddress the dialed address, or empty for an inbound connection
+  /// @param isBidirectional whether the accepting member can also send on this connection
   MessageConnection(
       PeerLinks links,
       MemberId peer,
       Channel channel,
-      FrameDecoder frames,
-      Optional<PeerAddress> dialled,
-      boolean isTwoWay) {
+      FrameDecoder decoder,
+      Optional<PeerAddress> dialedAddress,
+      boolean isBidirectional) {
     this.links = links;
     this.peer = peer;
     this.channel = channel;
-    this.frames = frames;
-    this.dialled = dialled;
-    this.isTwoWay = isTwoWay;
-    this.assembly = new MessageAssembly(links.sockets().limits().messageBytes());
+    this.decoder = decoder;
+    this.dialedAddress = dialedAddress;
+    this.isBidirectional = isBidirectional;
+    this.reassembler = new MessageReassembler(links.sockets().limits().messageBytes());
   }
 
   MemberId peer() {
@@ -69,8 +69,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   }
 
   /// The dialed address, or empty for an inbound connection.
-  Optional<PeerAddress> dialled() {
-    return dialled;
+  Optional<PeerAddress> dialedAddress() {
+    return dialedAddress;
   }
 
   boolean isEncrypted() {
@@ -79,7 +79,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   /// Whether this member can send on the connection.
   boolean isWritable() {
-    return !hasEnded && (dialled.isPresent() || isTwoWay);
+    return !isClosed && (dialedAddress.isPresent() || isBidirectional);
   }
 
   /// Whether any message has been received from the peer.
@@ -88,12 +88,12 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   }
 
   /// The total declared size of the partially received frame and message.
-  long announcedBytes() {
-    return frames.announcedBytes() + assembly.announcedBytes();
+  long pendingInboundBytes() {
+    return decoder.pendingFrameBytes() + reassembler.declaredBytes();
   }
 
   /// Attaches `link`, which is then notified when the connection becomes writable or closes.
-  void carry(PeerLink link) {
+  void attach(PeerLink link) {
     sender = link;
   }
 
@@ -131,16 +131,16 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// Returns the next message to write. A message larger than a frame is fragmented, and only
   /// urgent messages can be interleaved with its fragments.
   private @Nullable Envelope next(OutgoingQueue queue) {
-    if (parts.hasNext()) {
+    if (fragments.hasNext()) {
       Envelope urgent = queue.pollUrgent();
-      return urgent != null ? urgent : parts.next();
+      return urgent != null ? urgent : fragments.next();
     }
     Envelope next = queue.poll();
     if (next == null || next.getSerializedSize() <= links.sockets().limits().frameBytes()) {
       return next;
     }
-    parts = WireCodec.parts(next, PART_BYTES);
-    return parts.next();
+    fragments = WireCodec.fragment(next, FRAGMENT_BYTES);
+    return fragments.next();
   }
 
   private static void put(Envelope message, ByteBuf batch) {
@@ -160,21 +160,21 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (sender != null && channel.isWritable()) {
-      sender.wake(); // deferred, since this can be called during a flush
+      sender.scheduleDrain(); // deferred, since this can be called during a flush
     }
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (hasEnded) {
+    if (isClosed) {
       return;
     }
     if (message instanceof FrameDecoder.BadFrame bad) {
-      refuse(bad.reason());
+      reject(bad.reason());
     } else if (message instanceof byte[] frame) {
       receivedBytes += FrameDecoder.LENGTH_BYTES + frame.length;
-      if (dialled.isEmpty() || isTwoWay) {
-        noteFirst();
+      if (dialedAddress.isEmpty() || isBidirectional) {
+        markReceived();
         receive(WireCodec.decode(frame));
       } else {
         ignore();
@@ -182,10 +182,10 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void noteFirst() {
+  private void markReceived() {
     if (!hasReceived) {
       hasReceived = true;
-      links.heard(this);
+      links.onFirstMessage(this);
     }
   }
 
@@ -195,76 +195,76 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       hasReceived = true;
       LOG.atWarn().addKeyValue("peer", peer).log("ignoring messages from unverified peer");
     }
-    links.listener().droppedIncoming(peer);
+    links.listener().onIncomingDropped(peer);
   }
 
-  private void receive(Decoded said) {
-    if (said instanceof Decoded.Part(var totalBytes, var content)) {
-      if (!assembly.fits(totalBytes, content)) {
-        refuse("member %s sent a part of %d bytes".formatted(peer, totalBytes));
+  private void receive(Decoded decoded) {
+    if (decoded instanceof Decoded.Fragment(var totalBytes, var content)) {
+      if (!reassembler.canAccept(totalBytes, content)) {
+        reject("member %s sent a part of %d bytes".formatted(peer, totalBytes));
         return;
       }
-      byte[] whole = assembly.add(totalBytes, content);
-      if (whole != null) {
-        take(WireCodec.decode(whole));
+      byte[] reassembled = reassembler.add(totalBytes, content);
+      if (reassembled != null) {
+        dispatch(WireCodec.decode(reassembled));
       }
     } else {
-      take(said);
+      dispatch(decoded);
     }
   }
 
-  private void take(Decoded said) {
-    switch (said) {
-      case Decoded.Messages(var envelopes) -> envelopes.forEach(this::handOn);
-      case Decoded.Note(var from, var to, var content) -> {
-        if (isAddressed(from, to)) {
+  private void dispatch(Decoded decoded) {
+    switch (decoded) {
+      case Decoded.Messages(var envelopes) -> envelopes.forEach(this::deliver);
+      case Decoded.ServerMessage(var from, var to, var content) -> {
+        if (hasValidRoute(from, to)) {
           links.deliver(from, content);
         }
       }
       case Decoded.Pinged(var from, var to, var number) -> {
-        if (isAddressed(from, to)) {
-          links.pinged(from, number);
+        if (hasValidRoute(from, to)) {
+          links.onPing(from, number);
         }
       }
       case Decoded.Ponged(var from, var to, var number) -> {
-        if (isAddressed(from, to)) {
-          links.ponged(from, number);
+        if (hasValidRoute(from, to)) {
+          links.onPong(from, number);
         }
       }
       case Decoded.Invited(var from, var to) -> {
-        if (isAddressed(from, to)) {
-          links.invited(from);
+        if (hasValidRoute(from, to)) {
+          links.onSnapshotInvitation(from);
         }
       }
-      case Decoded.Part part -> refuse("member %s sent a nested fragment".formatted(peer));
-      case Decoded.Unknown() -> links.listener().droppedIncoming(peer);
+      case Decoded.Fragment fragment -> reject("member %s sent a nested fragment".formatted(peer));
+      case Decoded.Unknown() -> links.listener().onIncomingDropped(peer);
       case Decoded.Malformed(var reason) ->
-          refuse("member %s sent a malformed message: %s".formatted(peer, reason));
+          reject("member %s sent a malformed message: %s".formatted(peer, reason));
     }
   }
 
-  private void handOn(io.kvorum.raft.Envelope envelope) {
+  private void deliver(io.kvorum.raft.Envelope envelope) {
     if (envelope.message() instanceof SnapshotOffer) {
-      links.listener().droppedIncoming(peer); // offers are only valid on a snapshot connection
-    } else if (isAddressed(envelope.from(), envelope.to())) {
+      links.listener().onIncomingDropped(peer); // offers are only valid on a snapshot connection
+    } else if (hasValidRoute(envelope.from(), envelope.to())) {
       links.deliver(envelope);
     }
   }
 
   /// Whether a message is from this connection's peer and addressed to this member. Any other
   /// message is dropped.
-  private boolean isAddressed(MemberId from, MemberId to) {
-    boolean isAddressed = from.equals(peer) && to.equals(links.self().member());
-    if (!isAddressed) {
-      links.listener().droppedIncoming(peer);
+  private boolean hasValidRoute(MemberId from, MemberId to) {
+    boolean hasValidRoute = from.equals(peer) && to.equals(links.self().member());
+    if (!hasValidRoute) {
+      links.listener().onIncomingDropped(peer);
     }
-    return isAddressed;
+    return hasValidRoute;
   }
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
     if (receivedBytes > 0) {
-      links.listener().received(peer, receivedBytes);
+      links.listener().onBytesReceived(peer, receivedBytes);
       receivedBytes = 0;
     }
     links.unknownPeers().enforceLimit();
@@ -273,37 +273,37 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    end("the connection was closed");
+    close("the connection was closed");
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    Throwable reason = PeerSockets.reasonOf(cause);
+    Throwable reason = PeerSockets.unwrap(cause);
     if (PeerSockets.isRecoverable(reason)) {
-      end(String.valueOf(reason.getMessage()));
+      close(String.valueOf(reason.getMessage()));
     } else {
-      refuse("unexpected failure: " + reason);
-      links.listener().failed(reason);
+      reject("unexpected failure: " + reason);
+      links.listener().onFailure(reason);
     }
   }
 
   /// Closes the connection because of invalid input from the peer.
-  void refuse(String reason) {
+  void reject(String reason) {
     links.sockets().rejections().log(channel, reason);
-    links.listener().refusedConnection(reason);
-    end(reason);
+    links.listener().onConnectionRejected(reason);
+    close(reason);
   }
 
   /// Closes the connection and discards any further input. `reason` is used in log messages.
-  void end(String reason) {
-    if (!hasEnded) {
-      hasEnded = true;
-      frames.discard();
-      assembly.discard();
+  void close(String reason) {
+    if (!isClosed) {
+      isClosed = true;
+      decoder.discard();
+      reassembler.discard();
       var unused = channel.close();
-      links.ended(this);
+      links.onClosed(this);
       if (sender != null) {
-        sender.ended(this, reason);
+        sender.onConnectionClosed(this, reason);
       }
     }
   }

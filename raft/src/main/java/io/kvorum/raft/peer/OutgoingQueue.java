@@ -15,27 +15,27 @@ import org.jspecify.annotations.Nullable;
 /// Any thread can add messages; only the link's event loop removes them.
 final class OutgoingQueue {
   /// Further heartbeats are of no use to a peer that is already this far behind.
-  private static final int URGENT_MESSAGES = 64;
+  private static final int MAX_URGENT_MESSAGES = 64;
 
-  private final Lane urgent = new Lane(URGENT_MESSAGES, Long.MAX_VALUE);
-  private final Lane ordinary;
+  private final Lane urgent = new Lane(MAX_URGENT_MESSAGES, Long.MAX_VALUE);
+  private final Lane normal;
 
   OutgoingQueue(int maxMessages, long maxBytes) {
-    this.ordinary = new Lane(maxMessages, maxBytes);
+    this.normal = new Lane(maxMessages, maxBytes);
   }
 
   /// Adds a message, or returns false if its lane is full.
   boolean offer(Envelope message) {
     return switch (message.getMessageCase()) {
       case HEARTBEAT_REQUEST, HEARTBEAT_REPLY, PING, PONG -> urgent.offer(message);
-      default -> ordinary.offer(message);
+      default -> normal.offer(message);
     };
   }
 
   /// The next message to send, or null if there is none.
   @Nullable Envelope poll() {
     Envelope next = urgent.poll();
-    return next != null ? next : ordinary.poll();
+    return next != null ? next : normal.poll();
   }
 
   /// The next urgent message, or null if there is none.
@@ -50,12 +50,12 @@ final class OutgoingQueue {
   }
 
   int messages() {
-    return urgent.messages.get() + ordinary.messages.get();
+    return urgent.messages.get() + normal.messages.get();
   }
 
   /// The total encoded size of the queued messages.
   long bytes() {
-    return urgent.bytes.get() + ordinary.bytes.get();
+    return urgent.bytes.get() + normal.bytes.get();
   }
 
   private static final class Lane {
@@ -72,9 +72,9 @@ final class OutgoingQueue {
 
     boolean offer(Envelope message) {
       int size = message.getSerializedSize();
-      int messagesThen = messages.incrementAndGet();
-      long bytesThen = bytes.addAndGet(size);
-      boolean fits = messagesThen <= maxMessages && bytesThen - size < maxBytes;
+      int newMessageCount = messages.incrementAndGet();
+      long newBytes = bytes.addAndGet(size);
+      boolean fits = newMessageCount <= maxMessages && newBytes - size < maxBytes;
       if (fits) {
         queue.add(message);
       } else {

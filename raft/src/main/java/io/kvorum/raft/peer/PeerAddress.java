@@ -15,10 +15,10 @@ import java.util.Optional;
 ///
 /// @param socket an IP socket address or a [UnixDomainSocketAddress]; an unresolved hostname is
 ///   resolved on every connection attempt
-/// @param traffic the transport security implied by the URL scheme
-public record PeerAddress(SocketAddress socket, Traffic traffic) {
+/// @param security the transport security implied by the URL scheme
+public record PeerAddress(SocketAddress socket, Security security) {
   /// Whether connections to the address use TLS.
-  public enum Traffic {
+  public enum Security {
     /// Plaintext: `http`, or `unix` for a Unix domain socket.
     PLAIN,
     /// TLS: `https`, or `unixs` for a Unix domain socket.
@@ -27,7 +27,7 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
 
   /// Returns a plaintext address.
   public static PeerAddress plain(SocketAddress socket) {
-    return new PeerAddress(socket, Traffic.PLAIN);
+    return new PeerAddress(socket, Security.PLAIN);
   }
 
   /// Parses a peer URL; empty if it is malformed or has an unsupported scheme.
@@ -38,10 +38,10 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
     }
     try {
       return switch (url.substring(0, colon).toLowerCase(Locale.ROOT)) {
-        case "http" -> network(url, Traffic.PLAIN);
-        case "https" -> network(url, Traffic.ENCRYPTED);
-        case "unix" -> socketFile(url.substring(colon + 3), Traffic.PLAIN);
-        case "unixs" -> socketFile(url.substring(colon + 3), Traffic.ENCRYPTED);
+        case "http" -> parseInet(url, Security.PLAIN);
+        case "https" -> parseInet(url, Security.ENCRYPTED);
+        case "unix" -> parseUnix(url.substring(colon + 3), Security.PLAIN);
+        case "unixs" -> parseUnix(url.substring(colon + 3), Security.ENCRYPTED);
         default -> Optional.empty();
       };
     } catch (IllegalArgumentException e) {
@@ -51,7 +51,7 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
 
   /// Parses the authority manually because [URI#getHost] returns null for hostnames that resolvers
   /// accept but RFC 2396 does not, such as those with underscores.
-  private static Optional<PeerAddress> network(String url, Traffic traffic) {
+  private static Optional<PeerAddress> parseInet(String url, Security security) {
     String authority = URI.create(url).getRawAuthority();
     if (authority == null) {
       return Optional.empty();
@@ -62,45 +62,46 @@ public record PeerAddress(SocketAddress socket, Traffic traffic) {
       return Optional.empty();
     }
     String host = authority.substring(start, colon);
-    String bare =
+    String hostname =
         host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
     int port = Integer.parseInt(authority.substring(colon + 1));
-    return Optional.of(new PeerAddress(InetSocketAddress.createUnresolved(bare, port), traffic));
+    return Optional.of(
+        new PeerAddress(InetSocketAddress.createUnresolved(hostname, port), security));
   }
 
-  private static Optional<PeerAddress> socketFile(String path, Traffic traffic) {
-    return Optional.of(new PeerAddress(UnixDomainSocketAddress.of(path), traffic));
+  private static Optional<PeerAddress> parseUnix(String path, Security security) {
+    return Optional.of(new PeerAddress(UnixDomainSocketAddress.of(path), security));
   }
 
   /// Sorts addresses into dial order, encrypted ones first.
   static List<PeerAddress> encryptedFirst(List<PeerAddress> addresses) {
     return addresses.stream()
-        .sorted(Comparator.comparing(PeerAddress::traffic).reversed())
+        .sorted(Comparator.comparing(PeerAddress::security).reversed())
         .toList();
   }
 
   /// Whether plaintext can be sent to a member with these addresses.
-  static boolean allowPlainText(List<PeerAddress> addresses) {
-    return addresses.stream().anyMatch(address -> address.traffic() == Traffic.PLAIN);
+  static boolean allowsPlaintext(List<PeerAddress> addresses) {
+    return addresses.stream().anyMatch(address -> address.security() == Security.PLAIN);
   }
 
   /// The hostname to verify the certificate against; `localhost` for a Unix domain socket.
   public String host() {
-    return socket instanceof InetSocketAddress network ? network.getHostString() : "localhost";
+    return socket instanceof InetSocketAddress inet ? inet.getHostString() : "localhost";
   }
 
   /// Returns this address with its hostname resolved. Blocks on DNS.
-  public PeerAddress resolved() throws UnknownHostException {
-    return resolved(0);
+  public PeerAddress resolve() throws UnknownHostException {
+    return resolve(0);
   }
 
   /// Returns this address with its hostname resolved. If there are several results, `round` selects
   /// one.
-  PeerAddress resolved(int round) throws UnknownHostException {
-    if (socket instanceof InetSocketAddress named && named.isUnresolved()) {
-      InetAddress[] found = InetAddress.getAllByName(named.getHostString());
+  PeerAddress resolve(int round) throws UnknownHostException {
+    if (socket instanceof InetSocketAddress inet && inet.isUnresolved()) {
+      InetAddress[] candidates = InetAddress.getAllByName(inet.getHostString());
       return new PeerAddress(
-          new InetSocketAddress(found[round % found.length], named.getPort()), traffic);
+          new InetSocketAddress(candidates[round % candidates.length], inet.getPort()), security);
     }
     return this;
   }

@@ -22,7 +22,7 @@ public interface PeerEncryption {
         }
 
         @Override
-        public boolean speaksFor(Channel channel, List<PeerAddress> addresses) {
+        public boolean verifyPeer(Channel channel, List<PeerAddress> addresses) {
           return true;
         }
       };
@@ -42,5 +42,5 @@ public interface PeerEncryption {
   /// Returns whether the certificate on an encrypted connection is valid for a member with the
   /// given addresses, which are empty for an unknown member. Logs the reason before returning
   /// false. Never blocks.
-  boolean speaksFor(Channel channel, List<PeerAddress> addresses);
+  boolean verifyPeer(Channel channel, List<PeerAddress> addresses);
 }

@@ -15,15 +15,16 @@ import java.time.Duration;
 ///   last message can exceed the limit, so an empty queue accepts a message of any size
 /// @param inFlightBytes the maximum bytes written to a connection but not yet accepted by the
 ///   kernel, which bounds how long a heartbeat waits
-/// @param halfOpen the maximum number of inbound connections without a completed handshake; above
-///   it, the oldest connection from the address with the most is closed
-/// @param handshake the timeout for sending or replying to a handshake, and for responding to a
-///   snapshot invitation
-/// @param firstRetry the backoff after the first failed connection attempt; doubles up to
-///   `lastRetry`
-/// @param unanswered how long sent data can remain unacknowledged (`TCP_USER_TIMEOUT`, epoll only)
-/// @param snapshotIdle the idle timeout for a snapshot connection, which must cover the receiver's
-///   final sync and verification
+/// @param pendingHandshakes the maximum number of inbound connections without a completed
+///   handshake; above it, the oldest connection from the address with the most is closed
+/// @param handshakeTimeout the timeout for sending or replying to a handshake, and for responding
+///   to a snapshot invitation
+/// @param initialBackoff the backoff after the first failed connection attempt; doubles up to
+///   `maxBackoff`
+/// @param tcpUserTimeout how long sent data can remain unacknowledged (`TCP_USER_TIMEOUT`, epoll
+///   only)
+/// @param snapshotIdleTimeout the idle timeout for a snapshot connection, which must cover the
+///   receiver's final sync and verification
 /// @param snapshotConnections the maximum number of inbound snapshot connections, of which one is
 ///   served at a time; further connections are closed
 public record PeerLimits(
@@ -32,18 +33,18 @@ public record PeerLimits(
     int queueMessages,
     long queueBytes,
     int inFlightBytes,
-    int halfOpen,
-    Duration handshake,
-    Duration firstRetry,
-    Duration lastRetry,
-    Duration unanswered,
-    Duration snapshotIdle,
+    int pendingHandshakes,
+    Duration handshakeTimeout,
+    Duration initialBackoff,
+    Duration maxBackoff,
+    Duration tcpUserTimeout,
+    Duration snapshotIdleTimeout,
     int snapshotConnections) {
   /// The frame size that all versions accept. Messages up to this size are not fragmented.
-  private static final int STANDARD_FRAME_BYTES = 16 << 20;
+  private static final int DEFAULT_FRAME_BYTES = 16 << 20;
 
   /// Large enough for a chunk or the longest file list.
-  private static final int SNAPSHOT_FRAME_BYTES = 2 << 20;
+  private static final int MAX_SNAPSHOT_FRAME_BYTES = 2 << 20;
 
   public PeerLimits {
     Invariant.check(
@@ -58,31 +59,32 @@ public record PeerLimits(
     Invariant.check(queueMessages > 0 && queueBytes > 0, "queue limits must be positive");
     Invariant.check(
         inFlightBytes >= 1024, "in-flight limit of %d bytes is too small", inFlightBytes);
-    Invariant.check(halfOpen > 0, "pending handshake limit must be positive");
+    Invariant.check(pendingHandshakes > 0, "pending handshake limit must be positive");
     Invariant.check(
-        handshake.isPositive() && unanswered.isPositive(), "all timeouts must be positive");
+        handshakeTimeout.isPositive() && tcpUserTimeout.isPositive(),
+        "all timeouts must be positive");
     Invariant.check(
-        snapshotIdle.isPositive() && snapshotConnections > 0,
+        snapshotIdleTimeout.isPositive() && snapshotConnections > 0,
         "snapshot idle timeout and connection limit must be positive");
     Invariant.check(
-        firstRetry.isPositive() && lastRetry.compareTo(firstRetry) >= 0,
+        initialBackoff.isPositive() && maxBackoff.compareTo(initialBackoff) >= 0,
         "max backoff %2$s is below the initial backoff %1$s",
-        firstRetry,
-        lastRetry);
+        initialBackoff,
+        maxBackoff);
   }
 
   /// The maximum frame size on a snapshot connection.
   int snapshotFrameBytes() {
-    return Math.min(frameBytes, SNAPSHOT_FRAME_BYTES);
+    return Math.min(frameBytes, MAX_SNAPSHOT_FRAME_BYTES);
   }
 
   /// Returns the default limits, suitable for links of a few Mbit/s or more.
   ///
   /// @param messageBytes see [PeerLimits]
-  public static PeerLimits standard(int messageBytes) {
+  public static PeerLimits defaults(int messageBytes) {
     return new PeerLimits(
-        STANDARD_FRAME_BYTES,
-        Math.max(STANDARD_FRAME_BYTES, messageBytes),
+        DEFAULT_FRAME_BYTES,
+        Math.max(DEFAULT_FRAME_BYTES, messageBytes),
         4096,
         32L << 20,
         512 << 10,

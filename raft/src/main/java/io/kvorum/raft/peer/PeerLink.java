@@ -21,15 +21,15 @@ final class PeerLink {
   private final PeerLinks links;
   private final MemberId peer;
   private final OutgoingQueue queue;
-  private final PeerDialler dialler;
-  private final Pings pings;
+  private final PeerDialer dialer;
+  private final RoundTripProber roundTripProber;
 
   private final AtomicBoolean isDrainScheduled = new AtomicBoolean();
   private final AtomicBoolean isReportedUnreachable = new AtomicBoolean();
-  private volatile boolean takesMessages; // whether there is a connection
+  private volatile boolean isAcceptingMessages; // whether there is a connection
 
   private @Nullable MessageConnection connection; // null unless connected
-  private @Nullable MessageConnection theirs; // the latest one opened by the peer
+  private @Nullable MessageConnection inbound; // the latest one opened by the peer
   private boolean isClosed;
 
   PeerLink(PeerLinks links, MemberId peer, Backoff backoff) {
@@ -37,20 +37,20 @@ final class PeerLink {
     this.links = links;
     this.peer = peer;
     this.queue = new OutgoingQueue(limits.queueMessages(), limits.queueBytes());
-    this.dialler = new PeerDialler(links, this, peer, backoff);
-    this.pings =
-        new Pings(
+    this.dialer = new PeerDialer(links, this, peer, backoff);
+    this.roundTripProber =
+        new RoundTripProber(
             links.sockets().loop(),
             links.self().bootEpoch() << Integer.SIZE,
             this::ping,
-            nanos -> links.listener().roundTrip(peer, nanos));
+            nanos -> links.listener().onRoundTrip(peer, nanos));
   }
 
   /// Queues the message, or drops it and reports the peer as unreachable. Never blocks.
   ///
   /// @return false if the message was dropped
   boolean send(Envelope envelope) {
-    if (!takesMessages) {
+    if (!isAcceptingMessages) {
       drop();
       return false;
     }
@@ -69,11 +69,11 @@ final class PeerLink {
       drop();
       return false;
     }
-    if (!takesMessages || !queue.offer(message)) {
+    if (!isAcceptingMessages || !queue.offer(message)) {
       drop();
       return false;
     }
-    wake();
+    scheduleDrain();
     return true;
   }
 
@@ -83,112 +83,112 @@ final class PeerLink {
   }
 
   /// Replies to a ping from the peer. Thread-safe.
-  void pinged(long number) {
+  void onPing(long number) {
     send(WireCodec.encodePong(links.self().member(), peer, number)); // best effort
   }
 
   /// Handles a pong from the peer. Thread-safe.
-  void ponged(long number) {
-    links.sockets().onLoop(() -> pings.answered(number));
+  void onPong(long number) {
+    links.sockets().runOnLoop(() -> roundTripProber.onPong(number));
   }
 
   private void drop() {
-    links.listener().droppedOutgoing(peer);
+    links.listener().onOutgoingDropped(peer);
     reportUnreachable();
   }
 
   private void reportUnreachable() {
     if (isReportedUnreachable.compareAndSet(false, true)) {
-      links.listener().unreachable(peer);
+      links.listener().onUnreachable(peer);
     }
   }
 
   /// Schedules a queue drain on the event loop.
-  void wake() {
+  void scheduleDrain() {
     if (isDrainScheduled.compareAndSet(false, true)) {
-      links.sockets().onLoop(this::drain);
+      links.sockets().runOnLoop(this::drain);
     }
   }
 
   private void drain() {
     isDrainScheduled.set(false);
-    MessageConnection open = connection;
-    if (open == null) {
+    MessageConnection active = connection;
+    if (active == null) {
       return;
     }
     try {
-      long written = open.write(queue);
+      long written = active.write(queue);
       if (written > 0) {
-        links.listener().sent(peer, written);
+        links.listener().onBytesSent(peer, written);
       }
       if (queue.messages() == 0) {
         isReportedUnreachable.set(false);
       }
     } catch (OutOfMemoryError e) {
-      open.end("failed to allocate a buffer: " + e.getMessage());
+      active.close("failed to allocate a buffer: " + e.getMessage());
     } catch (RuntimeException e) {
-      open.end("a message could not be encoded");
-      links.listener().failed(e);
+      active.close("a message could not be encoded");
+      links.listener().onFailure(e);
     }
   }
 
   /// Updates the peer's addresses.
-  void locate(List<PeerAddress> where) {
+  void updateAddresses(List<PeerAddress> addresses) {
     if (isClosed) {
       return;
     }
-    dialler.locate(where);
-    if (connection != null && !dialler.allows(connection)) {
-      connection.end("its addresses have changed");
+    dialer.updateAddresses(addresses);
+    if (connection != null && !dialer.allows(connection)) {
+      connection.close("its addresses have changed");
     }
   }
 
   /// Handles an inbound connection from the peer. This proves that the peer is up, so it is dialed
   /// immediately.
-  void appeared() {
+  void onPeerUp() {
     if (!isConnected()) {
-      dialler.hurry();
+      dialer.redialNow();
     }
   }
 
   /// Registers an inbound connection that the peer is actively using as a fallback for sending.
-  void offered(MessageConnection open) {
-    theirs = open;
-    if (!isConnected() && dialler.hasFailed() && fallsBack()) {
-      dialler.rest();
+  void onInboundAvailable(MessageConnection active) {
+    inbound = active;
+    if (!isConnected() && dialer.hasFailed() && tryFallBackToInbound()) {
+      dialer.cancel();
     }
   }
 
   /// Falls back to the peer's inbound connection when none of its addresses can be dialed. Returns
   /// false if there is no usable one.
-  boolean fallsBack() {
-    if (theirs == null || !theirs.isWritable() || !dialler.allows(theirs)) {
+  boolean tryFallBackToInbound() {
+    if (inbound == null || !inbound.isWritable() || !dialer.allows(inbound)) {
       return false;
     }
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .log("messages to peer use the connection opened by the peer");
-    use(theirs);
+    activate(inbound);
     return true;
   }
 
-  /// Starts sending on `open`.
-  void use(MessageConnection open) {
+  /// Starts sending on `active`.
+  void activate(MessageConnection active) {
     queue.clear(); // a racing sender may have queued a message for the previous connection
     isReportedUnreachable.set(false);
-    connection = open;
-    open.carry(this);
-    takesMessages = true;
-    links.listener().connected(peer, Direction.OUTGOING);
-    pings.begin();
-    wake();
+    connection = active;
+    active.attach(this);
+    isAcceptingMessages = true;
+    links.listener().onConnected(peer, Direction.OUTGOING);
+    roundTripProber.start();
+    scheduleDrain();
   }
 
   /// Handles the closing of the active connection.
-  void ended(MessageConnection ending, String reason) {
+  void onConnectionClosed(MessageConnection closed, String reason) {
     connection = null;
-    pings.end();
-    takesMessages = false;
+    roundTripProber.stop();
+    isAcceptingMessages = false;
     queue.clear();
     if (!isClosed) {
       reportUnreachable();
@@ -197,16 +197,16 @@ final class PeerLink {
         .addKeyValue("peer", peer)
         .addKeyValue("reason", reason)
         .log("connection to peer closed");
-    links.listener().disconnected(peer, Direction.OUTGOING);
+    links.listener().onDisconnected(peer, Direction.OUTGOING);
     if (!isClosed) {
-      dialler.lost(ending);
+      dialer.onConnectionLost(closed);
     }
   }
 
   /// Closes the connection, if there is one. The link then reconnects as after any other failure.
   void reconnect(String reason) {
     if (connection != null) {
-      connection.end(reason);
+      connection.close(reason);
     }
   }
 
@@ -216,9 +216,9 @@ final class PeerLink {
 
   void close() {
     isClosed = true;
-    dialler.rest();
+    dialer.cancel();
     if (connection != null) {
-      connection.end("the peer was removed or this member is shutting down");
+      connection.close("the peer was removed or this member is shutting down");
     }
   }
 

@@ -29,8 +29,8 @@ public final class PeerLinks implements AutoCloseable {
   private final PeerSockets sockets;
   private final PeerListener listener;
   private final RandomGenerator random;
-  private final UnknownPeers unknownPeers;
-  private final Object changing = new Object();
+  private final UnknownPeerLimiter unknownPeerLimiter;
+  private final Object lock = new Object();
 
   @GuardedBy("changing")
   private boolean isClosed;
@@ -56,7 +56,7 @@ public final class PeerLinks implements AutoCloseable {
     this.sockets = sockets;
     this.listener = listener;
     this.random = random;
-    this.unknownPeers = new UnknownPeers(sockets.limits());
+    this.unknownPeerLimiter = new UnknownPeerLimiter(sockets.limits());
   }
 
   PeerIdentity self() {
@@ -71,8 +71,8 @@ public final class PeerLinks implements AutoCloseable {
     return listener;
   }
 
-  UnknownPeers unknownPeers() {
-    return unknownPeers;
+  UnknownPeerLimiter unknownPeers() {
+    return unknownPeerLimiter;
   }
 
   /// Sends a message on a best-effort basis. A peer that is disconnected or whose queue is full is
@@ -84,16 +84,16 @@ public final class PeerLinks implements AutoCloseable {
     if (link != null) {
       return link.send(envelope);
     }
-    listener.droppedOutgoing(envelope.to());
+    listener.onOutgoingDropped(envelope.to());
     return false;
   }
 
-  /// Sends an opaque server message of at most [WireCodec#NOTE_BYTES] to a member. It is ordered
-  /// after all earlier messages except heartbeats. Never blocks.
+  /// Sends an opaque server message of at most [WireCodec#MAX_SERVER_MESSAGE_BYTES] to a member. It
+  /// is ordered after all earlier messages except heartbeats. Never blocks.
   ///
   /// @return false if the message was dropped and is guaranteed not to arrive
-  public boolean send(MemberId to, ByteString note) {
-    return send(to, WireCodec.encodeNote(self.member(), to, note));
+  public boolean send(MemberId to, ByteString payload) {
+    return send(to, WireCodec.encodeServerMessage(self.member(), to, payload));
   }
 
   /// Asks a peer to open a snapshot connection to this member. Thread-safe.
@@ -108,7 +108,7 @@ public final class PeerLinks implements AutoCloseable {
     if (link != null) {
       return link.send(message);
     }
-    listener.droppedOutgoing(to);
+    listener.onOutgoingDropped(to);
     return false;
   }
 
@@ -117,7 +117,7 @@ public final class PeerLinks implements AutoCloseable {
   /// Pass hostnames unresolved so that they are resolved on each attempt. An entry for this member
   /// is ignored.
   public void update(Map<MemberId, List<PeerAddress>> peers) {
-    synchronized (changing) {
+    synchronized (lock) {
       if (isClosed) {
         return;
       }
@@ -125,32 +125,32 @@ public final class PeerLinks implements AutoCloseable {
       Map<MemberId, PeerLink> after = new TreeMap<>();
       for (MemberId peer : peers.keySet()) {
         if (!peer.equals(self.member())) {
-          PeerLink known = before.get(peer);
-          after.put(peer, known != null ? known : newLink(peer));
+          PeerLink existing = before.get(peer);
+          after.put(peer, existing != null ? existing : newLink(peer));
         }
       }
-      Map<MemberId, List<PeerAddress>> where = new TreeMap<>();
-      peers.forEach((peer, listed) -> where.put(peer, PeerAddress.encryptedFirst(listed)));
+      Map<MemberId, List<PeerAddress>> newAddresses = new TreeMap<>();
+      peers.forEach((peer, listed) -> newAddresses.put(peer, PeerAddress.encryptedFirst(listed)));
       links = after;
-      addresses = where;
-      sockets.onLoop(() -> carryOver(before, after, where));
+      addresses = newAddresses;
+      sockets.runOnLoop(() -> applyUpdate(before, after, newAddresses));
     }
   }
 
   /// Updates the backup fingerprint after a snapshot has replaced this member's state. If it
   /// changed, all connections are reopened, since they were validated against the old state.
   public void updateBackupFingerprint(OptionalLong fingerprint) {
-    synchronized (changing) {
+    synchronized (lock) {
       if (!fingerprint.equals(self.backupFingerprint())) {
         self = self.withBackupFingerprint(fingerprint);
-        sockets.onLoop(this::reconnectAll);
+        sockets.runOnLoop(this::reconnectAll);
       }
     }
   }
 
   private void reconnectAll() {
     String reason = "the backup fingerprint changed";
-    List.copyOf(incoming.values()).forEach(connection -> connection.end(reason));
+    List.copyOf(incoming.values()).forEach(connection -> connection.close(reason));
     links.values().forEach(link -> link.reconnect(reason));
   }
 
@@ -162,142 +162,144 @@ public final class PeerLinks implements AutoCloseable {
   /// Closes all links. Does not shut down the event loop.
   @Override
   public void close() {
-    synchronized (changing) {
+    synchronized (lock) {
       isClosed = true;
       Map<MemberId, PeerLink> before = links;
       links = Map.of();
-      sockets.onLoop(() -> before.values().forEach(PeerLink::close));
+      sockets.runOnLoop(() -> before.values().forEach(PeerLink::close));
     }
   }
 
   private PeerLink newLink(MemberId peer) {
     PeerLimits limits = sockets.limits();
-    return new PeerLink(this, peer, new Backoff(limits.firstRetry(), limits.lastRetry(), random));
+    return new PeerLink(
+        this, peer, new Backoff(limits.initialBackoff(), limits.maxBackoff(), random));
   }
 
-  private void carryOver(
+  private void applyUpdate(
       Map<MemberId, PeerLink> before,
       Map<MemberId, PeerLink> after,
-      Map<MemberId, List<PeerAddress>> where) {
+      Map<MemberId, List<PeerAddress>> newAddresses) {
     before.forEach(
         (peer, link) -> {
           if (!after.containsKey(peer)) {
             link.close();
           }
         });
-    for (MessageConnection open : List.copyOf(incoming.values())) {
-      if (after.containsKey(open.peer())) {
-        unknownPeers.remove(open);
+    for (MessageConnection connection : List.copyOf(incoming.values())) {
+      if (after.containsKey(connection.peer())) {
+        unknownPeerLimiter.remove(connection);
       } else {
-        open.end("the peer is not a member");
+        connection.close("the peer is not a member");
       }
     }
     after.forEach(
         (peer, link) -> {
-          link.locate(where.getOrDefault(peer, List.of()));
-          MessageConnection open = incoming.get(peer);
-          if (!before.containsKey(peer) && open != null && open.hasReceived()) {
-            link.offered(open);
+          link.updateAddresses(newAddresses.getOrDefault(peer, List.of()));
+          MessageConnection connection = incoming.get(peer);
+          if (!before.containsKey(peer) && connection != null && connection.hasReceived()) {
+            link.onInboundAvailable(connection);
           }
         });
   }
 
   /// Sets the server that receives inbound messages. Thread-safe.
-  void receiveAt(PeerServer port) {
-    server = port;
+  void setServer(PeerServer peerServer) {
+    server = peerServer;
   }
 
-  private PeerServer port() {
+  private PeerServer requireServer() {
     return Objects.requireNonNull(server, "the peer server is not listening yet");
   }
 
   /// Validates and persists the identity of a dialed peer. The peer cannot send on that connection
   /// until this succeeds.
   ///
-  /// @param then called on the event loop with true if the peer is allowed to send
-  void identify(HandshakeReply reply, Consumer<Boolean> then) {
-    Optional<PeerIdentity> peer = Handshakes.identityOf(reply);
-    PeerServer judge = server;
-    if (judge == null || peer.isEmpty()) {
-      then.accept(false);
+  /// @param callback called on the event loop with true if the peer is allowed to send
+  void verifyIdentity(HandshakeReply reply, Consumer<Boolean> callback) {
+    Optional<PeerIdentity> peer = HandshakeCodec.identityOf(reply);
+    PeerServer peerServer = server;
+    if (peerServer == null || peer.isEmpty()) {
+      callback.accept(false);
       return;
     }
     var unused =
-        judge
-            .judge(reply.getProtocolVersion(), peer.get())
+        peerServer
+            .validate(reply.getProtocolVersion(), peer.get())
             .whenComplete(
                 (verdict, failure) ->
-                    sockets.onLoop(() -> then.accept(verdict == HandshakeRule.Verdict.ACCEPTED)));
+                    sockets.runOnLoop(
+                        () -> callback.accept(verdict == HandshakeValidator.Verdict.ACCEPTED)));
   }
 
   /// Handles an inbound connection whose handshake was accepted.
-  void accepted(MessageConnection connection) {
-    sendsOver(connection);
+  void onAccepted(MessageConnection connection) {
+    setIncoming(connection);
     LOG.atInfo().addKeyValue("peer", connection.peer()).log("peer connected");
     PeerLink link = links.get(connection.peer());
     if (link != null) {
-      link.appeared();
+      link.onPeerUp();
     } else {
-      unknownPeers.add(connection);
+      unknownPeerLimiter.add(connection);
     }
   }
 
   /// Handles the first message received on a connection.
-  void heard(MessageConnection connection) {
+  void onFirstMessage(MessageConnection connection) {
     PeerLink link = links.get(connection.peer());
-    if (connection.dialled().isPresent()) {
-      sendsOver(connection);
+    if (connection.dialedAddress().isPresent()) {
+      setIncoming(connection);
     } else if (link != null) {
-      link.offered(connection);
+      link.onInboundAvailable(connection);
     }
   }
 
   /// Makes this the peer's current sending connection and stops reading from the previous one.
-  private void sendsOver(MessageConnection connection) {
+  private void setIncoming(MessageConnection connection) {
     MessageConnection before = incoming.get(connection.peer());
     if (before != null) {
-      before.end("superseded by another connection");
+      before.close("superseded by another connection");
     }
     incoming.put(connection.peer(), connection);
-    listener.connected(connection.peer(), Direction.INCOMING);
+    listener.onConnected(connection.peer(), Direction.INCOMING);
   }
 
   /// Handles a closed connection.
-  void ended(MessageConnection connection) {
-    unknownPeers.remove(connection);
+  void onClosed(MessageConnection connection) {
+    unknownPeerLimiter.remove(connection);
     if (incoming.remove(connection.peer(), connection)) {
       LOG.atInfo().addKeyValue("peer", connection.peer()).log("peer disconnected");
-      listener.disconnected(connection.peer(), Direction.INCOMING);
+      listener.onDisconnected(connection.peer(), Direction.INCOMING);
     }
   }
 
   void deliver(Envelope envelope) {
-    port().deliver(envelope);
+    requireServer().deliver(envelope);
   }
 
-  void deliver(MemberId from, ByteString note) {
-    port().deliver(from, note);
+  void deliver(MemberId from, ByteString payload) {
+    requireServer().deliver(from, payload);
   }
 
   /// Handles a ping from `from`.
-  void pinged(MemberId from, long number) {
+  void onPing(MemberId from, long number) {
     PeerLink link = links.get(from);
     if (link != null) {
-      link.pinged(number);
+      link.onPing(number);
     }
   }
 
   /// Handles a pong from `from`.
-  void ponged(MemberId from, long number) {
+  void onPong(MemberId from, long number) {
     PeerLink link = links.get(from);
     if (link != null) {
-      link.ponged(number);
+      link.onPong(number);
     }
   }
 
   /// Handles a request from `from` to open a connection so that it can send a snapshot.
-  void invited(MemberId from) {
-    port().fetchSnapshot(from);
+  void onSnapshotInvitation(MemberId from) {
+    requireServer().fetchSnapshot(from);
   }
 
   /// Returns the link to a peer, or null. Visible for testing.

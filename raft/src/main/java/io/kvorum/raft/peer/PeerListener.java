@@ -8,52 +8,52 @@ import java.util.Set;
 public interface PeerListener {
   /// Messages to `peer` were dropped or its connection is down. Reported once per outage; after a
   /// drop, it is not reported again until the queue has drained.
-  default void unreachable(MemberId peer) {}
+  default void onUnreachable(MemberId peer) {}
 
   /// The process of `peer` has exited: a connection to it failed, and then all of its addresses
   /// refused new connections. Reported once per failed connection.
-  default void gone(MemberId peer) {}
+  default void onPeerDown(MemberId peer) {}
 
   /// Peer `by` rejected this member because it was permanently removed from the cluster. `voters`
   /// holds the current voters, or is empty if `by` did not report them. Reported on every
   /// connection attempt.
-  default void removed(MemberId by, Set<MemberId> voters) {}
+  default void onRemoved(MemberId by, Set<MemberId> voters) {}
 
   /// Peer `by` rejected this member's data directory. `reason` describes the cause and remedy.
   /// Reported on every connection attempt.
-  default void rejected(MemberId by, String reason) {}
+  default void onRejected(MemberId by, String reason) {}
 
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must
   /// stop.
-  default void failed(Throwable cause) {}
+  default void onFailure(Throwable cause) {}
 
-  default void connected(MemberId peer, Direction direction) {}
+  default void onConnected(MemberId peer, Direction direction) {}
 
-  /// Follows every [#connected]. Not called for failed connection attempts.
-  default void disconnected(MemberId peer, Direction direction) {}
+  /// Follows every [#onConnected]. Not called for failed connection attempts.
+  default void onDisconnected(MemberId peer, Direction direction) {}
 
   /// A connection attempt to `peer` failed or was rejected.
-  default void failedToConnect(MemberId peer) {}
+  default void onConnectFailed(MemberId peer) {}
 
   /// Reports the bytes written since the last call, counting only complete frames.
-  default void sent(MemberId peer, long bytes) {}
+  default void onBytesSent(MemberId peer, long bytes) {}
 
   /// Reports the bytes received since the last call, counting only complete frames.
-  default void received(MemberId peer, long bytes) {}
+  default void onBytesReceived(MemberId peer, long bytes) {}
 
   /// Reports a ping's round-trip time, including queuing on both members.
-  default void roundTrip(MemberId peer, long nanos) {}
+  default void onRoundTrip(MemberId peer, long nanos) {}
 
   /// A message to `peer` was dropped because it is disconnected or its queue is full.
-  default void droppedOutgoing(MemberId peer) {}
+  default void onOutgoingDropped(MemberId peer) {}
 
   /// A message from `peer` was ignored because it had the wrong sender or recipient, or an unknown
   /// type.
-  default void droppedIncoming(MemberId peer) {}
+  default void onIncomingDropped(MemberId peer) {}
 
   /// An inbound connection was closed before its handshake was accepted, or because of invalid
   /// input.
-  default void refusedConnection(String reason) {}
+  default void onConnectionRejected(String reason) {}
 
   /// The direction of a connection, relative to this member.
   enum Direction {

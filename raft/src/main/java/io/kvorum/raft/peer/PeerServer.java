@@ -3,11 +3,11 @@ package io.kvorum.raft.peer;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.HandshakeRule.Verdict;
-import io.kvorum.raft.peer.Handshakes.Purpose;
+import io.kvorum.raft.peer.HandshakeCodec.Purpose;
+import io.kvorum.raft.peer.HandshakeValidator.Verdict;
 import io.kvorum.raft.snapshot.SnapshotConnection;
-import io.kvorum.raft.snapshot.SnapshotInbox;
-import io.kvorum.raft.snapshot.SnapshotNetwork;
+import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
+import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelPipeline;
@@ -41,64 +41,80 @@ import org.slf4j.LoggerFactory;
 public final class PeerServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
 
-  private final Member member;
+  private final Context context;
   private final PeerLinks links;
-  private final SnapshotDialler snapshots;
-  private final ExecutorService files;
-  private final HalfOpen.Places places;
+  private final SnapshotDialer snapshots;
+  private final ExecutorService fileExecutor;
+  private final PendingConnection.Limiter pendingLimiter;
   private final ChannelGroup channels;
   private final List<SocketAddress> bound = new ArrayList<>();
   private int snapshotConnections;
 
   /// The state and callbacks that the member supplies to the server.
   ///
-  /// @param known the server takes ownership of it
+  /// @param knownPeers the server takes ownership of it
   /// @param isRemoved called on the `peer-files` thread
   /// @param consumer receives Raft messages, in order per peer; called on the event loop and must
   ///   not block
-  /// @param notes receives server messages and their senders, ordered with the Raft messages;
-  ///   called on the event loop and must not block
-  /// @param pages returns the JSON body for an HTTP GET path, or empty if the path is unknown;
-  ///   called on the event loop and must not block
+  /// @param serverMessages receives server messages and their senders, ordered with the Raft
+  ///   messages; called on the event loop and must not block
+  /// @param httpEndpoints returns the JSON body for an HTTP GET path, or empty if the path is
+  ///   unknown; called on the event loop and must not block
   /// @param snapshots serves snapshot connections, each on a dedicated thread
   /// @param voters returns the cluster's voters; called on the event loop and must not block
-  public record Member(
-      KnownPeers known,
+  public record Context(
+      KnownPeers knownPeers,
       Predicate<MemberId> isRemoved,
       Consumer<Envelope> consumer,
-      BiConsumer<MemberId, ByteString> notes,
-      Function<String, Optional<String>> pages,
-      Optional<SnapshotInbox> snapshots,
+      BiConsumer<MemberId, ByteString> serverMessages,
+      Function<String, Optional<String>> httpEndpoints,
+      Optional<SnapshotConnectionHandler> snapshots,
       Supplier<Set<MemberId>> voters) {
     /// Creates a context that accepts no snapshots and reports no voters.
-    public Member(
-        KnownPeers known,
+    public Context(
+        KnownPeers knownPeers,
         Predicate<MemberId> isRemoved,
         Consumer<Envelope> consumer,
-        BiConsumer<MemberId, ByteString> notes,
-        Function<String, Optional<String>> pages) {
-      this(known, isRemoved, consumer, notes, pages, Optional.empty(), Set::of);
+        BiConsumer<MemberId, ByteString> serverMessages,
+        Function<String, Optional<String>> httpEndpoints) {
+      this(
+          knownPeers,
+          isRemoved,
+          consumer,
+          serverMessages,
+          httpEndpoints,
+          Optional.empty(),
+          Set::of);
     }
 
     /// Returns a copy that passes snapshot connections to `inbox`.
-    public Member withSnapshots(SnapshotInbox inbox) {
-      return new Member(known, isRemoved, consumer, notes, pages, Optional.of(inbox), voters);
+    public Context withSnapshots(SnapshotConnectionHandler inbox) {
+      return new Context(
+          knownPeers,
+          isRemoved,
+          consumer,
+          serverMessages,
+          httpEndpoints,
+          Optional.of(inbox),
+          voters);
     }
 
     /// Returns a copy that reports the current voters to removed members.
-    public Member withVoters(Supplier<Set<MemberId>> who) {
-      return new Member(known, isRemoved, consumer, notes, pages, snapshots, who);
+    public Context withVoters(Supplier<Set<MemberId>> supplier) {
+      return new Context(
+          knownPeers, isRemoved, consumer, serverMessages, httpEndpoints, snapshots, supplier);
     }
   }
 
-  private PeerServer(Member member, PeerLinks links, SnapshotDialler snapshots) {
-    this.member = member;
+  private PeerServer(Context context, PeerLinks links, SnapshotDialer snapshots) {
+    this.context = context;
     this.links = links;
     this.snapshots = snapshots;
-    this.files =
+    this.fileExecutor =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("peer-files").daemon(true).factory());
-    this.places = new HalfOpen.Places(links.sockets().limits().halfOpen());
+    this.pendingLimiter =
+        new PendingConnection.Limiter(links.sockets().limits().pendingHandshakes());
     this.channels = new DefaultChannelGroup(links.sockets().loop(), true);
   }
 
@@ -108,12 +124,13 @@ public final class PeerServer implements AutoCloseable {
   /// @param snapshots opens snapshot connections on behalf of peers that cannot dial this member
   /// @throws IOException if any address cannot be bound, in which case none remains bound
   static PeerServer bind(
-      List<PeerAddress> addresses, Member member, PeerLinks links, SnapshotDialler snapshots)
+      List<PeerAddress> addresses, Context context, PeerLinks links, SnapshotDialer snapshots)
       throws IOException {
-    PeerServer server = new PeerServer(member, links, snapshots);
-    links.receiveAt(server);
+    PeerServer server = new PeerServer(context, links, snapshots);
+    links.setServer(server);
     for (PeerAddress address : addresses) {
-      ChannelFuture binding = links.sockets().listen(address, server::greet).awaitUninterruptibly();
+      ChannelFuture binding =
+          links.sockets().listen(address, server::initChannel).awaitUninterruptibly();
       if (!binding.isSuccess()) {
         server.close();
         throw new IOException("cannot listen on " + address.socket(), binding.cause());
@@ -135,61 +152,67 @@ public final class PeerServer implements AutoCloseable {
   @Override
   public void close() {
     channels.close().awaitUninterruptibly();
-    files.shutdown();
+    fileExecutor.shutdown();
   }
 
-  private void greet(Channel channel) {
+  private void initChannel(Channel channel) {
     channels.add(channel);
-    HalfOpen halfOpen = new HalfOpen(places, links.sockets(), links.listener(), channel);
-    channel.pipeline().addLast(halfOpen, new FramesOrHttp(this, halfOpen));
+    PendingConnection pendingConnection =
+        new PendingConnection(pendingLimiter, links.sockets(), links.listener(), channel);
+    channel
+        .pipeline()
+        .addLast(pendingConnection, new PeerProtocolDetector(this, pendingConnection));
   }
 
-  void speakFrames(ChannelPipeline pipeline, HalfOpen halfOpen) {
-    FrameDecoder frames = new FrameDecoder();
-    pipeline.addLast(frames, new IncomingHandshake(this, halfOpen, frames, pipeline.channel()));
-  }
-
-  void speakHttp(ChannelPipeline pipeline, HalfOpen halfOpen) {
+  void addFrameHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
+    FrameDecoder decoder = new FrameDecoder();
     pipeline.addLast(
-        new HttpServerCodec(), new HttpAnswers(links.self(), member.pages(), halfOpen));
+        decoder, new InboundHandshakeHandler(this, pendingConnection, decoder, pipeline.channel()));
+  }
+
+  void addHttpHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
+    pipeline.addLast(
+        new HttpServerCodec(),
+        new PeerHttpHandler(links.self(), context.httpEndpoints(), pendingConnection));
   }
 
   /// Whether the connection's certificate, if any, is valid for `peer`.
-  boolean isCertified(MemberId peer, Channel channel) {
+  boolean hasValidCertificate(MemberId peer, Channel channel) {
     return !PeerSockets.isEncrypted(channel)
-        || links.sockets().encryption().speaksFor(channel, links.addressesOf(peer));
+        || links.sockets().encryption().verifyPeer(channel, links.addressesOf(peer));
   }
 
   /// Validates a peer's identity and persists it if accepted. Thread-safe. The future completes on
   /// the `peer-files` thread, and fails if the identity cannot be persisted.
-  CompletableFuture<Verdict> judge(int version, PeerIdentity peer) {
+  CompletableFuture<Verdict> validate(int version, PeerIdentity peer) {
     CompletableFuture<Verdict> verdict = new CompletableFuture<>();
     try {
-      files.execute(() -> judgeNow(version, peer, verdict));
+      fileExecutor.execute(() -> validateAndPersist(version, peer, verdict));
     } catch (RejectedExecutionException e) {
       verdict.completeExceptionally(new IOException("this member is shutting down", e));
     }
     return verdict;
   }
 
-  private void judgeNow(int version, PeerIdentity peer, CompletableFuture<Verdict> result) {
+  private void validateAndPersist(
+      int version, PeerIdentity peer, CompletableFuture<Verdict> result) {
     if (result.isCancelled()) {
       return; // the connection closed while this was queued
     }
     try {
-      HandshakeRule rule = new HandshakeRule(links.self(), member.isRemoved());
-      Verdict verdict = rule.judge(version, peer, member.known().find(peer.member()));
-      if (verdict == Verdict.ACCEPTED && !member.known().hasRoomFor(peer.member())) {
+      HandshakeValidator validator = new HandshakeValidator(links.self(), context.isRemoved());
+      Verdict verdict = validator.validate(version, peer, context.knownPeers().find(peer.member()));
+      if (verdict == Verdict.ACCEPTED && !context.knownPeers().hasRoomFor(peer.member())) {
         result.completeExceptionally(new IOException("too many members have connected"));
         return;
       }
       if (verdict == Verdict.ACCEPTED) {
-        member.known().remember(peer);
+        context.knownPeers().save(peer);
       }
       result.complete(verdict);
     } catch (IOException | RuntimeException e) {
       LOG.atError().setCause(e).log("failed to write the known-peers file");
-      links.listener().failed(e);
+      links.listener().onFailure(e);
       result.completeExceptionally(new IOException("its identity could not be stored", e));
     }
   }
@@ -197,34 +220,34 @@ public final class PeerServer implements AutoCloseable {
   /// Uses a connection that a peer opened in response to a snapshot invitation. Returns false if no
   /// snapshot can be sent on it.
   boolean sendSnapshot(MemberId peer, SnapshotChannel connection) {
-    return (connection.isEncrypted() || PeerAddress.allowPlainText(links.addressesOf(peer)))
-        && snapshots.arrived(peer, connection);
+    return (connection.isEncrypted() || PeerAddress.allowsPlaintext(links.addressesOf(peer)))
+        && snapshots.onInvitedConnection(peer, connection);
   }
 
   /// Dials a peer that has a snapshot for this member but cannot connect to it.
   void fetchSnapshot(MemberId peer) {
     receiveSnapshot(peer, this::openInvited)
         .ifPresent(
-            obstacle ->
+            reason ->
                 LOG.atWarn()
                     .addKeyValue("peer", peer)
-                    .addKeyValue("reason", obstacle)
+                    .addKeyValue("reason", reason)
                     .log("cannot receive a snapshot"));
   }
 
   private SnapshotConnection openInvited(MemberId peer) throws IOException {
-    SnapshotDialler.Opened opened = snapshots.open(peer, Purpose.INVITED_SNAPSHOT);
+    SnapshotDialer.DialResult dialResult = snapshots.open(peer, Purpose.INVITED_SNAPSHOT);
     try {
       PeerIdentity identity =
-          Handshakes.identityOf(opened.reply())
+          HandshakeCodec.identityOf(dialResult.reply())
               .orElseThrow(() -> new IOException("the peer has not identified itself"));
-      Verdict verdict = judge(opened.reply().getProtocolVersion(), identity).join();
+      Verdict verdict = validate(dialResult.reply().getProtocolVersion(), identity).join();
       if (verdict == Verdict.ACCEPTED) {
-        return opened.channel();
+        return dialResult.channel();
       }
-      throw new IOException("the peer is not accepted: " + Handshakes.inWords(verdict));
+      throw new IOException("the peer is not accepted: " + HandshakeCodec.describe(verdict));
     } catch (IOException | CompletionException e) {
-      opened.channel().close();
+      dialResult.channel().close();
       throw new IOException("cannot receive the snapshot of member " + peer, e);
     }
   }
@@ -233,8 +256,8 @@ public final class PeerServer implements AutoCloseable {
   ///
   /// @param source opens the connection; can block
   /// @return the reason if a snapshot cannot be received now, otherwise empty
-  Optional<String> receiveSnapshot(MemberId peer, SnapshotNetwork source) {
-    Optional<SnapshotInbox> inbox = member.snapshots();
+  Optional<String> receiveSnapshot(MemberId peer, SnapshotConnector source) {
+    Optional<SnapshotConnectionHandler> inbox = context.snapshots();
     if (inbox.isEmpty()) {
       return Optional.of("this member accepts no snapshots");
     }
@@ -255,24 +278,24 @@ public final class PeerServer implements AutoCloseable {
                     .addKeyValue("reason", e)
                     .log("cannot receive a snapshot");
               } catch (RuntimeException | Error e) {
-                links.listener().failed(e);
+                links.listener().onFailure(e);
               } finally {
-                links.sockets().onLoop(() -> snapshotConnections--);
+                links.sockets().runOnLoop(() -> snapshotConnections--);
               }
             });
     return Optional.empty();
   }
 
   void deliver(Envelope envelope) {
-    member.consumer().accept(envelope);
+    context.consumer().accept(envelope);
   }
 
-  void deliver(MemberId from, ByteString note) {
-    member.notes().accept(from, note);
+  void deliver(MemberId from, ByteString payload) {
+    context.serverMessages().accept(from, payload);
   }
 
   Set<MemberId> voters() {
-    return member.voters().get();
+    return context.voters().get();
   }
 
   PeerLinks links() {

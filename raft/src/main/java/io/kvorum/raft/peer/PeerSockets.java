@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerAddress.Security;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -42,9 +42,9 @@ final class PeerSockets {
 
   /// The kernel retransmits a lost SYN after one second. Waiting much longer would only delay
   /// trying the next address.
-  private static final Duration CONNECT = Duration.ofSeconds(2);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final AttributeKey<Traffic> TRAFFIC =
+  private static final AttributeKey<Security> SECURITY =
       AttributeKey.valueOf(PeerSockets.class, "traffic");
 
   private final EventLoop loop;
@@ -76,7 +76,7 @@ final class PeerSockets {
   }
 
   /// Runs a task on the event loop, or drops it if the loop has shut down.
-  void onLoop(Runnable task) {
+  void runOnLoop(Runnable task) {
     try {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
@@ -90,10 +90,10 @@ final class PeerSockets {
   /// Resolves an address. Blocks on DNS, so it must not be called on an event loop.
   ///
   /// @param round selects among the hostname's addresses
-  Destination find(PeerAddress address, int round) throws IOException {
+  Destination resolve(PeerAddress address, int round) throws IOException {
     return new Destination(
-        address.resolved(round),
-        switch (address.traffic()) {
+        address.resolve(round),
+        switch (address.security()) {
           case PLAIN -> channel -> {};
           case ENCRYPTED -> encryption.dial(address);
         });
@@ -104,22 +104,25 @@ final class PeerSockets {
   /// @param handlers adds the handlers to the new channel, on the event loop
   ChannelFuture connect(Destination to, Consumer<Channel> handlers) {
     SocketAddress target = to.address().socket();
-    Duration patience = CONNECT.compareTo(limits.handshake()) < 0 ? CONNECT : limits.handshake();
-    Bootstrap dialler =
+    Duration timeout =
+        CONNECT_TIMEOUT.compareTo(limits.handshakeTimeout()) < 0
+            ? CONNECT_TIMEOUT
+            : limits.handshakeTimeout();
+    Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
-            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(patience.toMillis()))
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark())
-            .handler(initializer(to.address().traffic(), to.encryption(), handlers));
+            .handler(initializer(to.address().security(), to.encryption(), handlers));
     if (target instanceof UnixDomainSocketAddress file) {
-      return dialler
+      return bootstrap
           .channel(isEpoll() ? EpollDomainSocketChannel.class : NioDomainSocketChannel.class)
           .connect(isEpoll() ? new DomainSocketAddress(file.getPath().toFile()) : file);
     }
     if (isEpoll()) {
-      dialler.option(EpollChannelOption.TCP_USER_TIMEOUT, unansweredMillis());
+      bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, tcpUserTimeoutMillis());
     }
-    return dialler
+    return bootstrap
         .channel(isEpoll() ? EpollSocketChannel.class : NioSocketChannel.class)
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.SO_KEEPALIVE, true)
@@ -130,26 +133,26 @@ final class PeerSockets {
   ///
   /// @param handlers adds the handlers to each accepted channel, on the event loop
   ChannelFuture listen(PeerAddress address, Consumer<Channel> handlers) {
-    Consumer<Channel> first =
-        switch (address.traffic()) {
+    Consumer<Channel> tlsInitializer =
+        switch (address.security()) {
           case PLAIN -> channel -> {};
           case ENCRYPTED -> encryption::accept;
         };
-    ServerBootstrap acceptor =
+    ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(loop)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark())
-            .childHandler(initializer(address.traffic(), first, handlers));
+            .childHandler(initializer(address.security(), tlsInitializer, handlers));
     if (address.socket() instanceof UnixDomainSocketAddress file) {
-      return acceptor
+      return bootstrap
           .channel(
               isEpoll() ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class)
           .bind(isEpoll() ? new DomainSocketAddress(file.getPath().toFile()) : file);
     }
     if (isEpoll()) {
-      acceptor.childOption(EpollChannelOption.TCP_USER_TIMEOUT, unansweredMillis());
+      bootstrap.childOption(EpollChannelOption.TCP_USER_TIMEOUT, tcpUserTimeoutMillis());
     }
-    return acceptor
+    return bootstrap
         .channel(isEpoll() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
         .option(ChannelOption.SO_REUSEADDR, true)
         .childOption(ChannelOption.TCP_NODELAY, true)
@@ -165,17 +168,17 @@ final class PeerSockets {
     return new WriteBufferWaterMark(limits.inFlightBytes() / 2, limits.inFlightBytes());
   }
 
-  private int unansweredMillis() {
-    return Math.toIntExact(limits.unanswered().toMillis());
+  private int tcpUserTimeoutMillis() {
+    return Math.toIntExact(limits.tcpUserTimeout().toMillis());
   }
 
   private static ChannelInitializer<Channel> initializer(
-      Traffic traffic, Consumer<Channel> first, Consumer<Channel> handlers) {
+      Security security, Consumer<Channel> tlsInitializer, Consumer<Channel> handlers) {
     return new ChannelInitializer<>() {
       @Override
       protected void initChannel(Channel channel) {
-        channel.attr(TRAFFIC).set(traffic);
-        first.accept(channel);
+        channel.attr(SECURITY).set(security);
+        tlsInitializer.accept(channel);
         handlers.accept(channel);
       }
     };
@@ -183,7 +186,7 @@ final class PeerSockets {
 
   /// Whether the channel uses TLS.
   static boolean isEncrypted(Channel channel) {
-    return channel.attr(TRAFFIC).get() == Traffic.ENCRYPTED;
+    return channel.attr(SECURITY).get() == Security.ENCRYPTED;
   }
 
   /// Whether a failure affects only the connection, as with a network error or a failed buffer
@@ -193,7 +196,7 @@ final class PeerSockets {
   }
 
   /// Unwraps a channel exception to its underlying cause, since the TLS handler wraps its failures.
-  static Throwable reasonOf(Throwable cause) {
+  static Throwable unwrap(Throwable cause) {
     return cause instanceof DecoderException && cause.getCause() != null ? cause.getCause() : cause;
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.raft.snapshot.SnapshotNetwork;
+import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -17,18 +17,18 @@ import org.jspecify.annotations.Nullable;
 /// The peer transport, running on a single event loop thread named `peer`. Uses native epoll if
 /// available, otherwise NIO.
 public final class PeerTransport implements AutoCloseable {
-  private static final long STOP_SECONDS = 5;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private final EventLoopGroup group;
   private final PeerLinks links;
-  private final SnapshotDialler snapshots;
+  private final SnapshotDialer snapshots;
   private @Nullable PeerServer server; // null until listen()
 
   private PeerTransport(EventLoopGroup group, PeerLinks links) {
     this.group = group;
     this.links = links;
     this.snapshots =
-        new SnapshotDialler(
+        new SnapshotDialer(
             links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
   }
 
@@ -55,7 +55,7 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   /// The factory for outbound snapshot connections.
-  public SnapshotNetwork snapshots() {
+  public SnapshotConnector snapshots() {
     return snapshots;
   }
 
@@ -63,9 +63,9 @@ public final class PeerTransport implements AutoCloseable {
   /// dialed, because a dialed peer immediately dials back.
   ///
   /// @throws IOException if any address cannot be bound
-  public PeerServer listen(List<PeerAddress> addresses, PeerServer.Member member)
+  public PeerServer listen(List<PeerAddress> addresses, PeerServer.Context context)
       throws IOException {
-    server = PeerServer.bind(addresses, member, links, snapshots);
+    server = PeerServer.bind(addresses, context, links, snapshots);
     return server;
   }
 
@@ -76,7 +76,9 @@ public final class PeerTransport implements AutoCloseable {
     try (listener) {
       links.close();
     } finally {
-      group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
+      group
+          .shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .awaitUninterruptibly();
     }
   }
 }

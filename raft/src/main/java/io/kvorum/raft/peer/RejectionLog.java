@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 /// Logs rejected peer connections, rate-limited so that they cannot fill the disk or stall the
 /// event loop. Rejections over the limit are only counted. Confined to the event loop.
 final class RejectionLog {
-  static final int LINES_PER_MINUTE = 100;
+  static final int MAX_LINES_PER_MINUTE = 100;
 
   private static final Logger LOG = LoggerFactory.getLogger(RejectionLog.class);
 
@@ -16,9 +16,9 @@ final class RejectionLog {
 
   void log(Channel channel, String reason) {
     if (rejections == 0) {
-      var unused = channel.eventLoop().schedule(this::endMinute, 1, TimeUnit.MINUTES);
+      var unused = channel.eventLoop().schedule(this::resetWindow, 1, TimeUnit.MINUTES);
     }
-    if (++rejections <= LINES_PER_MINUTE) {
+    if (++rejections <= MAX_LINES_PER_MINUTE) {
       LOG.atWarn()
           .addKeyValue("address", channel.remoteAddress())
           .addKeyValue("reason", reason)
@@ -26,10 +26,10 @@ final class RejectionLog {
     }
   }
 
-  private void endMinute() {
-    if (rejections > LINES_PER_MINUTE) {
+  private void resetWindow() {
+    if (rejections > MAX_LINES_PER_MINUTE) {
       LOG.atWarn()
-          .addKeyValue("count", rejections - LINES_PER_MINUTE)
+          .addKeyValue("count", rejections - MAX_LINES_PER_MINUTE)
           .log("refused further peer connections in the last minute");
     }
     rejections = 0;

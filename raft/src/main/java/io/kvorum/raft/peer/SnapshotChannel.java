@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// One thread sends and receives while the event loop services the queues. Any thread can close it.
 final class SnapshotChannel extends ChannelInboundHandlerAdapter implements SnapshotConnection {
   /// The socket is read ahead while fewer than this many frames are buffered.
-  private static final int AHEAD = 2;
+  private static final int READ_AHEAD_FRAMES = 2;
 
   private final Channel channel;
   private final MemberId peer;
@@ -42,7 +42,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
   private long outgoingBytes;
 
   @GuardedBy("lock")
-  private @Nullable String end;
+  private @Nullable String closeReason;
 
   /// @param listener notified of bytes sent and received
   SnapshotChannel(Channel channel, MemberId peer, PeerLimits limits, PeerListener listener) {
@@ -67,7 +67,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     }
     int bytes = frame.readableBytes(); // write() takes ownership of the frame
     write(frame);
-    listener.sent(peer, bytes);
+    listener.onBytesSent(peer, bytes);
   }
 
   /// Sends a length-prefixed frame, blocking while too many bytes are in flight.
@@ -75,7 +75,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     int bytes = frame.readableBytes();
     lock.lock();
     try {
-      long nanos = limits.snapshotIdle().toNanos();
+      long nanos = limits.snapshotIdleTimeout().toNanos();
       checkUsable(nanos, "has stopped reading");
       while (outgoingBytes >= limits.inFlightBytes()) {
         nanos = changed.awaitNanos(nanos);
@@ -91,10 +91,10 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     } finally {
       lock.unlock();
     }
-    channel.writeAndFlush(frame).addListener((ChannelFuture done) -> written(bytes, done));
+    channel.writeAndFlush(frame).addListener((ChannelFuture done) -> onWriteComplete(bytes, done));
   }
 
-  private void written(int bytes, ChannelFuture done) {
+  private void onWriteComplete(int bytes, ChannelFuture done) {
     lock.lock();
     try {
       outgoingBytes -= bytes;
@@ -103,25 +103,25 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       lock.unlock();
     }
     if (!done.isSuccess()) {
-      end(String.valueOf(done.cause().getMessage()));
+      closeWithReason(String.valueOf(done.cause().getMessage()));
     }
   }
 
   @Override
   public SnapshotMessage receive() throws IOException {
-    byte[] frame = read(limits.snapshotIdle());
-    listener.received(peer, FrameDecoder.LENGTH_BYTES + frame.length);
+    byte[] frame = read(limits.snapshotIdleTimeout());
+    listener.onBytesReceived(peer, FrameDecoder.LENGTH_BYTES + frame.length);
     return SnapshotCodec.decode(frame);
   }
 
   /// Waits for the next frame. Frames received before the connection closed can still be read.
-  byte[] read(Duration patience) throws IOException {
+  byte[] read(Duration timeout) throws IOException {
     if (hasRoom()) {
       channel.read(); // FrameDecoder keeps reading until a frame is complete
     }
     lock.lock();
     try {
-      long nanos = patience.toNanos();
+      long nanos = timeout.toNanos();
       while (frames.isEmpty()) {
         checkUsable(nanos, "has stopped sending");
         nanos = changed.awaitNanos(nanos);
@@ -137,19 +137,19 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
   private boolean hasRoom() {
     lock.lock();
     try {
-      return frames.size() < AHEAD;
+      return frames.size() < READ_AHEAD_FRAMES;
     } finally {
       lock.unlock();
     }
   }
 
   @GuardedBy("lock")
-  private void checkUsable(long nanosLeft, String otherwise) throws IOException {
-    if (end != null) {
-      throw new IOException("connection closed: " + end);
+  private void checkUsable(long nanosLeft, String timeoutMessage) throws IOException {
+    if (closeReason != null) {
+      throw new IOException("connection closed: " + closeReason);
     }
     if (nanosLeft <= 0) {
-      throw new IOException("the peer " + otherwise);
+      throw new IOException("the peer " + timeoutMessage);
     }
   }
 
@@ -169,31 +169,31 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
         lock.unlock();
       }
     } else if (message instanceof FrameDecoder.BadFrame bad) {
-      end(bad.reason());
+      closeWithReason(bad.reason());
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    end("channel inactive");
+    closeWithReason("channel inactive");
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    end(String.valueOf(PeerSockets.reasonOf(cause).getMessage()));
+    closeWithReason(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
   }
 
   /// Closes the connection after any pending writes. Does not block.
   @Override
   public void close() {
-    end("closed locally");
+    closeWithReason("closed locally");
   }
 
-  private void end(String reason) {
+  private void closeWithReason(String reason) {
     lock.lock();
     try {
-      if (end == null) {
-        end = reason;
+      if (closeReason == null) {
+        closeReason = reason;
       }
       changed.signalAll();
     } finally {

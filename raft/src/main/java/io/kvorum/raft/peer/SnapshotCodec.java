@@ -26,13 +26,13 @@ import java.util.List;
 /// rejected.
 final class SnapshotCodec {
   /// The snapshot file format version.
-  private static final int FORMAT = 1;
+  private static final int FORMAT_VERSION = 1;
 
   private SnapshotCodec() {}
 
   /// Encodes a message as a frame in an I/O buffer.
   static ByteBuf encode(SnapshotMessage message, ByteBufAllocator allocator) throws IOException {
-    SnapshotFrame wire = wire(message);
+    SnapshotFrame wire = toProto(message);
     int size = wire.getSerializedSize();
     ByteBuf frame = allocator.ioBuffer(FrameDecoder.LENGTH_BYTES + size);
     try {
@@ -48,7 +48,7 @@ final class SnapshotCodec {
     }
   }
 
-  private static SnapshotFrame wire(SnapshotMessage message) {
+  private static SnapshotFrame toProto(SnapshotMessage message) {
     SnapshotFrame.Builder wire = SnapshotFrame.newBuilder();
     switch (message) {
       case SnapshotMessage.Begin begin -> wire.setBegin(begin(begin));
@@ -69,7 +69,7 @@ final class SnapshotCodec {
                   .setDelivered(
                       switch (outcome) {
                         case DELIVERED -> true;
-                        case REFUSED -> false;
+                        case REJECTED -> false;
                       })
                   .setReason(reason));
     }
@@ -79,7 +79,7 @@ final class SnapshotCodec {
   private static SnapshotBegin begin(SnapshotMessage.Begin begin) {
     SnapshotBegin.Builder wire =
         SnapshotBegin.newBuilder()
-            .setFormatVersion(FORMAT)
+            .setFormatVersion(FORMAT_VERSION)
             .setOffer(WireCodec.encode(begin.offer()))
             .setBootEpoch(begin.id().bootEpoch())
             .setNumber(begin.id().number());
@@ -111,7 +111,7 @@ final class SnapshotCodec {
             new SnapshotMessage.FileEnd(wire.getFileEnd().getFile(), wire.getFileEnd().getCrc32C());
         case VERDICT ->
             new SnapshotMessage.Verdict(
-                wire.getVerdict().getDelivered() ? Outcome.DELIVERED : Outcome.REFUSED,
+                wire.getVerdict().getDelivered() ? Outcome.DELIVERED : Outcome.REJECTED,
                 wire.getVerdict().getReason());
         case MESSAGE_NOT_SET -> throw new IOException("unknown message type");
       };
@@ -121,10 +121,10 @@ final class SnapshotCodec {
   }
 
   private static SnapshotMessage.Begin begin(SnapshotBegin wire) throws IOException {
-    if (wire.getFormatVersion() != FORMAT) {
+    if (wire.getFormatVersion() != FORMAT_VERSION) {
       throw new IOException("cannot read a snapshot of format " + wire.getFormatVersion());
     }
-    Envelope offer = offer(wire);
+    Envelope offer = decodeOffer(wire);
     if (wire.getBootEpoch() <= 0
         || wire.getNumber() <= 0
         || wire.getFilesCount() > SnapshotMessage.Begin.MAX_FILES) {
@@ -132,7 +132,7 @@ final class SnapshotCodec {
     }
     List<SnapshotFile> files = new ArrayList<>(wire.getFilesCount());
     for (SnapshotBegin.File file : wire.getFilesList()) {
-      if (!SnapshotFile.isName(file.getName()) || file.getSizeBytes() < 0) {
+      if (!SnapshotFile.isValidName(file.getName()) || file.getSizeBytes() < 0) {
         throw new IOException("snapshot has an invalid file name or size");
       }
       files.add(new SnapshotFile(file.getName(), file.getSizeBytes()));
@@ -144,7 +144,7 @@ final class SnapshotCodec {
         offer, new SnapshotId(offer.from(), wire.getBootEpoch(), wire.getNumber()), files);
   }
 
-  private static Envelope offer(SnapshotBegin wire) throws IOException {
+  private static Envelope decodeOffer(SnapshotBegin wire) throws IOException {
     if (WireCodec.decode(wire.getOffer().toByteArray())
             instanceof WireCodec.Decoded.Messages(var envelopes)
         && envelopes.size() == 1

@@ -5,7 +5,7 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -33,7 +33,7 @@ import io.kvorum.raft.proto.TimeoutNow;
 import io.kvorum.raft.proto.TransferForward;
 import io.kvorum.raft.proto.VoteReply;
 import io.kvorum.raft.proto.VoteRequest;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
 public final class WireCodec {
   /// The maximum size of a server message, which bounds how long it can delay the appends queued
   /// behind it.
-  public static final int NOTE_BYTES = 256 << 10;
+  public static final int MAX_SERVER_MESSAGE_BYTES = 256 << 10;
 
   private WireCodec() {}
 
@@ -59,18 +59,18 @@ public final class WireCodec {
       case RaftMessage.PreVoteRequest(var last, var committed) ->
           wire.setPreVoteRequest(
               PreVoteRequest.newBuilder().setLastEntry(id(last)).setCommitted(id(committed)));
-      case RaftMessage.PreVoteReply(var answer, var committed) ->
+      case RaftMessage.PreVoteReply(var response, var committed) ->
           wire.setPreVoteReply(
-              PreVoteReply.newBuilder().setGranted(isGrant(answer)).setCommitted(id(committed)));
+              PreVoteReply.newBuilder().setGranted(isGrant(response)).setCommitted(id(committed)));
       case RaftMessage.VoteRequest(var last, var committed, var cause) ->
           wire.setVoteRequest(
               VoteRequest.newBuilder()
                   .setLastEntry(id(last))
                   .setCommitted(id(committed))
                   .setLeadershipTransfer(isTransfer(cause)));
-      case RaftMessage.VoteReply(var answer, var committed) ->
+      case RaftMessage.VoteReply(var response, var committed) ->
           wire.setVoteReply(
-              VoteReply.newBuilder().setGranted(isGrant(answer)).setCommitted(id(committed)));
+              VoteReply.newBuilder().setGranted(isGrant(response)).setCommitted(id(committed)));
       case RaftMessage.AppendEntries append -> wire.setAppendRequest(append(append));
       case RaftMessage.AppendReply reply -> wire.setAppendReply(appendReply(reply));
       case RaftMessage.Heartbeat(var commitIndex, var readRound) ->
@@ -102,11 +102,11 @@ public final class WireCodec {
               ProposalForward.newBuilder()
                   .addProposals(
                       ForwardedProposal.newBuilder().setToken(token).setPayload(payload)));
-      case RaftMessage.ForwardedProposalRefused(var token, var refusal) ->
+      case RaftMessage.ForwardedProposalRefused(var token, var rejection) ->
           wire.setProposalForwardReply(
               ProposalForwardReply.newBuilder()
                   .addRefused(
-                      RefusedProposal.newBuilder().setToken(token).setReason(reason(refusal))));
+                      RefusedProposal.newBuilder().setToken(token).setReason(reason(rejection))));
       case RaftMessage.ForwardedTransfer(var target) ->
           wire.setTransferForward(TransferForward.newBuilder().setTarget(target.value()));
     }
@@ -114,36 +114,39 @@ public final class WireCodec {
   }
 
   /// Encodes a server message.
-  static io.kvorum.raft.proto.Envelope encodeNote(MemberId from, MemberId to, ByteString note) {
+  static io.kvorum.raft.proto.Envelope encodeServerMessage(
+      MemberId from, MemberId to, ByteString payload) {
     Invariant.check(
-        note.size() <= NOTE_BYTES, "server message of %d bytes is too large", note.size());
-    return addressed(from, to).setNote(note).build();
+        payload.size() <= MAX_SERVER_MESSAGE_BYTES,
+        "server message of %d bytes is too large",
+        payload.size());
+    return newEnvelope(from, to).setNote(payload).build();
   }
 
   static io.kvorum.raft.proto.Envelope encodePing(MemberId from, MemberId to, long number) {
-    return addressed(from, to).setPing(Ping.newBuilder().setNumber(number)).build();
+    return newEnvelope(from, to).setPing(Ping.newBuilder().setNumber(number)).build();
   }
 
   static io.kvorum.raft.proto.Envelope encodePong(MemberId from, MemberId to, long number) {
-    return addressed(from, to).setPong(Pong.newBuilder().setNumber(number)).build();
+    return newEnvelope(from, to).setPong(Pong.newBuilder().setNumber(number)).build();
   }
 
   /// Encodes a request for the peer to open a snapshot connection.
   static io.kvorum.raft.proto.Envelope encodeInvitation(MemberId from, MemberId to) {
-    return addressed(from, to)
+    return newEnvelope(from, to)
         .setSnapshotInvitation(SnapshotInvitation.getDefaultInstance())
         .build();
   }
 
-  private static io.kvorum.raft.proto.Envelope.Builder addressed(MemberId from, MemberId to) {
+  private static io.kvorum.raft.proto.Envelope.Builder newEnvelope(MemberId from, MemberId to) {
     return io.kvorum.raft.proto.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
   }
 
-  /// Splits a message that is larger than a frame into fragments of `partBytes`.
-  static Iterator<io.kvorum.raft.proto.Envelope> parts(
-      io.kvorum.raft.proto.Envelope message, int partBytes) {
-    ByteString whole = message.toByteString();
-    return IntStream.iterate(0, from -> from < whole.size(), from -> from + partBytes)
+  /// Splits a message that is larger than a frame into fragments of `fragmentBytes`.
+  static Iterator<io.kvorum.raft.proto.Envelope> fragment(
+      io.kvorum.raft.proto.Envelope message, int fragmentBytes) {
+    ByteString encoded = message.toByteString();
+    return IntStream.iterate(0, from -> from < encoded.size(), from -> from + fragmentBytes)
         .mapToObj(
             from ->
                 io.kvorum.raft.proto.Envelope.newBuilder()
@@ -151,9 +154,10 @@ public final class WireCodec {
                     .setTo(message.getTo())
                     .setPart(
                         Part.newBuilder()
-                            .setTotalBytes(whole.size())
+                            .setTotalBytes(encoded.size())
                             .setContent(
-                                whole.substring(from, Math.min(from + partBytes, whole.size()))))
+                                encoded.substring(
+                                    from, Math.min(from + fragmentBytes, encoded.size()))))
                     .build())
         .iterator();
   }
@@ -176,7 +180,7 @@ public final class WireCodec {
     }
 
     /// An opaque message from the sender's server layer to the recipient's.
-    record Note(MemberId from, MemberId to, ByteString content) implements Decoded {}
+    record ServerMessage(MemberId from, MemberId to, ByteString content) implements Decoded {}
 
     /// A ping, which the recipient must reply to.
     record Pinged(MemberId from, MemberId to, long number) implements Decoded {}
@@ -188,7 +192,7 @@ public final class WireCodec {
     record Invited(MemberId from, MemberId to) implements Decoded {}
 
     /// A fragment of a message of `totalBytes`.
-    record Part(int totalBytes, ByteString content) implements Decoded {}
+    record Fragment(int totalBytes, ByteString content) implements Decoded {}
 
     /// A message type from a newer version, which is ignored.
     record Unknown() implements Decoded {}
@@ -241,9 +245,9 @@ public final class WireCodec {
     };
   }
 
-  private static boolean isGrant(Answer answer) {
-    Invariant.check(answer != Answer.MISSING, "a missing vote cannot be sent");
-    return answer == Answer.GRANTED;
+  private static boolean isGrant(Response response) {
+    Invariant.check(response != Response.MISSING, "a missing vote cannot be sent");
+    return response == Response.GRANTED;
   }
 
   private static boolean isTransfer(RaftMessage.VoteRequest.Cause cause) {
@@ -255,8 +259,8 @@ public final class WireCodec {
 
   /// The wire format has fewer reasons: `NO_LEADER` implies `NOT_LEADER`, and a leader never
   /// rejects a forwarded proposal for the last two.
-  private static RefusedProposal.Reason reason(ProposalRefusal refusal) {
-    return switch (refusal) {
+  private static RefusedProposal.Reason reason(ProposalRejection rejection) {
+    return switch (rejection) {
       case NO_LEADER, NOT_LEADER -> RefusedProposal.Reason.NOT_LEADER;
       case UNCOMMITTED_LIMIT -> RefusedProposal.Reason.UNCOMMITTED_LIMIT;
       case CHANGE_PENDING -> RefusedProposal.Reason.CONFIGURATION_PENDING;

@@ -8,7 +8,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.Configuration;
@@ -18,7 +18,7 @@ import io.kvorum.raft.proto.AppendRequest;
 import io.kvorum.raft.proto.ProposalForward;
 import io.kvorum.raft.proto.ProposalForwardReply;
 import io.kvorum.raft.proto.RefusedProposal;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,7 +41,7 @@ final class WireReader {
       MemberId from = new MemberId(wire.getFrom());
       MemberId to = new MemberId(wire.getTo());
       if (wire.hasNote()) {
-        return new Decoded.Note(from, to, note(wire.getNote()));
+        return new Decoded.ServerMessage(from, to, serverMessage(wire.getNote()));
       }
       if (wire.hasPing()) {
         return new Decoded.Pinged(from, to, wire.getPing().getNumber());
@@ -53,17 +53,17 @@ final class WireReader {
         return new Decoded.Invited(from, to);
       }
       if (wire.hasPart()) {
-        return new Decoded.Part(wire.getPart().getTotalBytes(), wire.getPart().getContent());
+        return new Decoded.Fragment(wire.getPart().getTotalBytes(), wire.getPart().getContent());
       }
-      long term = position(wire.getTerm());
+      long term = requireNonNegative(wire.getTerm());
       List<Envelope> envelopes = new ArrayList<>(1);
       for (RaftMessage message : messages(wire)) {
         envelopes.add(new Envelope(from, to, term, message));
       }
       return new Decoded.Messages(envelopes);
-    } catch (UnknownKind e) {
+    } catch (UnknownKindException e) {
       return new Decoded.Unknown();
-    } catch (MalformedMessage e) {
+    } catch (MalformedMessageException e) {
       return new Decoded.Malformed(String.valueOf(e.getMessage()));
     } catch (InvalidProtocolBufferException e) {
       return new Decoded.Malformed("not a protobuf message");
@@ -73,16 +73,16 @@ final class WireReader {
   }
 
   private static List<RaftMessage> messages(io.kvorum.raft.proto.Envelope wire)
-      throws UnknownKind, MalformedMessage {
+      throws UnknownKindException, MalformedMessageException {
     return switch (wire.getMessageCase()) {
       case PROPOSAL_FORWARD -> forwarded(wire.getProposalForward());
-      case PROPOSAL_FORWARD_REPLY -> refused(wire.getProposalForwardReply());
+      case PROPOSAL_FORWARD_REPLY -> rejections(wire.getProposalForwardReply());
       default -> List.of(message(wire));
     };
   }
 
   private static RaftMessage message(io.kvorum.raft.proto.Envelope wire)
-      throws UnknownKind, MalformedMessage {
+      throws UnknownKindException, MalformedMessageException {
     return switch (wire.getMessageCase()) {
       case PRE_VOTE_REQUEST -> {
         var request = wire.getPreVoteRequest();
@@ -91,7 +91,8 @@ final class WireReader {
       }
       case PRE_VOTE_REPLY -> {
         var reply = wire.getPreVoteReply();
-        yield new RaftMessage.PreVoteReply(answer(reply.getGranted()), id(reply.getCommitted()));
+        yield new RaftMessage.PreVoteReply(
+            voteResponse(reply.getGranted()), id(reply.getCommitted()));
       }
       case VOTE_REQUEST -> {
         var request = wire.getVoteRequest();
@@ -104,19 +105,20 @@ final class WireReader {
       }
       case VOTE_REPLY -> {
         var reply = wire.getVoteReply();
-        yield new RaftMessage.VoteReply(answer(reply.getGranted()), id(reply.getCommitted()));
+        yield new RaftMessage.VoteReply(voteResponse(reply.getGranted()), id(reply.getCommitted()));
       }
       case APPEND_REQUEST -> append(wire.getAppendRequest(), wire.getTerm());
       case APPEND_REPLY -> appendReply(wire.getAppendReply());
       case HEARTBEAT_REQUEST -> {
         var request = wire.getHeartbeatRequest();
         yield new RaftMessage.Heartbeat(
-            position(request.getCommitIndex()), position(request.getReadRound()));
+            requireNonNegative(request.getCommitIndex()),
+            requireNonNegative(request.getReadRound()));
       }
       case HEARTBEAT_REPLY ->
           new RaftMessage.HeartbeatReply(
-              position(wire.getHeartbeatReply().getReadRound()),
-              position(wire.getHeartbeatReply().getDiskLatencyTicks()));
+              requireNonNegative(wire.getHeartbeatReply().getReadRound()),
+              requireNonNegative(wire.getHeartbeatReply().getDiskLatencyTicks()));
       case SNAPSHOT_OFFER -> {
         var offer = wire.getSnapshotOffer();
         yield new RaftMessage.SnapshotOffer(
@@ -137,96 +139,101 @@ final class WireReader {
           SNAPSHOT_INVITATION,
           PART,
           MESSAGE_NOT_SET ->
-          throw new UnknownKind();
+          throw new UnknownKindException();
     };
   }
 
-  private static ByteString note(ByteString wire) throws MalformedMessage {
-    if (wire.size() > WireCodec.NOTE_BYTES) {
-      throw new MalformedMessage("server message of %d bytes is too large".formatted(wire.size()));
+  private static ByteString serverMessage(ByteString wire) throws MalformedMessageException {
+    if (wire.size() > WireCodec.MAX_SERVER_MESSAGE_BYTES) {
+      throw new MalformedMessageException(
+          "server message of %d bytes is too large".formatted(wire.size()));
     }
     return wire;
   }
 
   private static RaftMessage append(AppendRequest wire, long term)
-      throws UnknownKind, MalformedMessage {
+      throws UnknownKindException, MalformedMessageException {
     EntryId previous = id(wire.getPrevious());
     if (previous.index() > Long.MAX_VALUE - wire.getEntriesCount()) {
-      throw new MalformedMessage("entries beyond the last index");
+      throw new MalformedMessageException("entries beyond the last index");
     }
     List<Entry> entries = new ArrayList<>(wire.getEntriesCount());
     EntryId last = previous;
     for (var entry : wire.getEntriesList()) {
       if (entry.getTerm() < last.term() || entry.getTerm() > term) {
-        throw new MalformedMessage("an entry's term is out of order");
+        throw new MalformedMessageException("an entry's term is out of order");
       }
-      if (!EntryKind.isCode(entry.getKindValue())) {
-        throw new UnknownKind();
+      if (!EntryKind.isValidCode(entry.getKindValue())) {
+        throw new UnknownKindException();
       }
       last = new EntryId(entry.getTerm(), last.index() + 1);
       entries.add(new Entry(last, EntryKind.ofCode(entry.getKindValue()), entry.getPayload()));
     }
-    return new RaftMessage.AppendEntries(previous, entries, position(wire.getCommitIndex()));
+    return new RaftMessage.AppendEntries(
+        previous, entries, requireNonNegative(wire.getCommitIndex()));
   }
 
   private static RaftMessage appendReply(io.kvorum.raft.proto.AppendReply wire)
-      throws UnknownKind, MalformedMessage {
+      throws UnknownKindException, MalformedMessageException {
     return switch (wire.getOutcomeCase()) {
       case MATCHED ->
-          new RaftMessage.AppendReply.Matched(position(wire.getMatched().getMatchIndex()));
+          new RaftMessage.AppendReply.Matched(
+              requireNonNegative(wire.getMatched().getMatchIndex()));
       case CONFLICT ->
           new RaftMessage.AppendReply.Conflict(
-              position(wire.getConflict().getRefusedIndex()), id(wire.getConflict().getProbeAt()));
+              requireNonNegative(wire.getConflict().getRefusedIndex()),
+              id(wire.getConflict().getProbeAt()));
       case OUTDATED -> new RaftMessage.AppendReply.Outdated();
-      case OUTCOME_NOT_SET -> throw new UnknownKind();
+      case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
 
   private static RaftMessage readIndexReply(io.kvorum.raft.proto.ReadIndexReply wire)
-      throws UnknownKind, MalformedMessage {
+      throws UnknownKindException, MalformedMessageException {
     return switch (wire.getOutcomeCase()) {
-      case INDEX -> new RaftMessage.ReadIndexReply(wire.getToken(), position(wire.getIndex()));
+      case INDEX ->
+          new RaftMessage.ReadIndexReply(wire.getToken(), requireNonNegative(wire.getIndex()));
       case ABORTED -> new RaftMessage.ReadIndexRefused(wire.getToken());
-      case OUTCOME_NOT_SET -> throw new UnknownKind();
+      case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
 
   /// Only normal entries can be forwarded, because the leader appends every forwarded payload as a
   /// command.
-  private static List<RaftMessage> forwarded(ProposalForward wire) throws UnknownKind {
+  private static List<RaftMessage> forwarded(ProposalForward wire) throws UnknownKindException {
     List<RaftMessage> messages = new ArrayList<>(wire.getProposalsCount());
     for (var proposal : wire.getProposalsList()) {
       if (proposal.getKindValue() != EntryKind.NORMAL.code()) {
-        throw new UnknownKind();
+        throw new UnknownKindException();
       }
       messages.add(new RaftMessage.ForwardedProposal(proposal.getToken(), proposal.getPayload()));
     }
     return messages;
   }
 
-  private static List<RaftMessage> refused(ProposalForwardReply wire) {
+  private static List<RaftMessage> rejections(ProposalForwardReply wire) {
     List<RaftMessage> messages = new ArrayList<>(wire.getRefusedCount());
-    for (RefusedProposal refused : wire.getRefusedList()) {
+    for (RefusedProposal rejected : wire.getRefusedList()) {
       messages.add(
           new RaftMessage.ForwardedProposalRefused(
-              refused.getToken(), refusal(refused.getReason())));
+              rejected.getToken(), rejection(rejected.getReason())));
     }
     return messages;
   }
 
   /// Regardless of the reason, the proposal was not appended and is safe to retry.
-  private static ProposalRefusal refusal(RefusedProposal.Reason reason) {
+  private static ProposalRejection rejection(RefusedProposal.Reason reason) {
     return switch (reason) {
-      case NOT_LEADER, UNSPECIFIED, UNRECOGNIZED -> ProposalRefusal.NOT_LEADER;
-      case TRANSFERRING -> ProposalRefusal.TRANSFERRING;
-      case UNCOMMITTED_LIMIT -> ProposalRefusal.UNCOMMITTED_LIMIT;
-      case CONFIGURATION_PENDING -> ProposalRefusal.CHANGE_PENDING;
-      case CONFIGURATION_ILLEGAL -> ProposalRefusal.CHANGE_ILLEGAL;
+      case NOT_LEADER, UNSPECIFIED, UNRECOGNIZED -> ProposalRejection.NOT_LEADER;
+      case TRANSFERRING -> ProposalRejection.TRANSFERRING;
+      case UNCOMMITTED_LIMIT -> ProposalRejection.UNCOMMITTED_LIMIT;
+      case CONFIGURATION_PENDING -> ProposalRejection.CHANGE_PENDING;
+      case CONFIGURATION_ILLEGAL -> ProposalRejection.CHANGE_ILLEGAL;
     };
   }
 
   private static Configuration configuration(io.kvorum.raft.proto.Configuration wire)
-      throws MalformedMessage {
+      throws MalformedMessageException {
     NavigableSet<MemberId> voters = members(wire.getVotersList());
     NavigableSet<MemberId> outgoing = members(wire.getOutgoingVotersList());
     NavigableSet<MemberId> learners = members(wire.getLearnersList());
@@ -239,47 +246,47 @@ final class WireReader {
             && Collections.disjoint(learnersNext, voters)
             && (!outgoing.isEmpty() || !wire.getAutoLeave());
     if (!legal) {
-      throw new MalformedMessage("an illegal configuration");
+      throw new MalformedMessageException("an illegal configuration");
     }
     return new Configuration(voters, outgoing, learners, learnersNext, wire.getAutoLeave());
   }
 
-  private static NavigableSet<MemberId> members(List<Long> wire) throws MalformedMessage {
+  private static NavigableSet<MemberId> members(List<Long> wire) throws MalformedMessageException {
     NavigableSet<MemberId> members = new TreeSet<>();
     for (Long value : wire) {
       MemberId member = new MemberId(value);
       if (!members.isEmpty() && member.compareTo(members.last()) <= 0) {
-        throw new MalformedMessage("members out of order");
+        throw new MalformedMessageException("members out of order");
       }
       members.add(member);
     }
     return members;
   }
 
-  private static EntryId id(io.kvorum.raft.proto.EntryId wire) throws MalformedMessage {
-    return new EntryId(position(wire.getTerm()), position(wire.getIndex()));
+  private static EntryId id(io.kvorum.raft.proto.EntryId wire) throws MalformedMessageException {
+    return new EntryId(requireNonNegative(wire.getTerm()), requireNonNegative(wire.getIndex()));
   }
 
   /// Validates a term, index or count. Values of 2^63 and above are never used.
-  private static long position(long value) throws MalformedMessage {
+  private static long requireNonNegative(long value) throws MalformedMessageException {
     if (value < 0) {
-      throw new MalformedMessage("a number beyond 2^63");
+      throw new MalformedMessageException("a number beyond 2^63");
     }
     return value;
   }
 
-  private static Answer answer(boolean granted) {
-    return granted ? Answer.GRANTED : Answer.REFUSED;
+  private static Response voteResponse(boolean granted) {
+    return granted ? Response.GRANTED : Response.REJECTED;
   }
 
-  private static final class UnknownKind extends Exception {
-    UnknownKind() {
+  private static final class UnknownKindException extends Exception {
+    UnknownKindException() {
       super("unknown kind", null, false, false);
     }
   }
 
-  private static final class MalformedMessage extends Exception {
-    MalformedMessage(String reason) {
+  private static final class MalformedMessageException extends Exception {
+    MalformedMessageException(String reason) {
       super(reason, null, false, false);
     }
   }

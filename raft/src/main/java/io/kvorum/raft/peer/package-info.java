@@ -9,7 +9,7 @@
 /// other messages. The transport also carries server messages, which are opaque payloads exchanged
 /// by the layer above Raft.
 ///
-/// Each snapshot uses a dedicated connection with a blocking API (`SnapshotDialler`,
+/// Each snapshot uses a dedicated connection with a blocking API (`SnapshotDialer`,
 /// `SnapshotChannel`).
 ///
 /// This is the only package in the module that uses Netty and the generated peer messages. It
@@ -20,7 +20,7 @@
 /// ```
 /// PeerLinks → PeerLink (one per peer) → PeerDialer ─┐
 ///                                                   ├→ MessageConnection ⇢ PeerLinks of the peer
-/// PeerServer (the port) → IncomingHandshake ────────┘
+/// PeerServer (the port) → InboundHandshakeHandler ────────┘
 /// ```
 @NullMarked
 package io.kvorum.raft.peer;

@@ -14,13 +14,13 @@ import java.util.function.ToLongFunction;
 public sealed interface Quorum {
   /// Returns the highest value that a quorum of voters has reached or exceeded, or 0 if there are
   /// no voters.
-  long reachedBy(ToLongFunction<MemberId> value);
+  long quorumValue(ToLongFunction<MemberId> value);
 
   /// Returns the outcome of an election, given each voter's response so far.
-  VoteOutcome outcome(Function<MemberId, VoteTally.Answer> answers);
+  VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses);
 
   /// Whether the members matching `isPresent` form a quorum.
-  boolean isReachedBy(Predicate<MemberId> isPresent);
+  boolean hasQuorum(Predicate<MemberId> isPresent);
 
   static Quorum of(Configuration configuration) {
     Majority voters = Majority.of(configuration.voters());
@@ -44,7 +44,7 @@ public sealed interface Quorum {
     }
 
     @Override
-    public long reachedBy(ToLongFunction<MemberId> value) {
+    public long quorumValue(ToLongFunction<MemberId> value) {
       if (voters.isEmpty()) {
         return 0;
       }
@@ -60,14 +60,14 @@ public sealed interface Quorum {
     }
 
     @Override
-    public VoteOutcome outcome(Function<MemberId, VoteTally.Answer> answers) {
+    public VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses) {
       int granted = 0;
       int missing = 0;
       for (MemberId voter : voters) {
-        switch (answers.apply(voter)) {
+        switch (responses.apply(voter)) {
           case GRANTED -> granted++;
           case MISSING -> missing++;
-          case REFUSED -> {}
+          case REJECTED -> {}
         }
       }
       if (granted >= size()) {
@@ -77,7 +77,7 @@ public sealed interface Quorum {
     }
 
     @Override
-    public boolean isReachedBy(Predicate<MemberId> isPresent) {
+    public boolean hasQuorum(Predicate<MemberId> isPresent) {
       int present = 0;
       for (MemberId voter : voters) {
         if (isPresent.test(voter)) {
@@ -91,14 +91,14 @@ public sealed interface Quorum {
   /// Requires majorities of both the incoming and outgoing voters.
   record Joint(Majority incoming, Majority outgoing) implements Quorum {
     @Override
-    public long reachedBy(ToLongFunction<MemberId> value) {
-      return Math.min(incoming.reachedBy(value), outgoing.reachedBy(value));
+    public long quorumValue(ToLongFunction<MemberId> value) {
+      return Math.min(incoming.quorumValue(value), outgoing.quorumValue(value));
     }
 
     @Override
-    public VoteOutcome outcome(Function<MemberId, VoteTally.Answer> answers) {
-      VoteOutcome first = incoming.outcome(answers);
-      VoteOutcome second = outgoing.outcome(answers);
+    public VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses) {
+      VoteOutcome first = incoming.outcome(responses);
+      VoteOutcome second = outgoing.outcome(responses);
       if (first == VoteOutcome.LOST || second == VoteOutcome.LOST) {
         return VoteOutcome.LOST;
       }
@@ -106,8 +106,8 @@ public sealed interface Quorum {
     }
 
     @Override
-    public boolean isReachedBy(Predicate<MemberId> isPresent) {
-      return incoming.isReachedBy(isPresent) && outgoing.isReachedBy(isPresent);
+    public boolean hasQuorum(Predicate<MemberId> isPresent) {
+      return incoming.hasQuorum(isPresent) && outgoing.hasQuorum(isPresent);
     }
   }
 }

@@ -7,19 +7,19 @@ import java.util.TreeMap;
 /// The votes received in one election. Only each member's first response counts (raft-E6).
 public final class VoteTally {
   /// A member's response to a vote request.
-  public enum Answer {
+  public enum Response {
     GRANTED,
-    REFUSED,
+    REJECTED,
     MISSING
   }
 
-  private final Map<MemberId, Answer> answers = new TreeMap<>();
+  private final Map<MemberId, Response> responses = new TreeMap<>();
 
-  public void record(MemberId voter, Answer answer) {
-    answers.putIfAbsent(voter, answer);
+  public void record(MemberId voter, Response response) {
+    responses.putIfAbsent(voter, response);
   }
 
   public VoteOutcome outcome(Quorum quorum) {
-    return quorum.outcome(voter -> answers.getOrDefault(voter, Answer.MISSING));
+    return quorum.outcome(voter -> responses.getOrDefault(voter, Response.MISSING));
   }
 }

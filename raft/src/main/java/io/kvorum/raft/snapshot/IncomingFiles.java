@@ -26,10 +26,10 @@ final class IncomingFiles {
   private final Executor syncs;
   private final BitSet complete = new BitSet();
   private @Nullable OpenFile open;
-  private Optional<Sync> sync = Optional.empty();
+  private Optional<PendingSync> sync = Optional.empty();
 
   /// An in-progress fsync.
-  private record Sync(int number, FutureTask<Void> task) {}
+  private record PendingSync(int number, FutureTask<Void> task) {}
 
   /// The file being received.
   private static final class OpenFile {
@@ -53,7 +53,7 @@ final class IncomingFiles {
   }
 
   /// Whether `other` describes the same snapshot.
-  boolean isOf(Begin other) {
+  boolean matches(Begin other) {
     return begin.id().equals(other.id()) && begin.files().equals(other.files());
   }
 
@@ -101,7 +101,7 @@ final class IncomingFiles {
   /// Verifies a fully received file and starts syncing it once the previous file is durable.
   ///
   /// @throws IOException if data is missing or corrupt, or on a disk error
-  void end(FileEnd end) throws IOException {
+  void finishFile(FileEnd end) throws IOException {
     OpenFile target = openFor(end.file());
     if (target.written != begin.files().get(end.file()).sizeBytes()) {
       throw new IOException("file %d ends at byte %d".formatted(end.file(), target.written));
@@ -119,7 +119,7 @@ final class IncomingFiles {
               }
               return null;
             });
-    sync = Optional.of(new Sync(target.number, task));
+    sync = Optional.of(new PendingSync(target.number, task));
     syncs.execute(task);
   }
 
@@ -130,7 +130,7 @@ final class IncomingFiles {
     if (sync.isEmpty()) {
       return;
     }
-    Sync last = sync.get();
+    PendingSync last = sync.get();
     try {
       last.task().get();
       complete.set(last.number());
@@ -147,7 +147,7 @@ final class IncomingFiles {
 
   private OpenFile openFor(int file) throws IOException {
     if (open == null) {
-      if (file < 0 || file >= begin.files().size() || hasCome(file)) {
+      if (file < 0 || file >= begin.files().size() || isReceived(file)) {
         throw new IOException(
             "file %d of %d was not expected".formatted(file, begin.files().size()));
       }
@@ -159,12 +159,12 @@ final class IncomingFiles {
     return open;
   }
 
-  private boolean hasCome(int file) {
+  private boolean isReceived(int file) {
     return complete.get(file) || sync.filter(it -> it.number() == file).isPresent();
   }
 
   /// Deletes the partially received file after a disconnect.
-  void interrupt() throws IOException {
+  void discardPartialFile() throws IOException {
     try {
       awaitSync();
     } finally {

@@ -1,7 +1,7 @@
 package io.kvorum.raft.snapshot;
 
 import io.kvorum.invariant.Invariant;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -23,8 +23,8 @@ final class OutgoingSnapshot {
   private final Path directory;
   private final SnapshotMarker marker;
   private final List<SnapshotFile> files;
-  private final long takenNanos;
-  private final Map<MemberId, Long> keptUntilNanos = new TreeMap<>();
+  private final long createdNanos;
+  private final Map<MemberId, Long> reservedUntilNanos = new TreeMap<>();
   private final Set<MemberId> receivers = new TreeSet<>();
 
   private OutgoingSnapshot(
@@ -32,12 +32,12 @@ final class OutgoingSnapshot {
       Path directory,
       SnapshotMarker marker,
       List<SnapshotFile> files,
-      long takenNanos) {
+      long createdNanos) {
     this.id = id;
     this.directory = directory;
     this.marker = marker;
     this.files = List.copyOf(files);
-    this.takenNanos = takenNanos;
+    this.createdNanos = createdNanos;
   }
 
   /// Lists the files of the checkpoint in `directory`.
@@ -73,34 +73,35 @@ final class OutgoingSnapshot {
   }
 
   /// Whether this snapshot satisfies the request (raft-S1, raft-S2).
-  boolean helps(SnapshotWanted wanted) {
-    return index() >= wanted.minIndex() && marker.configuration().members().contains(wanted.peer());
+  boolean satisfies(SnapshotRequest request) {
+    return index() >= request.minIndex()
+        && marker.configuration().members().contains(request.peer());
   }
 
   /// Reserves the checkpoint for `peer` until `untilNanos`.
-  void keepFor(MemberId peer, long untilNanos) {
-    keptUntilNanos.put(peer, untilNanos);
+  void reserveFor(MemberId peer, long untilNanos) {
+    reservedUntilNanos.put(peer, untilNanos);
   }
 
-  boolean isKeptFor(MemberId peer) {
-    return keptUntilNanos.containsKey(peer);
+  boolean isReservedFor(MemberId peer) {
+    return reservedUntilNanos.containsKey(peer);
   }
 
-  void begin(MemberId peer) {
-    keptUntilNanos.remove(peer);
+  void startTransfer(MemberId peer) {
+    reservedUntilNanos.remove(peer);
     Invariant.check(receivers.add(peer), "snapshot %s is being sent to %s twice", id, peer);
   }
 
-  void end(MemberId peer) {
+  void finishTransfer(MemberId peer) {
     Invariant.check(receivers.remove(peer), "snapshot %s is not being sent to %s", id, peer);
   }
 
   boolean isNeeded(long nowNanos) {
-    keptUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
-    return !keptUntilNanos.isEmpty() || !receivers.isEmpty();
+    reservedUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
+    return !reservedUntilNanos.isEmpty() || !receivers.isEmpty();
   }
 
-  boolean isTakenSince(long sinceNanos) {
-    return takenNanos - sinceNanos >= 0;
+  boolean isCreatedSince(long sinceNanos) {
+    return createdNanos - sinceNanos >= 0;
   }
 }

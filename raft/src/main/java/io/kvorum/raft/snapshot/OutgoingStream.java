@@ -20,15 +20,18 @@ final class OutgoingStream {
   private final OutgoingSnapshot snapshot;
   private final SnapshotConnection connection;
   private final ByteBuffer buffer; // holds one chunk
-  private final Pace pace;
+  private final SnapshotRateLimiter rateLimiter;
   private boolean areFilesSuspect;
 
   OutgoingStream(
-      OutgoingSnapshot snapshot, SnapshotConnection connection, int chunkBytes, Pace pace) {
+      OutgoingSnapshot snapshot,
+      SnapshotConnection connection,
+      int chunkBytes,
+      SnapshotRateLimiter rateLimiter) {
     this.snapshot = snapshot;
     this.connection = connection;
     this.buffer = ByteBuffer.allocateDirect(chunkBytes);
-    this.pace = pace;
+    this.rateLimiter = rateLimiter;
   }
 
   /// Sends the files that the receiver is missing and returns once the receiver's core has been
@@ -40,7 +43,7 @@ final class OutgoingStream {
     Set<Integer> complete =
         switch (connection.receive()) {
           case Resume(var files) -> new HashSet<>(files); // never iterated
-          case Verdict verdict -> throw refused(verdict);
+          case Verdict verdict -> throw rejected(verdict);
           default -> throw outOfOrder();
         };
     for (int file = 0; file < snapshot.files().size(); file++) {
@@ -52,7 +55,7 @@ final class OutgoingStream {
     switch (connection.receive()) {
       case Verdict verdict -> {
         if (verdict.outcome() != Verdict.Outcome.DELIVERED) {
-          throw refused(verdict);
+          throw rejected(verdict);
         }
       }
       default -> throw outOfOrder();
@@ -78,7 +81,7 @@ final class OutgoingStream {
         }
         buffer.flip();
         crc.update(buffer.duplicate());
-        pace.await(buffer.remaining());
+        rateLimiter.acquire(buffer.remaining());
         transmit(Chunk.of(number, offset, UnsafeByteOperations.unsafeWrap(buffer)));
         offset += buffer.remaining();
       }
@@ -95,7 +98,7 @@ final class OutgoingStream {
     }
   }
 
-  private static IOException refused(Verdict verdict) {
+  private static IOException rejected(Verdict verdict) {
     return new IOException("the receiver rejected the snapshot: " + verdict.reason());
   }
 

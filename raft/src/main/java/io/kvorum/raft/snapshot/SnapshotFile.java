@@ -4,18 +4,18 @@ import io.kvorum.invariant.Invariant;
 
 /// A file in a snapshot. Name validation prevents it from escaping the snapshot directory.
 public record SnapshotFile(String name, long sizeBytes) {
-  private static final int MAX_NAME_CHARACTERS = 255;
+  private static final int MAX_NAME_LENGTH = 255;
 
   public SnapshotFile {
-    Invariant.check(isName(name), "'%s' is not a valid file name", name);
+    Invariant.check(isValidName(name), "'%s' is not a valid file name", name);
     Invariant.check(sizeBytes >= 0, "%s has %d bytes", name, sizeBytes);
   }
 
   /// Whether `name` consists only of letters, digits, `-`, `_` and `.`, and does not start with
   /// `.`.
-  public static boolean isName(String name) {
+  public static boolean isValidName(String name) {
     return !name.isEmpty()
-        && name.length() <= MAX_NAME_CHARACTERS
+        && name.length() <= MAX_NAME_LENGTH
         && name.charAt(0) != '.'
         && name.chars().allMatch(SnapshotFile::isNameCharacter);
   }

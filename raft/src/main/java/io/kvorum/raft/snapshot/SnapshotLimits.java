@@ -8,30 +8,34 @@ import java.time.Duration;
 /// @param chunkBytes the chunk payload size; each stream buffers one chunk in addition to what the
 ///   connection buffers
 /// @param bytesPerSecond the combined rate limit for all streams
-/// @param promise how long a checkpoint stays reserved for a member if the core does not offer it
-/// @param resume how long a checkpoint is retained for a retry after a stream fails
-/// @param pin the maximum time for which a checkpoint can block log compaction (raft-S8)
-/// @param retry the backoff after a checkpoint or stream fails
+/// @param reservationTimeout how long a checkpoint stays reserved for a member if the core does not
+///   offer it
+/// @param resumeTimeout how long a checkpoint is retained for a retry after a stream fails
+/// @param pinTimeout the maximum time for which a checkpoint can block log compaction (raft-S8)
+/// @param retryBackoff the backoff after a checkpoint or stream fails
 public record SnapshotLimits(
     int chunkBytes,
     long bytesPerSecond,
-    Duration promise,
-    Duration resume,
-    Duration pin,
-    Duration retry) {
+    Duration reservationTimeout,
+    Duration resumeTimeout,
+    Duration pinTimeout,
+    Duration retryBackoff) {
   public SnapshotLimits {
     Invariant.check(
         chunkBytes > 0 && bytesPerSecond >= chunkBytes,
         "rate limit of %d bytes per second is below the chunk size",
         bytesPerSecond);
     Invariant.check(
-        promise.isPositive() && resume.isPositive() && pin.isPositive() && retry.isPositive(),
+        reservationTimeout.isPositive()
+            && resumeTimeout.isPositive()
+            && pinTimeout.isPositive()
+            && retryBackoff.isPositive(),
         "all timeouts must be positive");
   }
 
   /// Returns the default limits, sized for a 10 Gbit/s network. Slower networks and disks throttle
   /// a stream through backpressure. A snapshot pins the log for at most 30 minutes.
-  public static SnapshotLimits standard() {
+  public static SnapshotLimits defaults() {
     return new SnapshotLimits(
         256 << 10,
         1L << 30,

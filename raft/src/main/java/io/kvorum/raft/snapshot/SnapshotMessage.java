@@ -90,7 +90,7 @@ public sealed interface SnapshotMessage {
       /// The files are complete and durable, and the receiver's core has been notified.
       DELIVERED,
       /// The receiver's core was not notified.
-      REFUSED
+      REJECTED
     }
   }
 }

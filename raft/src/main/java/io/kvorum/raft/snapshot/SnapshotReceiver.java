@@ -30,22 +30,22 @@ import org.slf4j.LoggerFactory;
 /// A stream with the same or a higher term preempts the current one, whose connection may have
 /// failed silently. A stream with a lower term is rejected. Each connection has a dedicated thread,
 /// and the thread of the active session owns the incoming files.
-public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
+public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
 
   private final MemberId self;
-  private final SnapshotFolder folder;
+  private final SnapshotDirectory directory;
   private final SnapshotStore store;
   private final Predicate<Envelope> core;
-  private final SnapshotMeter meter;
+  private final SnapshotTransferListener listener;
   private final LongSupplier nanoClock;
   private final ExecutorService syncs =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("snapshot-sync-", 0).daemon(true).factory());
-  private final Object turns = new Object();
+  private final Object lock = new Object();
 
   @GuardedBy("turns")
-  private @Nullable Turn current;
+  private @Nullable Session current;
 
   @GuardedBy("turns")
   private boolean isClosed;
@@ -55,22 +55,22 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
   private Optional<IncomingFiles> incoming = Optional.empty();
 
   /// The one connection that is currently allowed to receive.
-  private record Turn(long term, SnapshotConnection connection) {}
+  private record Session(long term, SnapshotConnection connection) {}
 
   /// @param core receives an offer once its files are complete and durable; returns false if
   ///   overloaded
   public SnapshotReceiver(
       MemberId self,
-      SnapshotFolder folder,
+      SnapshotDirectory directory,
       SnapshotStore store,
       Predicate<Envelope> core,
-      SnapshotMeter meter,
+      SnapshotTransferListener listener,
       LongSupplier nanoClock) {
     this.self = self;
-    this.folder = folder;
+    this.directory = directory;
     this.store = store;
     this.core = core;
-    this.meter = meter;
+    this.listener = listener;
     this.nanoClock = nanoClock;
   }
 
@@ -80,18 +80,19 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
       if (!(connection.receive() instanceof Begin begin)) {
         throw new IOException("the stream does not begin with an offer");
       }
-      Optional<String> refusal = refusalOf(peer, begin).or(() -> await(begin, connection));
-      if (refusal.isPresent()) {
-        refuse(peer, connection, refusal.get());
+      Optional<String> rejection =
+          validateOffer(peer, begin).or(() -> acquireSession(begin, connection));
+      if (rejection.isPresent()) {
+        reject(peer, connection, rejection.get());
         return;
       }
       try {
         receive(peer, begin, connection);
       } finally {
-        endTurn();
+        releaseSession();
       }
     } catch (FileSystemException e) {
-      store.diskFailed(e);
+      store.onDiskFailure(e);
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("peer", peer)
@@ -102,7 +103,7 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
 
   /// Returns the reason to reject the snapshot, if any. A configuration that does not include this
   /// member would remove it from its own group (raft-S2).
-  private Optional<String> refusalOf(MemberId peer, Begin begin) {
+  private Optional<String> validateOffer(MemberId peer, Begin begin) {
     Envelope offer = begin.offer();
     if (!offer.from().equals(peer) || !offer.to().equals(self)) {
       return Optional.of("the offer has the wrong sender or receiver");
@@ -113,16 +114,16 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
   }
 
   /// Waits until this connection becomes the active session, or returns the reason why it cannot.
-  private Optional<String> await(Begin begin, SnapshotConnection connection) {
-    Turn next = new Turn(begin.offer().term(), connection);
-    synchronized (turns) {
+  private Optional<String> acquireSession(Begin begin, SnapshotConnection connection) {
+    Session next = new Session(begin.offer().term(), connection);
+    synchronized (lock) {
       while (current != null && !isClosed) {
         if (current.term() > next.term()) {
           return Optional.of("a snapshot of a later term is being received");
         }
         current.connection().close();
         try {
-          turns.wait();
+          lock.wait();
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           return Optional.of("interrupted");
@@ -136,26 +137,26 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
     }
   }
 
-  private void endTurn() {
-    synchronized (turns) {
+  private void releaseSession() {
+    synchronized (lock) {
       current = null;
-      turns.notifyAll();
+      lock.notifyAll();
     }
   }
 
-  private void refuse(MemberId peer, SnapshotConnection connection, String reason)
+  private void reject(MemberId peer, SnapshotConnection connection, String reason)
       throws IOException {
     LOG.atWarn().addKeyValue("peer", peer).addKeyValue("reason", reason).log("rejected snapshot");
-    connection.send(new Verdict(Outcome.REFUSED, reason));
+    connection.send(new Verdict(Outcome.REJECTED, reason));
   }
 
   private void receive(MemberId peer, Begin begin, SnapshotConnection connection)
       throws IOException {
     long startNanos = nanoClock.getAsLong();
     Delivery delivery = Delivery.FAILED;
-    meter.receiving(peer);
+    listener.onReceiveStarted(peer);
     try {
-      if (isHere(begin.marker())) {
+      if (hasSnapshot(begin.marker())) {
         connection.send(new Resume(IntStream.range(0, begin.files().size()).boxed().toList()));
       } else {
         receiveFiles(peer, begin, connection);
@@ -164,24 +165,25 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
         delivery = Delivery.DELIVERED;
         connection.send(new Verdict(Outcome.DELIVERED, ""));
       } else {
-        refuse(peer, connection, "this member is too busy");
+        reject(peer, connection, "this member is too busy");
       }
     } finally {
-      meter.received(peer, delivery, nanoClock.getAsLong() - startNanos);
+      listener.onReceiveFinished(peer, delivery, nanoClock.getAsLong() - startNanos);
     }
   }
 
   /// Whether the transfer can be skipped, because the files were already received or the state
   /// machine has otherwise applied those entries. In the latter case the core reports its position
   /// to the sender.
-  private boolean isHere(SnapshotMarker marker) {
-    return folder.received(marker.id()).isPresent() || store.appliedIndex() >= marker.id().index();
+  private boolean hasSnapshot(SnapshotMarker marker) {
+    return directory.received(marker.id()).isPresent()
+        || store.appliedIndex() >= marker.id().index();
   }
 
   private void receiveFiles(MemberId peer, Begin begin, SnapshotConnection connection)
       throws IOException {
     EntryId last = begin.marker().id();
-    IncomingFiles files = filesOf(begin);
+    IncomingFiles files = resumeOrCreateFiles(begin);
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .addKeyValue("entry", last)
@@ -193,32 +195,32 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
       while (!files.hasAllBytes()) {
         switch (connection.receive()) {
           case Chunk chunk -> files.write(chunk);
-          case FileEnd end -> files.end(end);
+          case FileEnd end -> files.finishFile(end);
           default -> throw new IOException("unexpected message");
         }
       }
       files.awaitSync();
-      store.verify(folder.incoming(), begin.marker());
+      store.verify(directory.incoming(), begin.marker());
     } catch (IOException e) {
       if (files.isComplete()) {
         incoming = Optional.empty(); // verification failed, so do not resume
-        SnapshotFolder.deleteTree(folder.incoming());
+        SnapshotDirectory.deleteTree(directory.incoming());
       }
       throw e;
     } finally {
-      files.interrupt();
+      files.discardPartialFile();
     }
     incoming = Optional.empty();
-    folder.complete(last);
+    directory.complete(last);
     LOG.atInfo().addKeyValue("peer", peer).addKeyValue("entry", last).log("received snapshot");
   }
 
-  private IncomingFiles filesOf(Begin begin) throws IOException {
-    IncomingFiles files = incoming.filter(known -> known.isOf(begin)).orElse(null);
+  private IncomingFiles resumeOrCreateFiles(Begin begin) throws IOException {
+    IncomingFiles files = incoming.filter(existing -> existing.matches(begin)).orElse(null);
     if (files == null) {
       incoming = Optional.empty();
-      files = new IncomingFiles(folder.newIncoming(), begin, syncs);
-      if (files.missingBytes() > folder.usableBytes()) {
+      files = new IncomingFiles(directory.newIncoming(), begin, syncs);
+      if (files.missingBytes() > directory.usableBytes()) {
         throw new IOException("a snapshot of " + files.missingBytes() + " bytes does not fit");
       }
       incoming = Optional.of(files);
@@ -230,12 +232,12 @@ public final class SnapshotReceiver implements SnapshotInbox, AutoCloseable {
   @Override
   public void close() {
     boolean wasInterrupted = false;
-    synchronized (turns) {
+    synchronized (lock) {
       isClosed = true;
       while (current != null) {
         current.connection().close();
         try {
-          turns.wait();
+          lock.wait();
         } catch (InterruptedException e) {
           wasInterrupted = true;
         }

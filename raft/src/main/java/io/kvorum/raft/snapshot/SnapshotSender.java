@@ -3,7 +3,7 @@ package io.kvorum.raft.snapshot;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -26,33 +26,33 @@ import org.slf4j.spi.LoggingEventBuilder;
 /// and streams its files when the core offers it.
 ///
 /// Checkpoints are confined to the `snapshots` thread, and each stream runs on a `snapshot-out-n`
-/// thread. The `raft` thread calls [#wanted] and [#offer], which never block.
+/// thread. The `raft` thread calls [#requestSnapshot] and [#offer], which never block.
 public final class SnapshotSender implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
-  private static final long SWEEP_MILLIS = 1_000;
+  private static final long SWEEP_INTERVAL_MILLIS = 1_000;
 
-  private final OutgoingSnapshots snapshots;
-  private final SnapshotNetwork network;
-  private final Reports core;
-  private final SnapshotMeter meter;
+  private final OutgoingSnapshotRegistry snapshots;
+  private final SnapshotConnector connector;
+  private final Callbacks core;
+  private final SnapshotTransferListener listener;
   private final SnapshotLimits limits;
   private final LongSupplier nanoClock;
-  private final Pace pace;
-  private final ScheduledExecutorService thread =
+  private final SnapshotRateLimiter rateLimiter;
+  private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("snapshots").daemon(true).factory());
   private final ExecutorService streams =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("snapshot-out-", 0).daemon(true).factory());
-  private final Map<MemberId, Long> refusedNanos = new TreeMap<>(); // `snapshots` thread only
+  private final Map<MemberId, Long> lastFailureNanos = new TreeMap<>(); // `snapshots` thread only
 
   // Accessed from any thread.
-  private final Map<MemberId, SnapshotWanted> asked = new ConcurrentHashMap<>();
-  private final Set<SnapshotConnection> open = ConcurrentHashMap.newKeySet();
+  private final Map<MemberId, SnapshotRequest> pendingRequests = new ConcurrentHashMap<>();
+  private final Set<SnapshotConnection> openConnections = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
   /// Receives results on behalf of the core. Methods must not block.
-  public interface Reports {
+  public interface Callbacks {
     /// Completes a snapshot request; see `Input.SnapshotReady`.
     void snapshotReady(MemberId peer, long term, SnapshotMarker marker);
 
@@ -62,78 +62,78 @@ public final class SnapshotSender implements AutoCloseable {
 
   /// @param snapshots the sender takes ownership of it
   public SnapshotSender(
-      OutgoingSnapshots snapshots,
-      SnapshotNetwork network,
-      Reports core,
-      SnapshotMeter meter,
+      OutgoingSnapshotRegistry snapshots,
+      SnapshotConnector connector,
+      Callbacks core,
+      SnapshotTransferListener listener,
       SnapshotLimits limits,
       LongSupplier nanoClock) {
     this.snapshots = snapshots;
-    this.network = network;
+    this.connector = connector;
     this.core = core;
-    this.meter = meter;
+    this.listener = listener;
     this.limits = limits;
     this.nanoClock = nanoClock;
-    this.pace = new Pace(limits.bytesPerSecond(), nanoClock);
+    this.rateLimiter = new SnapshotRateLimiter(limits.bytesPerSecond(), nanoClock);
     var unused =
-        thread.scheduleWithFixedDelay(
-            snapshots::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+        executor.scheduleWithFixedDelay(
+            snapshots::sweep, SWEEP_INTERVAL_MILLIS, SWEEP_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /// Prepares a snapshot for a follower that needs entries already dropped from the log. The core
   /// is notified once a checkpoint is ready; if none can be created, it gets no response and
   /// repeats the request. Never blocks.
-  public void wanted(SnapshotWanted wanted) {
-    if (asked.put(wanted.peer(), wanted) == null) {
-      handOver(() -> prepare(wanted.peer()), () -> asked.remove(wanted.peer()));
+  public void requestSnapshot(SnapshotRequest request) {
+    if (pendingRequests.put(request.peer(), request) == null) {
+      submit(() -> prepare(request.peer()), () -> pendingRequests.remove(request.peer()));
     }
   }
 
   /// Streams a snapshot's files to a follower, followed by the core's offer. Never blocks.
   public void offer(Envelope offer) {
-    handOver(() -> begin(offer), () -> report(offer, Delivery.FAILED));
+    submit(() -> startStream(offer), () -> report(offer, Delivery.FAILED));
   }
 
-  private void handOver(Runnable task, Runnable otherwise) {
+  private void submit(Runnable task, Runnable onRejected) {
     try {
-      thread.execute(task);
+      executor.execute(task);
     } catch (RejectedExecutionException e) {
-      otherwise.run();
+      onRejected.run();
     }
   }
 
   private void prepare(MemberId peer) {
-    SnapshotWanted wanted = asked.remove(peer);
-    if (wanted != null && !hasRefusedLately(peer)) {
+    SnapshotRequest request = pendingRequests.remove(peer);
+    if (request != null && !isBackingOff(peer)) {
       snapshots
-          .promise(wanted)
-          .ifPresent(snapshot -> core.snapshotReady(peer, wanted.term(), snapshot.marker()));
+          .reserve(request)
+          .ifPresent(snapshot -> core.snapshotReady(peer, request.term(), snapshot.marker()));
     }
   }
 
-  private boolean hasRefusedLately(MemberId peer) {
-    Long since = refusedNanos.get(peer);
-    return since != null && nanoClock.getAsLong() - since < limits.retry().toNanos();
+  private boolean isBackingOff(MemberId peer) {
+    Long since = lastFailureNanos.get(peer);
+    return since != null && nanoClock.getAsLong() - since < limits.retryBackoff().toNanos();
   }
 
-  private void begin(Envelope offer) {
-    Optional<OutgoingSnapshot> snapshot = snapshots.promised(offer.to(), markerOf(offer));
+  private void startStream(Envelope offer) {
+    Optional<OutgoingSnapshot> snapshot = snapshots.findReserved(offer.to(), markerOf(offer));
     if (snapshot.isEmpty()) {
       report(offer, Delivery.FAILED);
       return;
     }
-    snapshot.get().begin(offer.to());
+    snapshot.get().startTransfer(offer.to());
     try {
       streams.execute(() -> stream(snapshot.get(), offer));
     } catch (RejectedExecutionException e) {
-      ended(snapshot.get(), offer, Delivery.FAILED);
+      onStreamFinished(snapshot.get(), offer, Delivery.FAILED);
     }
   }
 
   private void stream(OutgoingSnapshot snapshot, Envelope offer) {
     long startNanos = nanoClock.getAsLong();
     Delivery delivery = Delivery.FAILED;
-    meter.sending(offer.to());
+    listener.onSendStarted(offer.to());
     try {
       send(snapshot, offer);
       delivery = Delivery.DELIVERED;
@@ -141,8 +141,8 @@ public final class SnapshotSender implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       log(LOG.atWarn(), snapshot, offer).addKeyValue("reason", e).log("could not send snapshot");
     } finally {
-      meter.sent(offer.to(), delivery, nanoClock.getAsLong() - startNanos);
-      ended(snapshot, offer, delivery);
+      listener.onSendFinished(offer.to(), delivery, nanoClock.getAsLong() - startNanos);
+      onStreamFinished(snapshot, offer, delivery);
     }
   }
 
@@ -153,9 +153,10 @@ public final class SnapshotSender implements AutoCloseable {
 
   private void send(OutgoingSnapshot snapshot, Envelope offer) throws IOException {
     log(LOG.atInfo(), snapshot, offer).log("sending snapshot");
-    try (SnapshotConnection connection = network.open(offer.to())) {
-      OutgoingStream stream = new OutgoingStream(snapshot, connection, limits.chunkBytes(), pace);
-      open.add(connection);
+    try (SnapshotConnection connection = connector.open(offer.to())) {
+      OutgoingStream stream =
+          new OutgoingStream(snapshot, connection, limits.chunkBytes(), rateLimiter);
+      openConnections.add(connection);
       try {
         if (isClosed) {
           throw new IOException("this member is shutting down");
@@ -167,23 +168,23 @@ public final class SnapshotSender implements AutoCloseable {
         }
         throw e;
       } finally {
-        open.remove(connection);
+        openConnections.remove(connection);
       }
     }
   }
 
   /// Releases the checkpoint before reporting to the core, because the core can request the same
   /// checkpoint again.
-  private void ended(OutgoingSnapshot snapshot, Envelope offer, Delivery delivery) {
-    handOver(
+  private void onStreamFinished(OutgoingSnapshot snapshot, Envelope offer, Delivery delivery) {
+    submit(
         () -> {
           long nowNanos = nanoClock.getAsLong();
-          snapshot.end(offer.to());
+          snapshot.finishTransfer(offer.to());
           switch (delivery) {
-            case DELIVERED -> refusedNanos.remove(offer.to());
+            case DELIVERED -> lastFailureNanos.remove(offer.to());
             case FAILED -> {
-              refusedNanos.put(offer.to(), nowNanos);
-              snapshot.keepFor(offer.to(), nowNanos + limits.resume().toNanos());
+              lastFailureNanos.put(offer.to(), nowNanos);
+              snapshot.reserveFor(offer.to(), nowNanos + limits.resumeTimeout().toNanos());
             }
           }
           report(offer, delivery);
@@ -206,8 +207,8 @@ public final class SnapshotSender implements AutoCloseable {
   public void close() {
     isClosed = true;
     streams.shutdown();
-    open.forEach(SnapshotConnection::close);
+    openConnections.forEach(SnapshotConnection::close);
     streams.close();
-    thread.close(); // runs the tasks queued by the streams first
+    executor.close(); // runs the tasks queued by the streams first
   }
 }

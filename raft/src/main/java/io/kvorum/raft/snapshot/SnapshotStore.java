@@ -24,7 +24,7 @@ public interface SnapshotStore {
   void verifyOutgoing(Path directory);
 
   /// Stops the member after a failure to write or sync an incoming snapshot file.
-  void diskFailed(IOException cause);
+  void onDiskFailure(IOException cause);
 
   /// The state machine's applied index.
   long appliedIndex();

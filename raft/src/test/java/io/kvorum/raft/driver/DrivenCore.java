@@ -78,13 +78,13 @@ final class DrivenCore {
         new ForcedTimeouts(options.election().timeoutTicks(), request.path("id").asLong()));
   }
 
-  void carryOut(String op, JsonNode request, ObjectNode reply) {
+  void execute(String op, JsonNode request, ObjectNode reply) {
     switch (op) {
       case "campaign" -> campaign();
       case "tick" -> tick(request.path("n").asInt(1));
       case "timeout" -> {
         timeouts.force(request.path("n").asInt());
-        CoreProbe.redrawTimeout(core);
+        CoreProbe.resetElectionTimeout(core);
       }
       case "propose" ->
           core.step(
@@ -97,7 +97,7 @@ final class DrivenCore {
           core.step(
               new Input.TransferLeadership(
                   request.path("token").asLong(), member(request.path("to"))));
-      case "gone" -> core.step(new Input.PeerGone(member(request.path("peer"))));
+      case "gone" -> core.step(new Input.PeerDown(member(request.path("peer"))));
       case "unreachable" -> core.step(new Input.PeerUnreachable(member(request.path("peer"))));
       case "compact" -> core.step(new Input.StateDurable(request.path("index").asLong()));
       case "readIndex" -> core.step(new Input.ReadIndex(request.path("token").asLong()));
@@ -130,15 +130,15 @@ final class DrivenCore {
 
   /// Ticks until the core campaigns or clearly will not.
   private void campaign() {
-    Ready.RoleChange before = core.roleNow();
+    Ready.RoleChange before = core.currentRole();
     if (before.role() == RoleKind.LEADER) {
       return;
     }
     timeouts.force(options.election().timeoutTicks());
-    CoreProbe.redrawTimeout(core);
+    CoreProbe.resetElectionTimeout(core);
     for (int i = 0; i < options.election().timeoutTicks(); i++) {
       core.step(new Input.Tick());
-      if (!core.roleNow().equals(before)) {
+      if (!core.currentRole().equals(before)) {
         break;
       }
     }
@@ -169,7 +169,8 @@ final class DrivenCore {
   /// Offers a snapshot of the applied state to the peer that the request names.
   private void snapshotReady(JsonNode request) {
     SnapshotMarker marker = new SnapshotMarker(applied, configuration);
-    core.step(new Input.SnapshotReady(member(request.path("peer")), core.roleNow().term(), marker));
+    core.step(
+        new Input.SnapshotReady(member(request.path("peer")), core.currentRole().term(), marker));
   }
 
   /// Drains one batch. Log reads are served from earlier batches. With synchronous storage, the
@@ -232,23 +233,23 @@ final class DrivenCore {
         .committed()
         .forEach(each -> MessageJson.write(each, list(reply, "committed").addObject()));
     ready.messages().forEach(each -> messages.write(each, list(reply, "messages").addObject()));
-    for (Ready.RefusedProposal refused : ready.refusals()) {
+    for (Ready.RejectedProposal refused : ready.rejections()) {
       ObjectNode verdict = list(reply, "verdicts").addObject();
       verdict.put("token", refused.token());
-      verdict.put("refused", refused.refusal().name());
+      verdict.put("refused", refused.rejection().name());
     }
-    for (Ready.ReadVerdict verdict : ready.reads()) {
+    for (Ready.ReadIndexResult verdict : ready.reads()) {
       ObjectNode read = list(reply, "reads").addObject();
       read.put("token", verdict.token());
       switch (verdict) {
-        case Ready.ReadVerdict.Confirmed(_, var index) -> read.put("index", index);
-        case Ready.ReadVerdict.Aborted _ -> read.put("aborted", true);
+        case Ready.ReadIndexResult.Confirmed(_, var index) -> read.put("index", index);
+        case Ready.ReadIndexResult.Aborted _ -> read.put("aborted", true);
       }
     }
-    for (Ready.SnapshotWanted wanted : ready.snapshotsWanted()) {
-      ObjectNode wish = list(reply, "snapshotsWanted").addObject();
-      wish.put("peer", wanted.peer().value());
-      wish.put("minIndex", wanted.minIndex());
+    for (Ready.SnapshotRequest wanted : ready.snapshotRequests()) {
+      ObjectNode snapshotRequest = list(reply, "snapshotsWanted").addObject();
+      snapshotRequest.put("peer", wanted.peer().value());
+      snapshotRequest.put("minIndex", wanted.minIndex());
     }
     ready.dropLogTo().ifPresent(index -> reply.put("dropLogTo", index));
   }
@@ -268,7 +269,7 @@ final class DrivenCore {
     command
         .snapshot()
         .ifPresent(marker -> ConfigurationJson.write(marker, reply.putObject("snapshot")));
-    for (Envelope envelope : CoreProbe.restingOn(core, command.sequence())) {
+    for (Envelope envelope : CoreProbe.messagesAwaiting(core, command.sequence())) {
       ObjectNode waiting = list(reply, "waiting").addObject();
       waiting.put("seq", command.sequence());
       messages.write(envelope, waiting.putObject("msg"));
@@ -289,7 +290,7 @@ final class DrivenCore {
   }
 
   private void status(ObjectNode reply) {
-    Ready.RoleChange role = core.roleNow();
+    Ready.RoleChange role = core.currentRole();
     reply.put("id", id.value());
     reply.put("role", role(role.role()));
     reply.put("term", role.term());

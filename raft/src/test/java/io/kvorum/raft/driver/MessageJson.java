@@ -8,7 +8,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.RaftMessage.AppendReply;
@@ -28,7 +28,7 @@ import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -76,10 +76,10 @@ record MessageJson(boolean commitInVotes) {
         putCommitted(target, committed);
         target.put("transfer", cause == Cause.TRANSFER);
       }
-      case PreVoteReply(var answer, var committed) ->
-          putAnswer(target.put("type", "MsgPreVoteResp"), answer, committed);
-      case VoteReply(var answer, var committed) ->
-          putAnswer(target.put("type", "MsgVoteResp"), answer, committed);
+      case PreVoteReply(var response, var committed) ->
+          putAnswer(target.put("type", "MsgPreVoteResp"), response, committed);
+      case VoteReply(var response, var committed) ->
+          putAnswer(target.put("type", "MsgVoteResp"), response, committed);
       case ForwardedProposal(var token, var payload) -> {
         target.put("type", "MsgProp").put("token", token);
         target.putArray("entries").addObject().put("data", payload.toStringUtf8());
@@ -104,8 +104,8 @@ record MessageJson(boolean commitInVotes) {
     return target.put("logTerm", id.term()).put("index", id.index());
   }
 
-  private void putAnswer(ObjectNode target, Answer answer, EntryId committed) {
-    target.put("reject", answer == Answer.REFUSED);
+  private void putAnswer(ObjectNode target, Response response, EntryId committed) {
+    target.put("reject", response == Response.REJECTED);
     putCommitted(target, committed);
   }
 
@@ -160,7 +160,7 @@ record MessageJson(boolean commitInVotes) {
               token, ByteString.copyFromUtf8(json.path("entries").path(0).path("data").asText()));
       case "MsgPropResp" ->
           new ForwardedProposalRefused(
-              token, ProposalRefusal.valueOf(json.path("refused").asText()));
+              token, ProposalRejection.valueOf(json.path("refused").asText()));
       case "MsgTransferLeader" -> new ForwardedTransfer(new MemberId(json.path("target").asLong()));
       case "MsgReadIndex" -> new ReadIndexRequest(token);
       case "MsgReadIndexResp" ->
@@ -175,8 +175,8 @@ record MessageJson(boolean commitInVotes) {
         : EntryId.NONE;
   }
 
-  private static Answer answer(boolean isRejected) {
-    return isRejected ? Answer.REFUSED : Answer.GRANTED;
+  private static Response answer(boolean isRejected) {
+    return isRejected ? Response.REJECTED : Response.GRANTED;
   }
 
   private static List<Entry> entries(JsonNode json, long previousIndex) {

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.invariant.InvariantViolation;
-import io.kvorum.raft.LogRolledBack;
-import io.kvorum.raft.StartRefused;
+import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.raft.LogRolledBackException;
+import io.kvorum.raft.RaftRecoveryException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -29,7 +29,7 @@ public final class RaftDriver {
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
-      Optional<String> reply = driver.answer(line);
+      Optional<String> reply = driver.handle(line);
       if (reply.isEmpty()) {
         return;
       }
@@ -38,15 +38,15 @@ public final class RaftDriver {
   }
 
   /// Returns the reply to a request, or empty for `quit`.
-  Optional<String> answer(String line) {
+  Optional<String> handle(String line) {
     ObjectNode reply = JSON.createObjectNode();
     try {
       JsonNode request = JSON.readTree(line);
       if (request.path("op").asText().equals("quit")) {
         return Optional.empty();
       }
-      carryOut(request, reply);
-    } catch (InvariantViolation | LogRolledBack | StartRefused broken) {
+      execute(request, reply);
+    } catch (InvariantViolationException | LogRolledBackException | RaftRecoveryException broken) {
       reply.put("fatal", broken.getMessage());
     } catch (JsonProcessingException | IllegalArgumentException unclear) {
       reply.put("error", unclear.getMessage());
@@ -54,7 +54,7 @@ public final class RaftDriver {
     return Optional.of(reply.toString());
   }
 
-  private void carryOut(JsonNode request, ObjectNode reply) {
+  private void execute(JsonNode request, ObjectNode reply) {
     long id = request.path("id").asLong();
     String op = request.path("op").asText();
     if (op.equals("new")) {
@@ -66,7 +66,7 @@ public final class RaftDriver {
     if (core == null) {
       throw new IllegalArgumentException("no core " + id);
     }
-    core.carryOut(op, request, reply);
+    core.execute(op, request, reply);
     if (reply.isEmpty()) {
       reply.put("ok", true);
     }

@@ -20,13 +20,13 @@ class RaftDriverIT {
   private static final ObjectMapper JSON = new ObjectMapper();
   private final RaftDriver driver = new RaftDriver();
 
-  private JsonNode ask(String request) throws IOException {
-    return JSON.readTree(driver.answer(request.replace('\'', '"')).orElseThrow());
+  private JsonNode send(String request) throws IOException {
+    return JSON.readTree(driver.handle(request.replace('\'', '"')).orElseThrow());
   }
 
-  private void found(String opts) throws IOException {
+  private void bootstrap(String opts) throws IOException {
     for (int id = 1; id <= 3; id++) {
-      ask(
+      send(
           "{'op':'new','id':%d,'voters':[1,2,3],'snapIndex':5,'snapTerm':1,'hsTerm':0,'opts':{%s}}"
               .formatted(id, opts));
     }
@@ -37,11 +37,11 @@ class RaftDriverIT {
     Deque<JsonNode> messages = new ArrayDeque<>();
     do {
       for (int id = 1; id <= 3; id++) {
-        JsonNode ready = ask("{'op':'ready','id':%d}".formatted(id));
+        JsonNode ready = send("{'op':'ready','id':%d}".formatted(id));
         ready.path("messages").forEach(messages::addLast);
         JsonNode committed = ready.path("committed");
         if (!committed.isEmpty()) {
-          ask(
+          send(
               "{'op':'applied','id':%d,'index':%d}"
                   .formatted(id, committed.get(committed.size() - 1).path("index").asLong()));
           messages.addLast(JSON.createObjectNode());
@@ -50,7 +50,7 @@ class RaftDriverIT {
       for (int i = messages.size(); i > 0; i--) {
         JsonNode message = messages.removeFirst();
         if (message.has("to")) {
-          ask("{'op':'step','id':%s,'msg':%s}".formatted(message.path("to"), message));
+          send("{'op':'step','id':%s,'msg':%s}".formatted(message.path("to"), message));
           messages.addLast(JSON.createObjectNode());
         }
       }
@@ -59,31 +59,31 @@ class RaftDriverIT {
 
   @Test
   void threeCores_oneCampaigns_leadsAndCommits() throws IOException {
-    found("'preVote':true,'checkQuorum':true");
+    bootstrap("'preVote':true,'checkQuorum':true");
 
-    ask("{'op':'campaign','id':1}");
+    send("{'op':'campaign','id':1}");
     settle();
-    ask("{'op':'propose','id':1,'token':7,'data':'hello'}");
+    send("{'op':'propose','id':1,'token':7,'data':'hello'}");
     settle();
 
-    JsonNode status = ask("{'op':'status','id':1}");
+    JsonNode status = send("{'op':'status','id':1}");
     assertThat(status.path("role").asText()).isEqualTo("leader");
     assertThat(status.path("term").asLong()).isEqualTo(1);
     assertThat(status.path("commit").asLong()).isEqualTo(7);
     assertThat(status.path("progress").path("2").path("match").asLong()).isEqualTo(7);
-    JsonNode entries = ask("{'op':'log','id':3}").path("entries");
+    JsonNode entries = send("{'op':'log','id':3}").path("entries");
     assertThat(entries.get(1).path("data").asText()).isEqualTo("hello");
   }
 
   @Test
   void asynchronousStorage_notDone_messagesWaitWithItsSequence() throws IOException {
-    found("'preVote':false,'async':true");
+    bootstrap("'preVote':false,'async':true");
 
-    ask("{'op':'campaign','id':2}");
-    JsonNode ready = ask("{'op':'ready','id':2}");
-    JsonNode nothing = ask("{'op':'ready','id':2}");
-    ask("{'op':'storageDone','id':2,'seq':%d}".formatted(ready.path("seq").asLong()));
-    JsonNode released = ask("{'op':'ready','id':2}");
+    send("{'op':'campaign','id':2}");
+    JsonNode ready = send("{'op':'ready','id':2}");
+    JsonNode nothing = send("{'op':'ready','id':2}");
+    send("{'op':'storageDone','id':2,'seq':%d}".formatted(ready.path("seq").asLong()));
+    JsonNode released = send("{'op':'ready','id':2}");
 
     assertThat(ready.path("hard").path("vote").asLong()).isEqualTo(2);
     assertThat(ready.has("messages")).isFalse();
@@ -95,23 +95,23 @@ class RaftDriverIT {
 
   @Test
   void timeoutForced_thatManyTicks_campaigns() throws IOException {
-    found("'preVote':true,'electionTicks':10");
+    bootstrap("'preVote':true,'electionTicks':10");
 
-    ask("{'op':'timeout','id':3,'n':13}");
-    ask("{'op':'tick','id':3,'n':12}");
-    String before = ask("{'op':'status','id':3}").path("role").asText();
-    ask("{'op':'tick','id':3}");
+    send("{'op':'timeout','id':3,'n':13}");
+    send("{'op':'tick','id':3,'n':12}");
+    String before = send("{'op':'status','id':3}").path("role").asText();
+    send("{'op':'tick','id':3}");
 
     assertThat(before).isEqualTo("follower");
-    assertThat(ask("{'op':'status','id':3}").path("role").asText()).isEqualTo("precandidate");
+    assertThat(send("{'op':'status','id':3}").path("role").asText()).isEqualTo("precandidate");
   }
 
   @Test
   void committedEntriesReplaced_stepped_isFatal() throws IOException {
-    found("'commitInVotes':false");
+    bootstrap("'commitInVotes':false");
 
     JsonNode reply =
-        ask(
+        send(
             "{'op':'step','id':1,'msg':{'from':2,'to':1,'type':'MsgHeartbeat','term':1,'commit':9}}");
 
     assertThat(reply.path("fatal").asText()).contains("commit index 9 is beyond the last index 5");
@@ -119,16 +119,16 @@ class RaftDriverIT {
 
   @Test
   void invalidRequests_areErrorsAndChangeNothing() throws IOException {
-    found("");
+    bootstrap("");
 
-    assertThat(driver.answer("nonsense").orElseThrow()).startsWith("{\"error\":");
-    assertThat(ask("{'op':'dance','id':1}").path("error").asText()).isEqualTo("unknown op dance");
-    assertThat(ask("{'op':'tick','id':9}").path("error").asText()).isEqualTo("no core 9");
-    assertThat(ask("{'op':'tick','id':1}").path("ok").asBoolean()).isTrue();
+    assertThat(driver.handle("nonsense").orElseThrow()).startsWith("{\"error\":");
+    assertThat(send("{'op':'dance','id':1}").path("error").asText()).isEqualTo("unknown op dance");
+    assertThat(send("{'op':'tick','id':9}").path("error").asText()).isEqualTo("no core 9");
+    assertThat(send("{'op':'tick','id':1}").path("ok").asBoolean()).isTrue();
   }
 
   @Test
-  void process_linesWritten_answersEachUntilQuit() throws Exception {
+  void process_linesWritten_repliesToEachUntilQuit() throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

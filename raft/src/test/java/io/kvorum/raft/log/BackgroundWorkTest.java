@@ -2,10 +2,10 @@ package io.kvorum.raft.log;
 
 import static io.kvorum.raft.log.LogFixture.IDENTITY;
 import static io.kvorum.raft.log.LogFixture.OPTIONS;
+import static io.kvorum.raft.log.LogFixture.allEntries;
 import static io.kvorum.raft.log.LogFixture.append;
+import static io.kvorum.raft.log.LogFixture.bootstrapped;
 import static io.kvorum.raft.log.LogFixture.entries;
-import static io.kvorum.raft.log.LogFixture.everything;
-import static io.kvorum.raft.log.LogFixture.founded;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.mark;
 import static io.kvorum.raft.log.LogFixture.write;
@@ -22,14 +22,14 @@ class BackgroundWorkTest {
   private static final LogOptions THREADED =
       OPTIONS.withBackground(task -> Thread.ofPlatform().daemon().start(task));
 
-  private final FaultyFiles files = founded();
+  private final FaultyFiles files = bootstrapped();
   private volatile boolean isHeld;
   private volatile Thread.State logWhenReleased = Thread.State.NEW;
 
   BackgroundWorkTest() throws IOException {}
 
   @Test
-  void spareGrows_logClosed_waitsForTheCurrentPieceOnly() throws IOException {
+  void spareGrows_logClosed_waitsForTheCurrentChunkOnly() throws IOException {
     SegmentedLog log = open(THREADED.withSegmentBytes(4 * MIB));
     holdWhileTheLogRuns(Operation.WRITE, "spare.tmp");
     append(log, write(hardState(3, 1), entries(3, 2, 5, 900)));
@@ -39,7 +39,7 @@ class BackgroundWorkTest {
 
     assertThat(logWhenReleased).isEqualTo(Thread.State.WAITING);
     assertThat(files.contents("spare.tmp")).hasSize(MIB);
-    assertThat(everything(LogFixture.open(files))).hasSize(5);
+    assertThat(allEntries(LogFixture.open(files))).hasSize(5);
   }
 
   @Test
@@ -50,7 +50,7 @@ class BackgroundWorkTest {
     }
     append(log, mark(3, 25));
     List<Long> segments = LogRecovery.segmentNumbers(files);
-    holdWhileTheLogRuns(Operation.DELETE, SegmentName.of(1));
+    holdWhileTheLogRuns(Operation.DELETE, LogFileNames.segment(1));
     log.dropPrefix(25);
     awaitHeld();
 

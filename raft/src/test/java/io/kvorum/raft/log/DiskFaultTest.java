@@ -1,12 +1,12 @@
 package io.kvorum.raft.log;
 
-import static io.kvorum.raft.log.LogFixture.FOUNDING;
+import static io.kvorum.raft.log.LogFixture.BOOTSTRAP_MARKER;
 import static io.kvorum.raft.log.LogFixture.IDENTITY;
 import static io.kvorum.raft.log.LogFixture.OPTIONS;
+import static io.kvorum.raft.log.LogFixture.allEntries;
 import static io.kvorum.raft.log.LogFixture.append;
+import static io.kvorum.raft.log.LogFixture.bootstrapped;
 import static io.kvorum.raft.log.LogFixture.entries;
-import static io.kvorum.raft.log.LogFixture.everything;
-import static io.kvorum.raft.log.LogFixture.founded;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.mark;
 import static io.kvorum.raft.log.LogFixture.open;
@@ -37,9 +37,9 @@ class DiskFaultTest {
   private static final int TRIES = 15;
 
   @Test // 1
-  void batchWrittenButNotForced_processKilled_thenPowerLost_isAsRecoveryReported()
+  void batchWrittenButNotSynced_processKilled_thenPowerLost_isAsRecoveryReported()
       throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), FIRST_TEN));
     failOn(files, Operation.FORCE);
@@ -47,30 +47,30 @@ class DiskFaultTest {
         .isInstanceOf(IOException.class);
 
     FaultyFiles killed = files.afterKill();
-    assertThat(everything(open(killed))).hasSize(14);
+    assertThat(allEntries(open(killed))).hasSize(14);
 
     for (int seed = 0; seed < TRIES; seed++) {
-      assertThat(everything(open(killed.afterPowerLoss(new Random(seed))))).hasSize(14);
+      assertThat(allEntries(open(killed.afterPowerLoss(new Random(seed))))).hasSize(14);
     }
   }
 
   @Test // 18, raft-W9
-  void forceFailsAndPageCacheKeepsTheData_restarted_theEndIsWrittenAgain() throws IOException {
-    FaultyFiles files = founded();
+  void fsyncFailsAndPageCacheKeepsTheData_restarted_theEndIsWrittenAgain() throws IOException {
+    FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     files.loseForces();
     append(log, write(hardState(3, 1), FIRST_TEN));
 
     FaultyFiles restarted = files.afterKill();
-    assertThat(everything(open(restarted))).isEqualTo(FIRST_TEN);
+    assertThat(allEntries(open(restarted))).isEqualTo(FIRST_TEN);
 
     for (int seed = 0; seed < TRIES; seed++) {
-      assertThat(everything(open(restarted.afterPowerLoss(new Random(seed))))).isEqualTo(FIRST_TEN);
+      assertThat(allEntries(open(restarted.afterPowerLoss(new Random(seed))))).isEqualTo(FIRST_TEN);
     }
   }
 
   @Test // 5, 6, 7
-  void segmentCut_crashAtEachOfItsSteps_keepsWhatWasAcknowledged() throws IOException {
+  void segmentRoll_crashAtEachStep_keepsAcknowledgedEntries() throws IOException {
     long steps = stepsOfFour();
     assertThat(steps).isGreaterThan(12);
     for (long step = 1; step <= steps; step++) {
@@ -87,7 +87,7 @@ class DiskFaultTest {
           assertThat(full.files.hasCrashed()).isTrue();
         }
         FaultyFiles left = full.files.afterPowerLoss(new Random(seed));
-        assertThat(everything(open(left)))
+        assertThat(allEntries(open(left)))
             .as("step %d", step)
             .hasSizeBetween(acknowledged, acknowledged + 1);
       }
@@ -95,27 +95,27 @@ class DiskFaultTest {
   }
 
   @Test // 7, 16
-  void spareOnWhichACutHadBegun_restarted_isDeleted_aBlankOneIsKept() throws IOException {
+  void restart_deletesPartlyUsedSpare_keepsBlankSpare() throws IOException {
     AlmostFull full = AlmostFull.make();
     FaultyFiles untouched = full.files.copy();
     failOn(full.files, Operation.RENAME);
     assertThatThrownBy(() -> append(full.log, write(entries(3, 9, 1, 900))))
         .hasMessageContaining("RENAME fails");
     FaultyFiles begun = full.files.afterKill();
-    assertThat(begun.list()).contains(SegmentName.SPARE);
+    assertThat(begun.list()).contains(LogFileNames.SPARE);
 
     open(untouched);
     open(begun);
 
-    assertThat(untouched.list()).contains(SegmentName.SPARE);
-    assertThat(begun.list()).doesNotContain(SegmentName.SPARE);
+    assertThat(untouched.list()).contains(LogFileNames.SPARE);
+    assertThat(begun.list()).doesNotContain(LogFileNames.SPARE);
   }
 
   @Test // 8
   void markerWritten_crashWhileSegmentsAreDropped_losesNothingAfterTheMarker() throws IOException {
     for (long step = 1; step <= 6; step++) {
       for (int seed = 0; seed < TRIES; seed++) {
-        FaultyFiles files = founded();
+        FaultyFiles files = bootstrapped();
         SegmentedLog log = open(files).log();
         for (int i = 0; i < 30; i++) {
           append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
@@ -124,9 +124,9 @@ class DiskFaultTest {
         files.crashAtStep(step);
         log.dropPrefix(25);
         assertThatThrownBy(() -> append(log, write(entries(3, 32, 1, 10))))
-            .hasRootCauseInstanceOf(FaultyFiles.Crashed.class);
+            .hasRootCauseInstanceOf(FaultyFiles.CrashedException.class);
 
-        Recovery again = open(files.afterPowerLoss(new Random(seed)), 25);
+        OpenedLog again = open(files.afterPowerLoss(new Random(seed)), 25);
 
         assertThat(again.recovered().marker().orElseThrow().id()).isEqualTo(new EntryId(3, 25));
         assertThat(again.recovered().firstIndex()).isLessThanOrEqualTo(26);
@@ -136,8 +136,8 @@ class DiskFaultTest {
   }
 
   @Test // raft-W8
-  void deletionOfASegmentFails_nextAppendSaysSo_andNoLaterSegmentIsGone() throws IOException {
-    FaultyFiles files = founded();
+  void segmentDeletionFails_nextAppendReportsIt_andLaterSegmentsRemain() throws IOException {
+    FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     for (int i = 0; i < 30; i++) {
       append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
@@ -163,20 +163,20 @@ class DiskFaultTest {
 
   @Test // 10
   void twoSnapshotsInOneAppend_recovered_theSecondCounts() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), FIRST_TEN));
     append(log, install(5, 20), install(6, 40), write(entries(6, 41, 2, 30)));
 
-    Recovery again = open(files.afterKill(), 40);
+    OpenedLog again = open(files.afterKill(), 40);
 
     assertThat(again.recovered().previous()).isEqualTo(new EntryId(6, 40));
-    assertThat(everything(again)).isEqualTo(entries(6, 41, 2, 30));
+    assertThat(allEntries(again)).isEqualTo(entries(6, 41, 2, 30));
   }
 
   @Test // 17, raft-W8
-  void forceFailsOnce_nextWouldSucceed_logStaysPoisoned() throws IOException {
-    FaultyFiles files = founded();
+  void fsyncFailsOnce_nextWouldSucceed_logStaysPoisoned() throws IOException {
+    FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     int[] forces = {0};
     files.setHook(
@@ -199,7 +199,7 @@ class DiskFaultTest {
 
   @Test // 19
   void writesOfOneByte_logUsedAsUsual_looksTheSame() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     files.limitWrites(1);
     try (SegmentedLog log = open(files).log()) {
       for (int i = 0; i < 12; i++) {
@@ -207,11 +207,11 @@ class DiskFaultTest {
       }
     }
 
-    assertThat(everything(open(files))).isEqualTo(entries(3, 2, 12, 900));
+    assertThat(allEntries(open(files))).isEqualTo(entries(3, 2, 12, 900));
   }
 
   @Test // 20
-  void noSpace_inAnyOperationOfACut_poisonsAndLosesNothing() throws IOException {
+  void noSpace_duringSegmentRoll_poisonsAndLosesNothing() throws IOException {
     Map<Operation, Integer> failures = new EnumMap<>(Operation.class);
     long steps = stepsOfFour();
     for (int failing = 0; failing < steps; failing++) {
@@ -235,7 +235,7 @@ class DiskFaultTest {
       assertThatThrownBy(() -> append(full.log, write(hardState(9, 1))))
           .hasMessageContaining("unusable after an earlier failure");
 
-      assertThat(everything(open(files.afterKill()))).hasSizeBetween(7, 11);
+      assertThat(allEntries(open(files.afterKill()))).hasSizeBetween(7, 11);
     }
     assertThat(failures.keySet())
         .contains(Operation.CREATE, Operation.WRITE, Operation.FORCE, Operation.RENAME);
@@ -246,7 +246,7 @@ class DiskFaultTest {
     AlmostFull full = AlmostFull.make();
     FaultyFiles files = full.files;
     SegmentedLog log = full.log;
-    assertThat(log.space()).isEqualTo(LogSpace.AMPLE);
+    assertThat(log.space()).isEqualTo(LogSpace.SUFFICIENT);
     files.usableBytes = 0;
 
     assertThat(log.space()).isEqualTo(LogSpace.LOW);
@@ -254,14 +254,14 @@ class DiskFaultTest {
       append(log, write(entries(3, 9 + i, 1, 900)));
     }
 
-    assertThat(files.list()).doesNotContain(SegmentName.BALLAST);
+    assertThat(files.list()).doesNotContain(LogFileNames.BALLAST);
     files.usableBytes = Long.MAX_VALUE;
     for (int i = 0; i < 10; i++) {
       append(log, write(entries(3, 19 + i, 1, 900)));
     }
-    assertThat(files.list()).contains(SegmentName.BALLAST);
-    assertThat(log.space()).isEqualTo(LogSpace.AMPLE);
-    assertThat(everything(open(files.afterKill()))).hasSize(27);
+    assertThat(files.list()).contains(LogFileNames.BALLAST);
+    assertThat(log.space()).isEqualTo(LogSpace.SUFFICIENT);
+    assertThat(allEntries(open(files.afterKill()))).hasSize(27);
   }
 
   @Test // 21
@@ -274,11 +274,11 @@ class DiskFaultTest {
 
     files.setHook((_, _) -> {});
     assertThat(files.list()).isEqualTo(names);
-    assertThat(everything(open(files))).hasSize(7);
+    assertThat(allEntries(open(files))).hasSize(7);
   }
 
   @Test // 21
-  void unreadableDisk_read_failsAndTheLogGoesOn() throws IOException {
+  void unreadableDisk_read_failsAndTheLogContinues() throws IOException {
     AlmostFull full = AlmostFull.make();
     FaultyFiles files = full.files;
     SegmentedLog log = full.log;
@@ -292,10 +292,9 @@ class DiskFaultTest {
   }
 
   @Test // 22, raft-W12
-  void threadOfTheLog_interrupted_poisonsInsteadOfWritingOn(@TempDir Path directory)
-      throws IOException {
+  void logThread_interrupted_poisonsLog(@TempDir Path directory) throws IOException {
     DirectoryFiles files = DirectoryFiles.at(directory);
-    SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+    SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), FIRST_TEN));
 
@@ -307,14 +306,14 @@ class DiskFaultTest {
     assertThatThrownBy(() -> append(log, write(entries(3, 12, 1, 10))))
         .hasMessageContaining("unusable after an earlier failure");
     log.close();
-    Recovery again = open(files);
-    assertThat(everything(again)).startsWith(FIRST_TEN.toArray(new Entry[0]));
+    OpenedLog again = open(files);
+    assertThat(allEntries(again)).startsWith(FIRST_TEN.toArray(new Entry[0]));
     again.log().close();
   }
 
   @Test // 24
-  void anotherMemberClusterOrStore_opens_isRefused() throws IOException {
-    FaultyFiles files = founded();
+  void anotherMemberClusterOrStore_opens_isRejected() throws IOException {
+    FaultyFiles files = bootstrapped();
     List<LogIdentity> others =
         List.of(
             new LogIdentity(17, IDENTITY.memberId(), IDENTITY.logId()),
@@ -322,14 +321,14 @@ class DiskFaultTest {
             new LogIdentity(IDENTITY.clusterId(), IDENTITY.memberId(), new java.util.UUID(17, 18)));
 
     for (LogIdentity other : others) {
-      assertRefused(() -> SegmentedLog.open(files, other, OPTIONS, () -> 1), Reason.FOREIGN);
+      assertRejected(() -> SegmentedLog.open(files, other, OPTIONS, () -> 1), Reason.FOREIGN);
     }
   }
 
   @Test // 25
-  void newerFormat_opened_isRefusedWithBothVersions() throws IOException {
-    FaultyFiles files = founded();
-    files.contents(SegmentName.of(1))[11] = 2;
+  void newerFormat_opened_isRejectedWithBothVersions() throws IOException {
+    FaultyFiles files = bootstrapped();
+    files.contents(LogFileNames.segment(1))[11] = 2;
 
     assertThatThrownBy(() -> open(files))
         .hasMessageContaining("format 2")
@@ -337,27 +336,27 @@ class DiskFaultTest {
   }
 
   @Test // 26
-  void logAndStore_thatDoNotConnect_areRefused() throws IOException {
-    assertRefused(() -> open(new FaultyFiles(), 17), Reason.MISSING);
-    assertRefused(() -> open(founded(), 17), Reason.GAP);
+  void logAndStore_withGap_areRejected() throws IOException {
+    assertRejected(() -> open(new FaultyFiles(), 17), Reason.MISSING);
+    assertRejected(() -> open(bootstrapped(), 17), Reason.GAP);
 
-    FaultyFiles dropped = founded();
+    FaultyFiles dropped = bootstrapped();
     SegmentedLog log = open(dropped).log();
     for (int i = 0; i < 30; i++) {
       append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
     }
     append(log, mark(3, 25));
     log.dropPrefix(25);
-    assertRefused(() -> open(dropped.afterKill(), 0), Reason.GAP);
+    assertRejected(() -> open(dropped.afterKill(), 0), Reason.GAP);
   }
 
   @Test
-  void existingLog_createdAgain_isRefused() throws IOException {
-    FaultyFiles files = founded();
+  void existingLog_createdAgain_isRejected() throws IOException {
+    FaultyFiles files = bootstrapped();
 
-    assertRefused(
+    assertRejected(
         () -> {
-          SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+          SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
           return open(files);
         },
         Reason.EXISTS);
@@ -365,7 +364,7 @@ class DiskFaultTest {
 
   @Test // 28
   void hundredRestarts_withoutTraffic_changeNothingButTheEpoch() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 5), FIRST_TEN));
     files = files.afterKill();
@@ -373,38 +372,38 @@ class DiskFaultTest {
     RecoveredLog first = open(files.afterKill()).recovered();
     files = files.afterKill();
     List<String> names = files.list();
-    byte[] segment = files.contents(SegmentName.of(1)).clone();
+    byte[] segment = files.contents(LogFileNames.segment(1)).clone();
 
     for (int i = 1; i <= 100; i++) {
       files = i % 2 == 0 ? files.afterKill() : files.afterPowerLoss(new Random(i));
-      RecoveredLog said = open(files).recovered();
-      assertThat(said.hardState()).isEqualTo(first.hardState());
-      assertThat(said.last()).isEqualTo(first.last());
-      assertThat(said.bootEpoch()).isEqualTo(first.bootEpoch() + i);
+      RecoveredLog reported = open(files).recovered();
+      assertThat(reported.hardState()).isEqualTo(first.hardState());
+      assertThat(reported.last()).isEqualTo(first.last());
+      assertThat(reported.bootEpoch()).isEqualTo(first.bootEpoch() + i);
     }
 
     assertThat(files.list()).isEqualTo(names);
-    assertThat(files.contents(SegmentName.of(1))).isEqualTo(segment);
+    assertThat(files.contents(LogFileNames.segment(1))).isEqualTo(segment);
   }
 
   @Test // 28
   void hundredCleanRestarts_withoutTraffic_doNotGrowTheLog() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     open(files).log().close();
-    byte[] segment = files.contents(SegmentName.of(1)).clone();
+    byte[] segment = files.contents(LogFileNames.segment(1)).clone();
 
     for (int i = 0; i < 100; i++) {
       open(files).log().close();
     }
 
-    assertThat(files.contents(SegmentName.of(1))).isEqualTo(segment);
+    assertThat(files.contents(LogFileNames.segment(1))).isEqualTo(segment);
     assertThat(LogRecovery.segmentNumbers(files)).hasSize(1);
   }
 
   /// An open log with entries 2 to 8 whose only segment cannot fit another 900-byte batch.
   private record AlmostFull(FaultyFiles files, SegmentedLog log) {
     static AlmostFull make() throws IOException {
-      FaultyFiles files = founded();
+      FaultyFiles files = bootstrapped();
       SegmentedLog log = open(files).log();
       for (int i = 0; i < 7; i++) {
         append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
@@ -444,12 +443,12 @@ class DiskFaultTest {
   }
 
   /// An open attempt that is expected to fail.
-  private interface Opening {
-    Recovery run() throws IOException;
+  private interface OpenAttempt {
+    OpenedLog run() throws IOException;
   }
 
-  private static void assertRefused(Opening opening, Reason reason) {
-    assertThatThrownBy(opening::run)
+  private static void assertRejected(OpenAttempt openAttempt, Reason reason) {
+    assertThatThrownBy(openAttempt::run)
         .isInstanceOfSatisfying(
             UnusableLogException.class, e -> assertThat(e.reason()).isEqualTo(reason));
   }

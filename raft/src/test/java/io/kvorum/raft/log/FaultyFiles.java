@@ -41,8 +41,8 @@ public final class FaultyFiles implements LogFiles {
   }
 
   /// Thrown by every operation after the crash.
-  public static final class Crashed extends IOException {
-    Crashed() {
+  public static final class CrashedException extends IOException {
+    CrashedException() {
       super("the process has crashed");
     }
   }
@@ -55,7 +55,7 @@ public final class FaultyFiles implements LogFiles {
   private long crashAtStep = Long.MAX_VALUE;
   private boolean crashed;
   private boolean isLocked;
-  private int longestWrite = Integer.MAX_VALUE;
+  private int maxWriteBytes = Integer.MAX_VALUE;
   private boolean losesForces;
   long usableBytes = Long.MAX_VALUE;
 
@@ -92,11 +92,11 @@ public final class FaultyFiles implements LogFiles {
   /// Limits the bytes per write. Writes of a sector or more then end on a sector boundary, like
   /// short writes to the page cache.
   public void limitWrites(int bytes) {
-    longestWrite = bytes;
+    maxWriteBytes = bytes;
   }
 
   /// Sets the reported free space.
-  public void leaveRoom(long bytes) {
+  public void setUsableBytes(long bytes) {
     usableBytes = bytes;
   }
 
@@ -167,7 +167,7 @@ public final class FaultyFiles implements LogFiles {
   }
 
   @Override
-  public AutoCloseableLock lock(String name) throws IOException {
+  public DirectoryLock lock(String name) throws IOException {
     if (isLocked) {
       throw new UnusableLogException(UnusableLogException.Reason.LOCKED, "locked");
     }
@@ -203,7 +203,7 @@ public final class FaultyFiles implements LogFiles {
   }
 
   @Override
-  public LogFile openToRead(String name) throws IOException {
+  public LogFile openForRead(String name) throws IOException {
     return open(name);
   }
 
@@ -251,7 +251,7 @@ public final class FaultyFiles implements LogFiles {
 
   private void step(Operation operation, String name) throws IOException {
     if (reachesCrash(operation, name)) {
-      throw new Crashed();
+      throw new CrashedException();
     }
   }
 
@@ -265,7 +265,7 @@ public final class FaultyFiles implements LogFiles {
 
   private void requireAlive() throws IOException {
     if (crashed) {
-      throw new Crashed();
+      throw new CrashedException();
     }
   }
 
@@ -291,17 +291,17 @@ public final class FaultyFiles implements LogFiles {
         source.get(data);
         inode.write(data, (int) position);
         if (crashes) {
-          throw new Crashed();
+          throw new CrashedException();
         }
         return bytes;
       }
     }
 
     private int shortened(int wanted, long position) {
-      if (wanted <= longestWrite || longestWrite < SECTOR_BYTES) {
-        return Math.min(wanted, longestWrite);
+      if (wanted <= maxWriteBytes || maxWriteBytes < SECTOR_BYTES) {
+        return Math.min(wanted, maxWriteBytes);
       }
-      return longestWrite - (int) ((position + longestWrite) % SECTOR_BYTES);
+      return maxWriteBytes - (int) ((position + maxWriteBytes) % SECTOR_BYTES);
     }
 
     @Override

@@ -1,13 +1,13 @@
 package io.kvorum.raft.log;
 
-import static io.kvorum.raft.log.LogFixture.FOUNDING;
+import static io.kvorum.raft.log.LogFixture.BOOTSTRAP_MARKER;
 import static io.kvorum.raft.log.LogFixture.IDENTITY;
 import static io.kvorum.raft.log.LogFixture.MEMBER_7;
 import static io.kvorum.raft.log.LogFixture.MEMBER_9;
 import static io.kvorum.raft.log.LogFixture.OPTIONS;
 import static io.kvorum.raft.log.LogFixture.append;
+import static io.kvorum.raft.log.LogFixture.bootstrapped;
 import static io.kvorum.raft.log.LogFixture.entry;
-import static io.kvorum.raft.log.LogFixture.founded;
 import static io.kvorum.raft.log.LogFixture.frameOffsets;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.open;
@@ -43,7 +43,7 @@ class FormatTest {
   void segmentHeader_encoded_isThese100Bytes() {
     SegmentHeader header =
         new SegmentHeader(
-            IDENTITY, 8192, 5, new EntryId(3, 17), 40, 41, new SegmentHeader.Junction(4096, 0x81));
+            IDENTITY, 8192, 5, new EntryId(3, 17), 40, 41, new SegmentHeader.Boundary(4096, 0x81));
 
     ByteBuffer bytes = header.encode();
 
@@ -80,7 +80,7 @@ class FormatTest {
   }
 
   @Test
-  void recordsOfEveryKind_cutAtEveryByte_areRefusedOrEndBetweenTwo() throws IOException {
+  void recordsOfEveryKind_truncatedAtEveryByte_areRejectedOrEndBetweenTwo() throws IOException {
     ByteBuffer all = ByteBuffer.allocate(500);
     RecordCodec.putMarker(all, jointMarker(), MarkerMode.KEPT);
     int afterMarker = all.position();
@@ -102,7 +102,7 @@ class FormatTest {
   }
 
   @Test
-  void unknownKinds_read_areRefusedAsNewer() {
+  void unknownKinds_read_areRejectedAsNewer() {
     for (String unknown :
         List.of(
             "0500000000000000", // a record kind
@@ -119,11 +119,11 @@ class FormatTest {
 
   @Test
   void frame_written_isTheseBytes() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     append(open(files).log(), write(hardState(3, 1), List.of(entry(3, 2, "abc"))));
 
     int from = frameOffsets(files, 1).get(1);
-    ByteBuffer bytes = ByteBuffer.wrap(files.contents(SegmentName.of(1)));
+    ByteBuffer bytes = ByteBuffer.wrap(files.contents(LogFileNames.segment(1)));
 
     assertThat(hex(bytes, from, from + 28))
         .isEqualTo("0000003b" + "00000001" + "0000000000000002" + "0000000000000001" + "00000000");
@@ -143,10 +143,10 @@ class FormatTest {
   }
 
   @Test
-  void foundedLog_written_beginsWithThisFrame() throws IOException {
-    FaultyFiles files = founded();
+  void bootstrappedLog_written_beginsWithThisFrame() throws IOException {
+    FaultyFiles files = bootstrapped();
 
-    byte[] segment = files.contents(SegmentName.of(1));
+    byte[] segment = files.contents(LogFileNames.segment(1));
 
     assertThat(hex(ByteBuffer.wrap(segment), 512, 512 + 128)).isEqualTo(OPENING_FRAME);
     byte[] rest = Arrays.copyOfRange(segment, 512 + 128, segment.length);
@@ -155,11 +155,11 @@ class FormatTest {
 
   @Test
   void bootEpoch_written_isThese40Bytes() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     open(files).log().close();
     open(files).log().close();
 
-    ByteBuffer bytes = ByteBuffer.wrap(files.contents(SegmentName.EPOCH));
+    ByteBuffer bytes = ByteBuffer.wrap(files.contents(LogFileNames.EPOCH));
 
     assertThat(hex(bytes, 0, 36))
         .isEqualTo(
@@ -171,28 +171,28 @@ class FormatTest {
   }
 
   @Test
-  void bootEpoch_anyBitFlippedOrCut_isRefused() throws IOException {
-    FaultyFiles image = founded();
-    byte[] good = image.contents(SegmentName.EPOCH).clone();
+  void bootEpoch_anyBitFlippedOrTruncated_isRejected() throws IOException {
+    FaultyFiles image = bootstrapped();
+    byte[] good = image.contents(LogFileNames.EPOCH).clone();
 
     for (int bit = 0; bit < 8 * good.length; bit++) {
       FaultyFiles files = image.copy();
-      files.contents(SegmentName.EPOCH)[bit / 8] ^= (byte) (1 << bit % 8);
+      files.contents(LogFileNames.EPOCH)[bit / 8] ^= (byte) (1 << bit % 8);
       assertThatThrownBy(() -> open(files)).isInstanceOf(UnusableLogException.class);
     }
     for (int cut = 0; cut < good.length; cut++) {
       FaultyFiles files = image.copy();
-      files.put(SegmentName.EPOCH, Arrays.copyOf(good, cut));
+      files.put(LogFileNames.EPOCH, Arrays.copyOf(good, cut));
       assertThatThrownBy(() -> open(files)).isInstanceOf(UnusableLogException.class);
     }
   }
 
   @Test
-  void foundingMarker_inTheFirstSegment_isReadBack() throws IOException {
+  void bootstrapMarker_inTheFirstSegment_isReadBack() throws IOException {
     FaultyFiles files = new FaultyFiles();
-    SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+    SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
 
-    assertThat(open(files).recovered().marker()).contains(FOUNDING);
+    assertThat(open(files).recovered().marker()).contains(BOOTSTRAP_MARKER);
   }
 
   private static SnapshotMarker jointMarker() {
@@ -215,13 +215,13 @@ class FormatTest {
     return count;
   }
 
-  private interface Writing {
-    void to(ByteBuffer buffer);
+  private interface Encoder {
+    void encodeTo(ByteBuffer buffer);
   }
 
-  private static String encoded(Writing writing) {
+  private static String encoded(Encoder encoder) {
     ByteBuffer buffer = ByteBuffer.allocate(200);
-    writing.to(buffer);
+    encoder.encodeTo(buffer);
     return hex(buffer, 0, buffer.position());
   }
 

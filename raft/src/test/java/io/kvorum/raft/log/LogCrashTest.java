@@ -3,7 +3,7 @@ package io.kvorum.raft.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.log.FaultyFiles.Crashed;
+import io.kvorum.raft.log.FaultyFiles.CrashedException;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ class LogCrashTest {
     private final long seed;
     private final RandomGenerator random;
     private final RandomCommands commands;
-    private final HeldTasks background = new HeldTasks();
+    private final DeferringExecutor background = new DeferringExecutor();
     private final LogOptions options =
         LogFixture.OPTIONS.withSegmentBytes(4096).withBackground(background);
     private FaultyFiles files;
@@ -58,9 +58,9 @@ class LogCrashTest {
       this.seed = seed;
       this.random = new Random(seed);
       this.commands = new RandomCommands(random);
-      this.files = LogFixture.founded();
+      this.files = LogFixture.bootstrapped();
       this.crashAtStep = crashAtStep;
-      possible.add(ModelLog.founded());
+      possible.add(ModelLog.bootstrapped());
     }
 
     void crashAfter(long steps) {
@@ -72,7 +72,7 @@ class LogCrashTest {
       long before = files.steps();
       files.crashAtStep(crashAtStep);
       try {
-        live();
+        runProcess();
       } catch (IOException e) {
         assertThat(files.hasCrashed()).as("seed %d: %s", seed, e).isTrue();
       }
@@ -82,21 +82,21 @@ class LogCrashTest {
     void playAndRecover() throws IOException {
       play();
       files = random.nextInt(3) == 0 ? files.afterKill() : files.afterPowerLoss(random);
-      ModelLog said = recovered();
+      ModelLog reported = recovered();
       files = files.afterPowerLoss(random); // the recovered state must be durable
       possible.clear();
-      possible.add(said);
-      assertThat(recovered()).isEqualTo(said);
+      possible.add(reported);
+      assertThat(recovered()).isEqualTo(reported);
       files = random.nextBoolean() ? files.afterKill() : files.afterPowerLoss(random);
     }
 
-    private void live() throws IOException {
+    private void runProcess() throws IOException {
       try (SegmentedLog log = open().log();
-          HeldTasks deletions = background) {
+          DeferringExecutor deletions = background) {
         for (int i = 0; i < GROUPS; i++) {
           ModelLog state = possible.getLast();
           if (random.nextInt(5) == 0) {
-            deletions.holdBackWorkOf(() -> log.dropPrefix(storeAppliedIndex()));
+            deletions.deferTasksOf(() -> log.dropPrefix(storeAppliedIndex()));
           }
           if (random.nextBoolean()) {
             deletions.runNext();
@@ -118,20 +118,20 @@ class LogCrashTest {
       while (true) {
         files.crashAtStep(random.nextInt(3) == 0 ? 1 + random.nextInt(12) : Long.MAX_VALUE);
         try {
-          Recovery recovery = open();
-          ModelLog said = theOneItIs(recovery);
+          OpenedLog openedLog = open();
+          ModelLog reported = matchingState(openedLog);
           files.crash();
-          return said;
-        } catch (Crashed _) {
+          return reported;
+        } catch (CrashedException _) {
           files = random.nextBoolean() ? files.afterKill() : files.afterPowerLoss(random);
         }
       }
     }
 
-    private ModelLog theOneItIs(Recovery recovery) throws IOException {
+    private ModelLog matchingState(OpenedLog openedLog) throws IOException {
       List<String> differences = new ArrayList<>();
       for (ModelLog candidate : possible) {
-        String difference = difference(candidate, recovery);
+        String difference = difference(candidate, openedLog);
         if (difference.isEmpty()) {
           return candidate;
         }
@@ -140,25 +140,27 @@ class LogCrashTest {
       throw new AssertionError("seed " + seed + " step " + crashAtStep + ": " + differences);
     }
 
-    private String difference(ModelLog candidate, Recovery recovery) throws IOException {
-      RecoveredLog said = recovery.recovered();
+    private String difference(ModelLog candidate, OpenedLog openedLog) throws IOException {
+      RecoveredLog reported = openedLog.recovered();
       long commit = Math.max(candidate.hardState().commitIndex(), candidate.marker().id().index());
-      if (!said.hardState().ballot().equals(candidate.hardState().ballot())
-          || said.hardState().commitIndex() != commit) {
-        return "hard state %s for %s".formatted(said.hardState(), candidate.hardState());
+      if (!reported.hardState().ballot().equals(candidate.hardState().ballot())
+          || reported.hardState().commitIndex() != commit) {
+        return "hard state %s for %s".formatted(reported.hardState(), candidate.hardState());
       }
-      if (!said.last().equals(candidate.last())
-          || said.firstIndex() <= candidate.previous().index()) {
+      if (!reported.last().equals(candidate.last())
+          || reported.firstIndex() <= candidate.previous().index()) {
         return "%s..%s for %s..%s"
-            .formatted(said.previous(), said.last(), candidate.previous(), candidate.last());
+            .formatted(
+                reported.previous(), reported.last(), candidate.previous(), candidate.last());
       }
-      if (said.firstIndex() > candidate.marker().id().index() + 1) {
-        return "starts at %d, marker %s".formatted(said.firstIndex(), candidate.marker());
+      if (reported.firstIndex() > candidate.marker().id().index() + 1) {
+        return "starts at %d, marker %s".formatted(reported.firstIndex(), candidate.marker());
       }
-      if (!said.previous().equals(candidate.idAt(said.previous().index()))) {
-        return "starts after %s".formatted(said.previous());
+      if (!reported.previous().equals(candidate.idAt(reported.previous().index()))) {
+        return "starts after %s".formatted(reported.previous());
       }
-      boolean equal = LogFixture.everything(recovery).equals(candidate.from(said.firstIndex()));
+      boolean equal =
+          LogFixture.allEntries(openedLog).equals(candidate.from(reported.firstIndex()));
       return equal ? "" : "entries differ";
     }
 
@@ -169,7 +171,7 @@ class LogCrashTest {
 
     /// Opens the log with a consistent state store, which contains a snapshot if and only if the
     /// log contains its marker.
-    private Recovery open() throws IOException {
+    private OpenedLog open() throws IOException {
       for (ModelLog candidate : possible) {
         long appliedIndex = candidate.marker().id().index();
         try {

@@ -29,7 +29,8 @@ final class LogFixture {
       LogOptions.defaults(() -> 0).withSegmentBytes(8192).withBackground(Runnable::run);
 
   static final Configuration CONFIGURATION = Configuration.ofVoters(List.of(MEMBER_7));
-  static final SnapshotMarker FOUNDING = new SnapshotMarker(new EntryId(1, 1), CONFIGURATION);
+  static final SnapshotMarker BOOTSTRAP_MARKER =
+      new SnapshotMarker(new EntryId(1, 1), CONFIGURATION);
 
   private LogFixture() {}
 
@@ -71,17 +72,17 @@ final class LogFixture {
         Optional.of(new SnapshotMarker(new EntryId(term, index), CONFIGURATION)));
   }
 
-  static FaultyFiles founded() throws IOException {
+  static FaultyFiles bootstrapped() throws IOException {
     FaultyFiles files = new FaultyFiles();
-    SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+    SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     return files;
   }
 
-  static Recovery open(LogFiles files) throws IOException {
+  static OpenedLog open(LogFiles files) throws IOException {
     return open(files, 1);
   }
 
-  static Recovery open(LogFiles files, long storeAppliedIndex) throws IOException {
+  static OpenedLog open(LogFiles files, long storeAppliedIndex) throws IOException {
     return SegmentedLog.open(files, IDENTITY, OPTIONS, () -> storeAppliedIndex);
   }
 
@@ -93,7 +94,7 @@ final class LogFixture {
   static List<Integer> frameOffsets(LogFiles files, long segment) throws IOException {
     List<Integer> offsets = new ArrayList<>(List.of(SegmentHeader.BYTES));
     try (SegmentReader reader = SegmentReader.open(files, segment)) {
-      while (reader.at(offsets.getLast()) instanceof SegmentReader.Found.Frame frame) {
+      while (reader.readFrame(offsets.getLast()) instanceof SegmentReader.ReadResult.Frame frame) {
         offsets.add((int) frame.end());
       }
     }
@@ -101,8 +102,8 @@ final class LogFixture {
   }
 
   /// Every entry that can be read.
-  static List<Entry> everything(Recovery recovery) throws IOException {
-    RecoveredLog said = recovery.recovered();
-    return recovery.log().read(said.firstIndex(), said.lastIndex() + 1, Long.MAX_VALUE);
+  static List<Entry> allEntries(OpenedLog openedLog) throws IOException {
+    RecoveredLog reported = openedLog.recovered();
+    return openedLog.log().read(reported.firstIndex(), reported.lastIndex() + 1, Long.MAX_VALUE);
   }
 }

@@ -2,9 +2,9 @@ package io.kvorum.raft.log;
 
 import static io.kvorum.raft.log.LogFixture.IDENTITY;
 import static io.kvorum.raft.log.LogFixture.OPTIONS;
+import static io.kvorum.raft.log.LogFixture.allEntries;
+import static io.kvorum.raft.log.LogFixture.bootstrapped;
 import static io.kvorum.raft.log.LogFixture.entries;
-import static io.kvorum.raft.log.LogFixture.everything;
-import static io.kvorum.raft.log.LogFixture.founded;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.open;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class LogWriterTest {
-  private final FaultyFiles files = founded();
+  private final FaultyFiles files = bootstrapped();
   private final Completions completions = new Completions();
 
   LogWriterTest() throws IOException {}
@@ -41,11 +41,11 @@ class LogWriterTest {
     writer.close();
 
     assertThat(completions.last()).isEqualTo(100);
-    assertThat(everything(open(files))).hasSize(100);
+    assertThat(allEntries(open(files))).hasSize(100);
   }
 
   @Test // 23, raft-W7, raft-W14
-  void forceBlocks_producerGoesOn_untilTheLimitAndThenInOneGroup() throws Exception {
+  void syncBlocks_producerContinuesUntilLimit_thenOneGroupCommit() throws Exception {
     AtomicLong nanos = new AtomicLong();
     BlockingQueue<Long> syncs = new LinkedBlockingQueue<>();
     CountDownLatch blocked = new CountDownLatch(1);
@@ -142,12 +142,12 @@ class LogWriterTest {
     private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
 
     @Override
-    public void persisted(long lastSequence) {
+    public void onPersisted(long lastSequence) {
       persisted.add(lastSequence);
     }
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailure(Throwable cause) {
       failures.add(cause);
     }
 

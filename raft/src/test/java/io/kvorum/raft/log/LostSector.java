@@ -1,6 +1,6 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.raft.log.SegmentReader.Found;
+import io.kvorum.raft.log.SegmentReader.ReadResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ public final class LostSector {
   public static boolean lose(FaultyFiles files, RandomGenerator random) throws IOException {
     long number = LogRecovery.segmentNumbers(files).getLast();
     List<Frame> frames = framesOf(files, number);
-    byte[] bytes = files.contents(SegmentName.of(number));
+    byte[] bytes = files.contents(LogFileNames.segment(number));
     List<Integer> candidates = new ArrayList<>();
     for (Frame frame : frames) {
       int first = Math.ceilDiv(frame.offset(), SECTOR_BYTES) * SECTOR_BYTES;
@@ -50,7 +50,7 @@ public final class LostSector {
     List<Frame> frames = new ArrayList<>();
     int offset = SegmentHeader.BYTES;
     try (SegmentReader reader = SegmentReader.open(files, segment)) {
-      while (reader.at(offset) instanceof Found.Frame found) {
+      while (reader.readFrame(offset) instanceof ReadResult.Frame found) {
         frames.add(new Frame(offset, (int) found.end(), found.sequence(), found.syncedSequence()));
         offset = (int) found.end();
       }

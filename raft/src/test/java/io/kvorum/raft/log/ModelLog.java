@@ -16,11 +16,11 @@ record ModelLog(HardState hardState, SnapshotMarker marker, EntryId previous, Li
     entries = List.copyOf(entries);
   }
 
-  static ModelLog founded() {
+  static ModelLog bootstrapped() {
     return new ModelLog(
         new HardState(new io.kvorum.raft.Ballot(1, java.util.Optional.empty()), 1),
-        LogFixture.FOUNDING,
-        LogFixture.FOUNDING.id(),
+        LogFixture.BOOTSTRAP_MARKER,
+        LogFixture.BOOTSTRAP_MARKER.id(),
         List.of());
   }
 

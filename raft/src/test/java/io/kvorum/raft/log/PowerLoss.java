@@ -52,7 +52,8 @@ public final class PowerLoss {
   private static List<Path> segments(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> SegmentName.number(file.getFileName().toString()).isPresent())
+          .filter(
+              file -> LogFileNames.parseSegmentNumber(file.getFileName().toString()).isPresent())
           .sorted()
           .toList();
     }

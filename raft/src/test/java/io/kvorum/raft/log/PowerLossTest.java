@@ -1,11 +1,11 @@
 package io.kvorum.raft.log;
 
-import static io.kvorum.raft.log.LogFixture.FOUNDING;
+import static io.kvorum.raft.log.LogFixture.BOOTSTRAP_MARKER;
 import static io.kvorum.raft.log.LogFixture.IDENTITY;
 import static io.kvorum.raft.log.LogFixture.OPTIONS;
+import static io.kvorum.raft.log.LogFixture.allEntries;
 import static io.kvorum.raft.log.LogFixture.append;
 import static io.kvorum.raft.log.LogFixture.entries;
-import static io.kvorum.raft.log.LogFixture.everything;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.open;
 import static io.kvorum.raft.log.LogFixture.write;
@@ -22,28 +22,27 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PowerLossTest {
   @Test
-  void bytesAfterTheSyncedEnd_takenBack_onlyTheSyncedBatchIsLeft(@TempDir Path directory)
-      throws IOException {
+  void bytesAfterSyncedEnd_lost_onlySyncedBatchRemains(@TempDir Path directory) throws IOException {
     Path image = directory.resolve("image");
     SyncedEnd end = killedAfterTwoBatches(directory.resolve("running"), image);
 
     assertThat(PowerLoss.loseAfter(image, end)).isGreaterThan(2000);
 
-    Recovery again = open(DirectoryFiles.at(image));
-    assertThat(everything(again)).isEqualTo(entries(3, 2, 2, 100));
+    OpenedLog again = open(DirectoryFiles.at(image));
+    assertThat(allEntries(again)).isEqualTo(entries(3, 2, 2, 100));
     again.log().close();
   }
 
   @Test
-  void oneSectorOfTheLastBatch_takenBack_onlyTheSyncedBatchIsLeft(@TempDir Path directory)
+  void oneSectorOfLastBatch_lost_onlySyncedBatchRemains(@TempDir Path directory)
       throws IOException {
     Path image = directory.resolve("image");
     SyncedEnd end = killedAfterTwoBatches(directory.resolve("running"), image);
 
     PowerLoss.loseSectorAfter(image, end, 2);
 
-    Recovery again = open(DirectoryFiles.at(image));
-    assertThat(everything(again)).isEqualTo(entries(3, 2, 2, 100));
+    OpenedLog again = open(DirectoryFiles.at(image));
+    assertThat(allEntries(again)).isEqualTo(entries(3, 2, 2, 100));
     again.log().close();
   }
 
@@ -51,7 +50,7 @@ class PowerLossTest {
   /// batch.
   private static SyncedEnd killedAfterTwoBatches(Path running, Path image) throws IOException {
     DirectoryFiles files = DirectoryFiles.at(running);
-    SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+    SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(3, 1), entries(3, 2, 2, 100)));
       SyncedEnd end = PowerLoss.endOf(running);

@@ -1,12 +1,12 @@
 package io.kvorum.raft.log;
 
-import static io.kvorum.raft.log.LogFixture.FOUNDING;
+import static io.kvorum.raft.log.LogFixture.BOOTSTRAP_MARKER;
 import static io.kvorum.raft.log.LogFixture.IDENTITY;
 import static io.kvorum.raft.log.LogFixture.OPTIONS;
+import static io.kvorum.raft.log.LogFixture.allEntries;
 import static io.kvorum.raft.log.LogFixture.append;
+import static io.kvorum.raft.log.LogFixture.bootstrapped;
 import static io.kvorum.raft.log.LogFixture.entries;
-import static io.kvorum.raft.log.LogFixture.everything;
-import static io.kvorum.raft.log.LogFixture.founded;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.mark;
 import static io.kvorum.raft.log.LogFixture.open;
@@ -30,20 +30,20 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the public contract of the log (raft-W5, raft-RC7).
 class SegmentedLogTest {
   @Test
-  void newLog_opened_startsAfterTheFoundingMarker() throws IOException {
-    RecoveredLog said = open(founded()).recovered();
+  void newLog_opened_startsAfterTheBootstrapMarker() throws IOException {
+    RecoveredLog reported = open(bootstrapped()).recovered();
 
-    assertThat(said.hardState().commitIndex()).isEqualTo(1);
-    assertThat(said.marker()).contains(FOUNDING);
-    assertThat(said.firstIndex()).isEqualTo(2);
-    assertThat(said.last()).isEqualTo(new EntryId(1, 1));
-    assertThat(said.terms()).isEmpty();
-    assertThat(said.bootEpoch()).isEqualTo(1);
+    assertThat(reported.hardState().commitIndex()).isEqualTo(1);
+    assertThat(reported.marker()).contains(BOOTSTRAP_MARKER);
+    assertThat(reported.firstIndex()).isEqualTo(2);
+    assertThat(reported.last()).isEqualTo(new EntryId(1, 1));
+    assertThat(reported.terms()).isEmpty();
+    assertThat(reported.bootEpoch()).isEqualTo(1);
   }
 
   @Test
-  void configurations_recovered_nameTheNewestThatIsCommitted() throws IOException {
-    FaultyFiles files = founded();
+  void configurations_recovered_nameTheLatestThatIsCommitted() throws IOException {
+    FaultyFiles files = bootstrapped();
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(3, 1), entries(3, 2, 2, 20)));
       append(log, write(hardState(3, 5), List.of(configuration(4), configuration(5))));
@@ -61,7 +61,7 @@ class SegmentedLogTest {
   void realDirectory_entriesOverManySegments_areReadBackAfterReopening(@TempDir Path directory)
       throws IOException {
     DirectoryFiles files = DirectoryFiles.at(directory.resolve("wal"));
-    SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+    SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     List<Entry> written = entries(3, 2, 200, 300);
     try (SegmentedLog log = open(files).log()) {
       for (int i = 0; i < written.size(); i += 5) {
@@ -70,9 +70,9 @@ class SegmentedLogTest {
       assertThat(log.read(2, 202, Long.MAX_VALUE)).isEqualTo(written);
     }
 
-    Recovery again = open(files);
+    OpenedLog again = open(files);
     try (SegmentedLog log = again.log()) {
-      assertThat(everything(again)).isEqualTo(written);
+      assertThat(allEntries(again)).isEqualTo(written);
       assertThat(again.recovered().terms()).containsExactly(new EntryId(3, 2));
       assertThat(again.recovered().bootEpoch()).isEqualTo(2);
       assertThat(log.read(50, 202, 1000)).isEqualTo(written.subList(48, 51));
@@ -81,9 +81,9 @@ class SegmentedLogTest {
   }
 
   @Test
-  void secondOpener_sameDirectory_isRefused(@TempDir Path directory) throws IOException {
+  void secondOpener_sameDirectory_isRejected(@TempDir Path directory) throws IOException {
     DirectoryFiles files = DirectoryFiles.at(directory);
-    SegmentedLog.create(files, IDENTITY, OPTIONS, FOUNDING);
+    SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     try (SegmentedLog _ = open(files).log()) {
       assertThatThrownBy(() -> open(DirectoryFiles.at(directory)))
           .isInstanceOfSatisfying(
@@ -94,26 +94,26 @@ class SegmentedLogTest {
 
   @Test
   void entryWithAnEarlierIndex_appended_truncatesTheLogFromThereOn() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(2, 1), entries(2, 2, 9, 20)));
       append(log, write(entries(2, 11, 2, 20)), write(hardState(4, 1), entries(4, 7, 2, 20)));
       assertThat(log.read(2, 9, 1000)).hasSize(7).endsWith(entries(4, 8, 1, 20).getFirst());
     }
 
-    Recovery again = open(files);
+    OpenedLog again = open(files);
 
     assertThat(again.recovered().last()).isEqualTo(new EntryId(4, 8));
     assertThat(again.recovered().terms()).containsExactly(new EntryId(2, 2), new EntryId(4, 7));
     List<Entry> expected = new ArrayList<>(entries(2, 2, 5, 20));
     expected.addAll(entries(4, 7, 2, 20));
-    assertThat(everything(again)).isEqualTo(expected);
+    assertThat(allEntries(again)).isEqualTo(expected);
   }
 
   @Test
   void prefixBelowADurableMarker_dropped_losesWholeSegmentsOnly() throws IOException {
-    FaultyFiles files = founded();
-    Recovery first = open(files);
+    FaultyFiles files = bootstrapped();
+    OpenedLog first = open(files);
     SegmentedLog log = first.log();
     for (int i = 0; i < 40; i++) {
       append(log, write(hardState(2, 1), entries(2, 2 + 5 * i, 5, 200)));
@@ -128,17 +128,17 @@ class SegmentedLogTest {
 
     assertThat(withoutMarker).isEqualTo(before);
     assertThat(segments(files)).isBetween(2, before - 2);
-    Recovery again = open(files, 100);
+    OpenedLog again = open(files, 100);
     assertThat(again.recovered().firstIndex()).isBetween(60L, 101L);
     assertThat(again.recovered().marker().orElseThrow().id()).isEqualTo(new EntryId(2, 100));
-    assertThat(everything(again)).endsWith(entries(2, 201, 1, 200).getFirst());
+    assertThat(allEntries(again)).endsWith(entries(2, 201, 1, 200).getFirst());
     assertThatThrownBy(() -> again.log().read(20, 30, 1))
         .isInstanceOf(DroppedEntriesException.class);
   }
 
   @Test
   void markerThatIsNotInTheLog_appended_replacesTheLog() throws IOException {
-    FaultyFiles files = founded();
+    FaultyFiles files = bootstrapped();
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(2, 1), entries(2, 2, 9, 20)));
       Persist install =
@@ -147,10 +147,10 @@ class SegmentedLogTest {
       append(log, write(entries(5, 31, 3, 20)));
     }
 
-    Recovery again = open(files, 30);
+    OpenedLog again = open(files, 30);
 
     assertThat(again.recovered().previous()).isEqualTo(new EntryId(5, 30));
-    assertThat(everything(again)).isEqualTo(entries(5, 31, 3, 20));
+    assertThat(allEntries(again)).isEqualTo(entries(5, 31, 3, 20));
   }
 
   private static int segments(FaultyFiles files) throws IOException {
@@ -158,15 +158,15 @@ class SegmentedLogTest {
   }
 
   @Test
-  void segmentDeletedBehindTheLog_read_isDamageAndNotADroppedPrefix() throws IOException {
-    FaultyFiles disk = LogFixture.founded();
+  void segmentDeletedBehindTheLog_read_isCorruptionAndNotADroppedPrefix() throws IOException {
+    FaultyFiles disk = LogFixture.bootstrapped();
     try (SegmentedLog log = LogFixture.open(disk).log()) {
       LogFixture.append(log, LogFixture.write(LogFixture.entries(1, 2, 3, 20)));
-      disk.delete(SegmentName.of(1));
+      disk.delete(LogFileNames.segment(1));
 
       assertThatThrownBy(() -> log.read(2, 3, Long.MAX_VALUE))
           .isInstanceOf(UnusableLogException.class)
-          .hasMessageContaining(SegmentName.of(1));
+          .hasMessageContaining(LogFileNames.segment(1));
     }
   }
 }

@@ -34,7 +34,7 @@ class ConfigChangerTest {
 
   /// raft-M4.
   @Test
-  void voterReplaced_automatically_isJointAndLeavesByItself() {
+  void voterReplaced_automatically_isJointWithAutoLeave() {
     Outcome outcome =
         change(THREE, Transition.AUTOMATIC, new Step.AddVoter(id(4)), new Step.Remove(id(1)));
 
@@ -97,7 +97,7 @@ class ConfigChangerTest {
       for (int step = 0; step < 30; step++) {
         ConfigChange change = now.isJoint() ? new LeaveJoint() : randomChange(random);
         if (ConfigChanger.apply(now, change) instanceof Changed(Configuration next)) {
-          assertQuorumsMeet(now, next);
+          assertQuorumsIntersect(now, next);
           assertThat(ConfigChanger.apply(now, change)).isEqualTo(new Changed(next));
           joints += next.isJoint() ? 1 : 0;
           now = next;
@@ -110,7 +110,7 @@ class ConfigChangerTest {
   /// raft-M1 to raft-M6: a change is accepted if and only if it is legal, members end up in the
   /// requested roles, and at most one voter changes without a joint configuration.
   @Test
-  void randomChanges_outcome_isTheOneOfTheDefinition() {
+  void randomChanges_outcome_matchesDefinition() {
     SplittableRandom random = new SplittableRandom(20_255);
     int illegal = 0;
     for (int run = 0; run < 500; run++) {
@@ -119,11 +119,11 @@ class ConfigChangerTest {
         ConfigChange change = random.nextInt(3) == 0 ? new LeaveJoint() : randomChange(random);
         switch (ConfigChanger.apply(now, change)) {
           case Illegal(var reason) -> {
-            assertThat(reason).as("%s from %s", change, now).isEqualTo(reasonAgainst(now, change));
+            assertThat(reason).as("%s from %s", change, now).isEqualTo(violationOf(now, change));
             illegal++;
           }
           case Changed(Configuration next) -> {
-            assertThat(reasonAgainst(now, change)).as("%s from %s", change, now).isNull();
+            assertThat(violationOf(now, change)).as("%s from %s", change, now).isNull();
             assertLegal(next);
             switch (change) {
               case Alter alter -> assertAltered(now, alter, next);
@@ -139,7 +139,7 @@ class ConfigChangerTest {
 
   /// raft-B5: changes are idempotent.
   @Test
-  void randomChanges_appliedTwice_areAppliedOnce() {
+  void randomChanges_appliedTwice_areIdempotent() {
     SplittableRandom random = new SplittableRandom(20_256);
     Configuration now = THREE;
     for (int run = 0; run < 5_000; run++) {
@@ -176,7 +176,7 @@ class ConfigChangerTest {
   }
 
   /// Null if the change is legal.
-  private static @Nullable Reason reasonAgainst(Configuration now, ConfigChange change) {
+  private static @Nullable Reason violationOf(Configuration now, ConfigChange change) {
     if (!(change instanceof Alter(var steps, _))) {
       return now.isJoint() ? null : Reason.NOT_JOINT;
     }
@@ -251,7 +251,7 @@ class ConfigChangerTest {
   }
 
   /// A set of members and its complement must not be quorums of the two configurations.
-  private static void assertQuorumsMeet(Configuration before, Configuration after) {
+  private static void assertQuorumsIntersect(Configuration before, Configuration after) {
     for (int set = 0; set < 64; set++) {
       int members = set;
       assertThat(hasQuorum(before, members) && hasQuorum(after, ~members))

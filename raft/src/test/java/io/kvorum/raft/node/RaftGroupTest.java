@@ -10,10 +10,10 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.RaftOptions;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.ConfigChange;
@@ -42,8 +42,9 @@ import org.junit.jupiter.api.Test;
 
 /// Runs several members in one process with real threads and real time.
 class RaftGroupTest {
-  private static final EntryId FOUNDING = new EntryId(1, 1);
-  private static final HardState FOUNDING_STATE = new HardState(new Ballot(1, Optional.empty()), 1);
+  private static final EntryId BOOTSTRAP = new EntryId(1, 1);
+  private static final HardState BOOTSTRAP_STATE =
+      new HardState(new Ballot(1, Optional.empty()), 1);
   private static final Duration TICK = Duration.ofMillis(40);
 
   /// Limits low enough that a follower a few hundred entries behind must be served from disk.
@@ -55,14 +56,14 @@ class RaftGroupTest {
       new Alter(List.of(new Step.AddLearner(id(4))), Transition.AUTOMATIC);
 
   private final Map<MemberId, Member> members = new ConcurrentSkipListMap<>();
-  private final Set<MemberId> cutOff = ConcurrentHashMap.newKeySet();
+  private final Set<MemberId> isolated = ConcurrentHashMap.newKeySet();
 
   /// A node, its log, and a simple applier.
   private final class Member implements RaftListener {
     final MemoryLog log;
     final Map<Long, Entry> applied = new ConcurrentSkipListMap<>();
     final Map<Long, Long> reads = new ConcurrentHashMap<>();
-    final Map<Long, ProposalRefusal> refusals = new ConcurrentHashMap<>();
+    final Map<Long, ProposalRejection> rejections = new ConcurrentHashMap<>();
     final Map<SnapshotMarker, Map<Long, Entry>> taken = new ConcurrentHashMap<>();
     final Map<SnapshotMarker, Map<Long, Entry>> received = new ConcurrentHashMap<>();
     final List<SnapshotMarker> installed = new CopyOnWriteArrayList<>();
@@ -70,42 +71,42 @@ class RaftGroupTest {
     final RaftNode node;
     volatile Configuration configuration;
 
-    Member(MemberId self, Configuration founders, MemoryLog log, EntryId from) {
+    Member(MemberId self, Configuration initialConfiguration, MemoryLog log, EntryId from) {
       this.log = log;
-      this.configuration = founders;
+      this.configuration = initialConfiguration;
       RaftNodeOptions options = RaftNodeOptions.of(self, OPTIONS, TICK);
       this.node =
           new RaftNode(
               options,
               log,
               log.recovered(),
-              new AppliedState(from, founders),
+              new AppliedState(from, initialConfiguration),
               System::nanoTime,
               new SplittableRandom(self.value()));
       node.start(this, RaftGroupTest.this::deliver);
     }
 
     @Override
-    public void committed(List<Entry> entries) {
+    public void onCommitted(List<Entry> entries) {
       for (Entry entry : entries) {
         applied.put(entry.index(), entry);
         if (entry.kind() == EntryKind.CONFIGURATION) {
           var outcome = ConfigChanger.apply(configuration, ADD_LEARNER_4);
           configuration = ((ConfigChanger.Outcome.Changed) outcome).configuration();
-          node.configurationApplied(entry.index(), configuration);
+          node.reportConfigurationApplied(entry.index(), configuration);
         }
       }
-      node.applied(entries.getLast().index());
+      node.reportApplied(entries.getLast().index());
     }
 
     /// A snapshot consists of the sender's applied entries.
     @Override
-    public void install(SnapshotMarker marker) {
+    public void onInstallSnapshot(SnapshotMarker marker) {
       installed.add(marker);
       applied.clear();
       applied.putAll(files(marker));
       configuration = marker.configuration();
-      node.applied(marker.id().index());
+      node.reportApplied(marker.id().index());
     }
 
     private Map<Long, Entry> files(SnapshotMarker marker) {
@@ -113,7 +114,7 @@ class RaftGroupTest {
     }
 
     @Override
-    public void snapshotWanted(SnapshotWanted wanted) {
+    public void onSnapshotRequested(SnapshotRequest wanted) {
       SnapshotMarker marker =
           new SnapshotMarker(
               Objects.requireNonNull(applied.get(Collections.max(applied.keySet()))).id(),
@@ -124,11 +125,11 @@ class RaftGroupTest {
 
     /// Makes every other stream fail.
     @Override
-    public void snapshotOffered(Envelope offer) {
+    public void onSnapshotOffered(Envelope offer) {
       SnapshotMarker marker = ((SnapshotOffer) offer.message()).marker();
       long index = marker.id().index();
       Member receiver = members.get(offer.to());
-      if (++offered % 2 == 1 || receiver == null || cutOff.contains(offer.to())) {
+      if (++offered % 2 == 1 || receiver == null || isolated.contains(offer.to())) {
         node.snapshotSent(offer.to(), index, Delivery.FAILED);
         return;
       }
@@ -138,25 +139,25 @@ class RaftGroupTest {
     }
 
     @Override
-    public void readIndexReady(long token, long index) {
+    public void onReadIndexReady(long token, long index) {
       reads.put(token, index);
     }
 
     @Override
-    public void readIndexAborted(long token) {
+    public void onReadIndexAborted(long token) {
       reads.put(token, -1L);
     }
 
     @Override
-    public void proposalRefused(long token, ProposalRefusal refusal) {
-      refusals.put(token, refusal);
+    public void onProposalRejected(long token, ProposalRejection rejection) {
+      rejections.put(token, rejection);
     }
 
     @Override
-    public void statusChanged(RaftStatus status) {}
+    public void onStatusChanged(RaftStatus status) {}
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailure(Throwable cause) {
       throw new AssertionError(cause);
     }
 
@@ -175,7 +176,7 @@ class RaftGroupTest {
 
   @Test
   void threeMembers_proposalsAnywhere_areAppliedEverywhereInOneOrder() {
-    startFounders(3);
+    startInitialMembers(3);
     Member leader = awaitLeader();
 
     for (int i = 0; i < 300; i++) {
@@ -183,7 +184,7 @@ class RaftGroupTest {
     }
     await(
         () -> {
-          members.values().forEach(RaftGroupTest::proposeRefusedAgain);
+          members.values().forEach(RaftGroupTest::retryRejected);
           return leader.puts().size() == 300;
         });
 
@@ -192,7 +193,7 @@ class RaftGroupTest {
 
   @Test
   void leader_closes_theOthersContinueFromTheCommittedEntries() {
-    startFounders(3);
+    startInitialMembers(3);
     Member first = awaitLeader();
     first.node.propose(1, text("before"));
     await(() -> members.values().stream().allMatch(it -> it.puts().equals(List.of("before"))));
@@ -207,8 +208,8 @@ class RaftGroupTest {
   }
 
   @Test
-  void follower_asksForAReadIndex_getsOneThatCoversWhatWasAppliedBefore() {
-    startFounders(3);
+  void follower_requestsAReadIndex_getsOneThatCoversWhatWasAppliedBefore() {
+    startInitialMembers(3);
     Member leader = awaitLeader();
     leader.node.propose(1, text("x"));
     await(() -> leader.puts().size() == 1);
@@ -222,25 +223,25 @@ class RaftGroupTest {
   }
 
   @Test
-  void proposalOfAFollower_cannotBeSent_isRefused() {
-    startFounders(3);
+  void proposalOfAFollower_cannotBeSent_isRejected() {
+    startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
     await(() -> follower.node.status().leader().isPresent());
-    cutOff.add(leader.node.status().self());
+    isolated.add(leader.node.status().self());
 
     follower.node.propose(9, text("nowhere"));
 
-    await(() -> follower.refusals.containsKey(9L));
-    assertThat(follower.refusals.get(9L)).isEqualTo(ProposalRefusal.NO_LEADER);
+    await(() -> follower.rejections.containsKey(9L));
+    assertThat(follower.rejections.get(9L)).isEqualTo(ProposalRejection.NO_LEADER);
   }
 
   @Test
   void isolatedFollower_comesBack_getsEntriesFromTheLeadersDisk() {
-    startFounders(3);
+    startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
-    cutOff.add(follower.node.status().self());
+    isolated.add(follower.node.status().self());
     for (int i = 0; i < 2_000; i++) {
       String payload = "value " + i;
       await(() -> leader.node.propose(1, text(payload)));
@@ -248,21 +249,21 @@ class RaftGroupTest {
     await(() -> leader.puts().size() == 2_000);
     assertThat(follower.puts()).isEmpty();
 
-    cutOff.clear();
+    isolated.clear();
 
     await(() -> follower.puts().equals(leader.puts()));
     assertThat(leader.log.readEntries()).as("entries read from the log").isGreaterThan(1_000);
   }
 
   @Test
-  void isolatedFollower_logIsDroppedMeanwhile_installsASnapshotAndFollows() {
-    startFounders(3);
+  void isolatedFollower_logIsDroppedConcurrently_installsASnapshotAndFollows() {
+    startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
-    cutOff.add(follower.node.status().self());
+    isolated.add(follower.node.status().self());
     writeAndDropTheLog(leader, 500);
 
-    cutOff.clear();
+    isolated.clear();
 
     await(() -> follower.puts().equals(leader.puts()));
     assertThat(follower.installed).isNotEmpty();
@@ -273,14 +274,14 @@ class RaftGroupTest {
 
   @Test
   void learnerAdded_logIsDroppedBefore_startsWithASnapshot() {
-    startFounders(3);
+    startInitialMembers(3);
     Member leader = awaitLeader();
     writeAndDropTheLog(leader, 200);
 
     leader.node.proposeChange(2, ADD_LEARNER_4, text("4"));
     await(() -> leader.configuration.learners().contains(id(4)));
-    MemoryLog empty = new MemoryLog(FOUNDING_STATE, FOUNDING);
-    members.put(id(4), new Member(id(4), founders(3), empty, FOUNDING));
+    MemoryLog empty = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    members.put(id(4), new Member(id(4), initialConfiguration(3), empty, BOOTSTRAP));
 
     await(() -> member(4).puts().equals(leader.puts()));
     assertThat(member(4).installed).isNotEmpty();
@@ -296,50 +297,50 @@ class RaftGroupTest {
     await(() -> leader.puts().size() == count);
     await(
         () -> {
-          leader.node.stateDurable(leader.node.status().appliedIndex());
+          leader.node.reportStateDurable(leader.node.status().appliedIndex());
           return leader.log.droppedTo() > 50;
         });
   }
 
   @Test
   void isolatedLeader_comesBack_followsAndTruncatesItsUncommittedEntries() {
-    startFounders(3);
+    startInitialMembers(3);
     Member old = awaitLeader();
-    cutOff.add(old.node.status().self());
+    isolated.add(old.node.status().self());
     old.node.propose(1, text("lost"));
     await(() -> old.node.status().role() != RoleKind.LEADER);
     Member successor = awaitLeader();
     successor.node.propose(2, text("kept"));
     await(() -> successor.puts().equals(List.of("kept")));
 
-    cutOff.clear();
+    isolated.clear();
 
     await(() -> old.puts().equals(List.of("kept")));
   }
 
   @Test
   void transfer_toAFollower_makesItLead() {
-    startFounders(3);
+    startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
 
     leader.node.transferLeadership(5, follower.node.status().self());
 
     await(() -> follower.node.status().role() == RoleKind.LEADER);
-    assertThat(leader.refusals).isEmpty();
+    assertThat(leader.rejections).isEmpty();
   }
 
   @Test
   void learnerAdded_startsEmpty_getsAllEntries() {
-    startFounders(3);
+    startInitialMembers(3);
     Member leader = awaitLeader();
     leader.node.propose(1, text("early"));
     await(() -> leader.puts().size() == 1);
 
     leader.node.proposeChange(2, ADD_LEARNER_4, text("4"));
     await(() -> leader.configuration.learners().contains(id(4)));
-    MemoryLog empty = new MemoryLog(FOUNDING_STATE, FOUNDING);
-    members.put(id(4), new Member(id(4), founders(3), empty, FOUNDING));
+    MemoryLog empty = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    members.put(id(4), new Member(id(4), initialConfiguration(3), empty, BOOTSTRAP));
     leader.node.propose(3, text("late"));
 
     await(() -> member(4).puts().equals(List.of("early", "late")));
@@ -352,9 +353,9 @@ class RaftGroupTest {
 
   /// Retries proposals rejected for lack of a known leader. This is safe because they were never
   /// appended.
-  private static void proposeRefusedAgain(Member member) {
-    for (Long token : List.copyOf(member.refusals.keySet())) {
-      member.refusals.remove(token);
+  private static void retryRejected(Member member) {
+    for (Long token : List.copyOf(member.rejections.keySet())) {
+      member.rejections.remove(token);
       propose(member, token);
     }
   }
@@ -362,15 +363,15 @@ class RaftGroupTest {
   private boolean deliver(Envelope envelope) {
     Member receiver = members.get(envelope.to());
     return receiver != null
-        && !cutOff.contains(envelope.from())
-        && !cutOff.contains(envelope.to())
+        && !isolated.contains(envelope.from())
+        && !isolated.contains(envelope.to())
         && receiver.node.receive(envelope);
   }
 
-  private void startFounders(int count) {
+  private void startInitialMembers(int count) {
     for (int i = 1; i <= count; i++) {
-      MemoryLog log = new MemoryLog(FOUNDING_STATE, FOUNDING);
-      members.put(id(i), new Member(id(i), founders(count), log, FOUNDING));
+      MemoryLog log = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+      members.put(id(i), new Member(id(i), initialConfiguration(count), log, BOOTSTRAP));
     }
   }
 
@@ -378,7 +379,7 @@ class RaftGroupTest {
     return Objects.requireNonNull(members.get(id(number)));
   }
 
-  private static Configuration founders(int count) {
+  private static Configuration initialConfiguration(int count) {
     List<MemberId> ids = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
       ids.add(id(i));
@@ -394,7 +395,7 @@ class RaftGroupTest {
           found.clear();
           for (Member member : members.values()) {
             RaftStatus status = member.node.status();
-            if (status.role() == RoleKind.LEADER && !cutOff.contains(status.self())) {
+            if (status.role() == RoleKind.LEADER && !isolated.contains(status.self())) {
               found.put(status.term(), member);
             }
           }

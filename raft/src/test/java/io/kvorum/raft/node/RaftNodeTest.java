@@ -40,7 +40,7 @@ class RaftNodeTest {
   }
 
   @Test
-  void loneVoter_starts_leadsOnceItsVoteIsDurableAndCommitsAnEmptyEntry() throws Exception {
+  void singleVoter_starts_leadsOnceItsVoteIsDurableAndCommitsAnEmptyEntry() throws Exception {
     Entry first = listener.next(Event.Committed.class).entry();
 
     assertThat(first).isEqualTo(new Entry(new EntryId(2, 2), EntryKind.NORMAL, ByteString.EMPTY));
@@ -51,18 +51,18 @@ class RaftNodeTest {
   }
 
   @Test
-  void notStarted_asked_answersOnceItRuns() throws Exception {
+  void notStarted_requestSubmitted_completesAfterStart() throws Exception {
     node.close();
     MemoryLog slowLog = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     slowLog.holdSyncs(); // otherwise it might already be leader
-    RecordingListener told = new RecordingListener();
+    RecordingListener recorded = new RecordingListener();
     node = unstarted(RaftNodeOptions.defaults(SELF), slowLog);
 
     assertThat(node.status().leader()).isEmpty();
     assertThat(node.readIndex(41)).isTrue();
-    node.start(told, RaftPeers.NONE);
+    node.start(recorded, RaftMessageSender.NONE);
 
-    assertThat(told.next(Event.ReadAborted.class)).isEqualTo(new Event.ReadAborted(41));
+    assertThat(recorded.next(Event.ReadAborted.class)).isEqualTo(new Event.ReadAborted(41));
     slowLog.releaseAllSyncs();
   }
 
@@ -79,7 +79,7 @@ class RaftNodeTest {
   }
 
   @Test
-  void syncUnderWay_proposalsArrive_shareTheNextCommand() throws Exception {
+  void syncInProgress_proposalsArrive_shareTheNextCommand() throws Exception {
     listener.next(Event.Committed.class);
     holdOneProposalInSync();
 
@@ -95,35 +95,35 @@ class RaftNodeTest {
   }
 
   @Test
-  void quietProposals_wokenAfterThem_areTakenBeforeTheNextTick() throws Exception {
+  void proposalsWithoutWakeup_wokenLater_areProcessedBeforeNextTick() throws Exception {
     node.close();
     RaftNodeOptions slowTicks =
         new RaftNodeOptions(SELF, RaftOptions.defaults(), Duration.ofHours(1), 100, 1 << 20);
-    RecordingListener told = new RecordingListener();
-    node = start(slowTicks, new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), told);
-    told.next(Event.Committed.class);
+    RecordingListener recorded = new RecordingListener();
+    node = start(slowTicks, new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), recorded);
+    recorded.next(Event.Committed.class);
 
-    assertThat(node.proposeQuietly(1, payload("a"))).isTrue();
-    assertThat(node.proposeQuietly(2, payload("b"))).isTrue();
+    assertThat(node.proposeWithoutWakeup(1, payload("a"))).isTrue();
+    assertThat(node.proposeWithoutWakeup(2, payload("b"))).isTrue();
     node.wake();
 
-    assertThat(told.next(Event.Committed.class).entry().payload()).isEqualTo(payload("a"));
-    assertThat(told.next(Event.Committed.class).entry().payload()).isEqualTo(payload("b"));
+    assertThat(recorded.next(Event.Committed.class).entry().payload()).isEqualTo(payload("a"));
+    assertThat(recorded.next(Event.Committed.class).entry().payload()).isEqualTo(payload("b"));
   }
 
   @Test
-  void quietProposal_somethingElseComes_isTakenWithIt() throws Exception {
+  void proposalWithoutWakeup_otherInputArrives_isProcessedWithIt() throws Exception {
     node.close();
     RaftNodeOptions slowTicks =
         new RaftNodeOptions(SELF, RaftOptions.defaults(), Duration.ofHours(1), 100, 1 << 20);
-    RecordingListener told = new RecordingListener();
-    node = start(slowTicks, new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), told);
-    told.next(Event.Committed.class);
+    RecordingListener recorded = new RecordingListener();
+    node = start(slowTicks, new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), recorded);
+    recorded.next(Event.Committed.class);
 
-    node.proposeQuietly(1, payload("a"));
+    node.proposeWithoutWakeup(1, payload("a"));
     node.readIndex(5);
 
-    assertThat(told.next(Event.Committed.class).entry().payload()).isEqualTo(payload("a"));
+    assertThat(recorded.next(Event.Committed.class).entry().payload()).isEqualTo(payload("a"));
   }
 
   @Test
@@ -139,27 +139,27 @@ class RaftNodeTest {
   }
 
   @Test
-  void readBeforeTheFirstOwnCommit_isAnsweredAfterIt() throws Exception {
+  void readBeforeTheFirstCommitInTerm_isServedAfterIt() throws Exception {
     node.close();
     MemoryLog slowLog = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     slowLog.holdSyncs();
-    RecordingListener told = new RecordingListener();
-    node = start(RaftNodeOptions.defaults(SELF), slowLog, told);
+    RecordingListener recorded = new RecordingListener();
+    node = start(RaftNodeOptions.defaults(SELF), slowLog, recorded);
     slowLog.releaseSync();
-    while (told.next(Event.StatusChanged.class).status().role() != RoleKind.LEADER) {}
+    while (recorded.next(Event.StatusChanged.class).status().role() != RoleKind.LEADER) {}
 
     node.readIndex(41);
     slowLog.awaitSync();
     slowLog.awaitSync();
-    List<Event> beforeTheCommit = told.remaining();
+    List<Event> beforeTheCommit = recorded.remaining();
     slowLog.releaseAllSyncs();
 
     assertThat(beforeTheCommit).isEmpty();
-    assertThat(told.next(Event.ReadReady.class)).isEqualTo(new Event.ReadReady(41, 2));
+    assertThat(recorded.next(Event.ReadReady.class)).isEqualTo(new Event.ReadReady(41, 2));
   }
 
   @Test
-  void fullInbox_anotherProposal_isRefusedAtOnce() throws Exception {
+  void fullInbox_anotherProposal_isRejectedImmediately() throws Exception {
     node.close();
     RaftNodeOptions tight =
         new RaftNodeOptions(SELF, RaftOptions.defaults(), Duration.ofMillis(100), 4, 1 << 20);
@@ -191,7 +191,7 @@ class RaftNodeTest {
   }
 
   @Test
-  void leader_halted_promisesNothingMoreAndLeadsNoLonger() throws Exception {
+  void leader_halted_stopsAcknowledgingAndStepsDown() throws Exception {
     listener.next(Event.Committed.class);
 
     node.halt();
@@ -205,7 +205,7 @@ class RaftNodeTest {
   }
 
   @Test
-  void acceptedProposals_closed_areDurableAndHandedOutFirst() throws Exception {
+  void acceptedProposals_closed_areDurableAndDeliveredFirst() throws Exception {
     listener.next(Event.Committed.class);
     node.propose(17, payload("last words"));
 
@@ -219,7 +219,7 @@ class RaftNodeTest {
   }
 
   @Test
-  void restartWithUnappliedEntries_committedOnesAreHandedOutAfterTheAppliedIndex()
+  void restartWithUnappliedEntries_committedOnesAreDeliveredAfterTheAppliedIndex()
       throws Exception {
     listener.next(Event.Committed.class);
     node.propose(17, payload("a"));
@@ -239,7 +239,7 @@ class RaftNodeTest {
             applied,
             () -> 0L,
             new SplittableRandom(5));
-    node.start(second, RaftPeers.NONE);
+    node.start(second, RaftMessageSender.NONE);
 
     assertThat(second.next(Event.Committed.class).entry().payload()).isEqualTo(payload("b"));
     assertThat(second.next(Event.Committed.class).entry().id()).isEqualTo(new EntryId(3, 5));
@@ -250,17 +250,18 @@ class RaftNodeTest {
     node.close();
     MemoryLog own = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     RaftOptions core = RaftOptions.defaults().withTail(new RaftOptions.Tail(10, 1 << 20));
-    RecordingListener told = new RecordingListener();
-    node = start(new RaftNodeOptions(SELF, core, Duration.ofMillis(100), 100, 1 << 20), own, told);
-    node.applied(told.next(Event.Committed.class).entry().index());
+    RecordingListener recorded = new RecordingListener();
+    node =
+        start(new RaftNodeOptions(SELF, core, Duration.ofMillis(100), 100, 1 << 20), own, recorded);
+    node.reportApplied(recorded.next(Event.Committed.class).entry().index());
     for (int i = 0; i < 50; i++) {
       node.propose(i, payload("v"));
     }
     for (int i = 0; i < 50; i++) {
-      node.applied(told.next(Event.Committed.class).entry().index());
+      node.reportApplied(recorded.next(Event.Committed.class).entry().index());
     }
 
-    node.stateDurable(45);
+    node.reportStateDurable(45);
     node.close();
 
     assertThat(own.marker().orElseThrow().id()).isEqualTo(new EntryId(2, 42));
@@ -272,7 +273,7 @@ class RaftNodeTest {
     node.close();
     AtomicLong clock = new AtomicLong();
     MemoryLog own = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
-    RecordingListener told = new RecordingListener();
+    RecordingListener recorded = new RecordingListener();
     node =
         new RaftNode(
             RaftNodeOptions.defaults(SELF),
@@ -281,12 +282,12 @@ class RaftNodeTest {
             BOOTSTRAPPED,
             clock::get,
             new SplittableRandom(5));
-    node.start(told, RaftPeers.NONE);
-    told.next(Event.Committed.class);
+    node.start(recorded, RaftMessageSender.NONE);
+    recorded.next(Event.Committed.class);
 
     clock.set(Duration.ofSeconds(3).toNanos());
 
-    assertThat(told.next(Event.HeartbeatDelayed.class).nanos()).isEqualTo(2_900_000_000L);
+    assertThat(recorded.next(Event.HeartbeatDelayed.class).nanos()).isEqualTo(2_900_000_000L);
   }
 
   private RaftNode startLater() {
@@ -295,7 +296,7 @@ class RaftNodeTest {
 
   private static RaftNode start(RaftNodeOptions options, MemoryLog log, RaftListener listener) {
     RaftNode node = unstarted(options, log);
-    node.start(listener, RaftPeers.NONE);
+    node.start(listener, RaftMessageSender.NONE);
     return node;
   }
 

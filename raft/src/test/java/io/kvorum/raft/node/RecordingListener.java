@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,13 +22,13 @@ final class RecordingListener implements RaftListener {
 
     record ReadAborted(long token) implements Event {}
 
-    record Refused(long token, ProposalRefusal refusal) implements Event {}
+    record Rejected(long token, ProposalRejection rejection) implements Event {}
 
     record StatusChanged(RaftStatus status) implements Event {}
 
     record Install(SnapshotMarker marker) implements Event {}
 
-    record Wanted(SnapshotWanted wanted) implements Event {}
+    record SnapshotRequested(SnapshotRequest wanted) implements Event {}
 
     record Offered(Envelope offer) implements Event {}
 
@@ -57,52 +57,52 @@ final class RecordingListener implements RaftListener {
   }
 
   @Override
-  public void committed(List<Entry> entries) {
+  public void onCommitted(List<Entry> entries) {
     entries.forEach(entry -> events.add(new Event.Committed(entry)));
   }
 
   @Override
-  public void install(SnapshotMarker marker) {
+  public void onInstallSnapshot(SnapshotMarker marker) {
     events.add(new Event.Install(marker));
   }
 
   @Override
-  public void snapshotWanted(SnapshotWanted wanted) {
-    events.add(new Event.Wanted(wanted));
+  public void onSnapshotRequested(SnapshotRequest wanted) {
+    events.add(new Event.SnapshotRequested(wanted));
   }
 
   @Override
-  public void snapshotOffered(Envelope offer) {
+  public void onSnapshotOffered(Envelope offer) {
     events.add(new Event.Offered(offer));
   }
 
   @Override
-  public void readIndexReady(long token, long index) {
+  public void onReadIndexReady(long token, long index) {
     events.add(new Event.ReadReady(token, index));
   }
 
   @Override
-  public void readIndexAborted(long token) {
+  public void onReadIndexAborted(long token) {
     events.add(new Event.ReadAborted(token));
   }
 
   @Override
-  public void proposalRefused(long token, ProposalRefusal refusal) {
-    events.add(new Event.Refused(token, refusal));
+  public void onProposalRejected(long token, ProposalRejection rejection) {
+    events.add(new Event.Rejected(token, rejection));
   }
 
   @Override
-  public void statusChanged(RaftStatus status) {
+  public void onStatusChanged(RaftStatus status) {
     events.add(new Event.StatusChanged(status));
   }
 
   @Override
-  public void heartbeatDelayed(long nanos) {
+  public void onHeartbeatDelayed(long nanos) {
     events.add(new Event.HeartbeatDelayed(nanos));
   }
 
   @Override
-  public void failed(Throwable cause) {
+  public void onFailure(Throwable cause) {
     events.add(new Event.Failed(cause));
   }
 }

@@ -2,8 +2,8 @@ package io.kvorum.raft.node;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -22,7 +22,7 @@ final class StallingListener implements RaftListener {
   }
 
   @Override
-  public void committed(List<Entry> entries) {
+  public void onCommitted(List<Entry> entries) {
     stalled.countDown();
     try {
       resumed.await();
@@ -32,26 +32,26 @@ final class StallingListener implements RaftListener {
   }
 
   @Override
-  public void install(SnapshotMarker marker) {}
+  public void onInstallSnapshot(SnapshotMarker marker) {}
 
   @Override
-  public void snapshotWanted(SnapshotWanted wanted) {}
+  public void onSnapshotRequested(SnapshotRequest wanted) {}
 
   @Override
-  public void snapshotOffered(Envelope offer) {}
+  public void onSnapshotOffered(Envelope offer) {}
 
   @Override
-  public void readIndexReady(long token, long index) {}
+  public void onReadIndexReady(long token, long index) {}
 
   @Override
-  public void readIndexAborted(long token) {}
+  public void onReadIndexAborted(long token) {}
 
   @Override
-  public void proposalRefused(long token, ProposalRefusal refusal) {}
+  public void onProposalRejected(long token, ProposalRejection rejection) {}
 
   @Override
-  public void statusChanged(RaftStatus status) {}
+  public void onStatusChanged(RaftStatus status) {}
 
   @Override
-  public void failed(Throwable cause) {}
+  public void onFailure(Throwable cause) {}
 }

@@ -8,7 +8,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerAddress.Security;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -29,8 +29,8 @@ class BackupFingerprintIT {
 
   @BeforeEach
   void connect(@TempDir Path firstFiles, @TempDir Path secondFiles) throws Exception {
-    var _ = first.listen(firstFiles, (_, _) -> {}, Traffic.PLAIN);
-    var _ = second.listen(secondFiles, (_, _) -> {}, Traffic.PLAIN);
+    var _ = first.listen(firstFiles, (_, _) -> {}, Security.PLAIN);
+    var _ = second.listen(secondFiles, (_, _) -> {}, Security.PLAIN);
     first.follow(SECOND, second.addresses());
     first.events.await("connected 2 OUTGOING");
     second.follow(FIRST, first.addresses());
@@ -49,8 +49,9 @@ class BackupFingerprintIT {
 
     first.events.await("refused: member 2: different backup");
     second.events.await("refused: member 1: different backup");
-    SnapshotDialler snapshots = (SnapshotDialler) first.transport().snapshots();
-    assertThatThrownBy(() -> snapshots.open(SECOND, Handshakes.Purpose.SNAPSHOT).channel().close())
+    SnapshotDialer snapshots = (SnapshotDialer) first.transport().snapshots();
+    assertThatThrownBy(
+            () -> snapshots.open(SECOND, HandshakeCodec.Purpose.SNAPSHOT).channel().close())
         .isInstanceOf(IOException.class)
         .hasMessageContaining("different backup");
   }

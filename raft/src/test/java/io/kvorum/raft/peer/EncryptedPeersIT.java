@@ -10,8 +10,8 @@ import static io.kvorum.raft.peer.PeerFixture.THIRD_IDENTITY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.raft.peer.PeerAddress.Traffic;
-import io.kvorum.raft.snapshot.SnapshotInbox;
+import io.kvorum.raft.peer.PeerAddress.Security;
+import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests members with encrypted addresses, using the fake [NamedEncryption].
+/// Tests members with encrypted addresses, using the fake [FakePeerEncryption].
 class EncryptedPeersIT {
   @TempDir private Path directory;
   private final Deque<TransportNode> opened = new ArrayDeque<>();
@@ -32,27 +32,27 @@ class EncryptedPeersIT {
   @AfterEach
   void close() {
     opened.forEach(TransportNode::close);
-    NamedEncryption.CERTIFIED.clear();
+    FakePeerEncryption.CERTIFIED.clear();
   }
 
-  private TransportNode start(PeerIdentity self, NamedEncryption encryption, Traffic... ports)
+  private TransportNode start(PeerIdentity self, FakePeerEncryption encryption, Security... ports)
       throws IOException {
     TransportNode node = new TransportNode(self, LIMITS, encryption);
     opened.push(node);
-    SnapshotInbox inbox = (_, _) -> snapshots.incrementAndGet();
+    SnapshotConnectionHandler inbox = (_, _) -> snapshots.incrementAndGet();
     node.listen(Files.createTempDirectory(directory, "of-" + self.member()), inbox, ports);
-    NamedEncryption.CERTIFIED.putIfAbsent(self.member(), node.addresses());
+    FakePeerEncryption.CERTIFIED.putIfAbsent(self.member(), node.addresses());
     return node;
   }
 
-  private TransportNode start(PeerIdentity self, Traffic... ports) throws IOException {
-    return start(self, new NamedEncryption(self.member()), ports);
+  private TransportNode start(PeerIdentity self, Security... ports) throws IOException {
+    return start(self, new FakePeerEncryption(self.member()), ports);
   }
 
   @Test
   void encryptedAddresses_carryMessagesInBothDirections() throws Exception {
-    TransportNode first = start(FIRST_IDENTITY, Traffic.ENCRYPTED);
-    TransportNode second = start(SECOND_IDENTITY, Traffic.ENCRYPTED);
+    TransportNode first = start(FIRST_IDENTITY, Security.ENCRYPTED);
+    TransportNode second = start(SECOND_IDENTITY, Security.ENCRYPTED);
 
     first.follow(SECOND, second.addresses());
     second.follow(FIRST, first.addresses());
@@ -63,9 +63,9 @@ class EncryptedPeersIT {
 
   @Test
   void plainAndEncryptedAddress_theEncryptedOneIsUsed() throws Exception {
-    NamedEncryption ofSecond = new NamedEncryption(SECOND);
-    TransportNode first = start(FIRST_IDENTITY, Traffic.PLAIN);
-    TransportNode second = start(SECOND_IDENTITY, ofSecond, Traffic.PLAIN, Traffic.ENCRYPTED);
+    FakePeerEncryption ofSecond = new FakePeerEncryption(SECOND);
+    TransportNode first = start(FIRST_IDENTITY, Security.PLAIN);
+    TransportNode second = start(SECOND_IDENTITY, ofSecond, Security.PLAIN, Security.ENCRYPTED);
 
     first.follow(SECOND, second.addresses());
 
@@ -74,27 +74,28 @@ class EncryptedPeersIT {
   }
 
   @Test
-  void encryptedAddressRefuses_thePlainOneIsUsed() throws Exception {
-    TransportNode first = start(FIRST_IDENTITY, Traffic.PLAIN);
-    TransportNode second = start(SECOND_IDENTITY, Traffic.PLAIN);
+  void encryptedAddressRefusesConnection_plainAddressIsUsed() throws Exception {
+    TransportNode first = start(FIRST_IDENTITY, Security.PLAIN);
+    TransportNode second = start(SECOND_IDENTITY, Security.PLAIN);
 
     first.follow(
-        SECOND, List.of(second.addresses().getFirst(), TransportNode.nowhere(Traffic.ENCRYPTED)));
+        SECOND,
+        List.of(second.addresses().getFirst(), TransportNode.deadAddress(Security.ENCRYPTED)));
 
     first.events.await("failed to connect 2");
     first.events.await("connected 2 OUTGOING");
   }
 
   @Test
-  void certificateOfAnotherMember_isRefusedForMessagesAndSnapshots() throws Exception {
-    TransportNode second = start(SECOND_IDENTITY, Traffic.ENCRYPTED);
-    TransportNode third = start(THIRD_IDENTITY, Traffic.ENCRYPTED);
-    TransportNode first = start(FIRST_IDENTITY, Traffic.ENCRYPTED);
+  void certificateOfAnotherMember_isRejectedForMessagesAndSnapshots() throws Exception {
+    TransportNode second = start(SECOND_IDENTITY, Security.ENCRYPTED);
+    TransportNode third = start(THIRD_IDENTITY, Security.ENCRYPTED);
+    TransportNode first = start(FIRST_IDENTITY, Security.ENCRYPTED);
     second.follow(FIRST, first.addresses());
     try (LogLines lines = LogLines.collect();
         TransportNode liar =
             new TransportNode(
-                PeerFixture.identity(FIRST, 99), LIMITS, new NamedEncryption(THIRD))) {
+                PeerFixture.identity(FIRST, 99), LIMITS, new FakePeerEncryption(THIRD))) {
       liar.follow(SECOND, second.addresses());
 
       liar.events.await("failed to connect 2");

@@ -7,7 +7,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.HandshakeRule.Known;
+import io.kvorum.raft.peer.HandshakeValidator.KnownPeer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ class KnownPeersTest {
   }
 
   @Test
-  void noFile_opened_knowsNobody() throws IOException {
+  void noFile_opened_isEmpty() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
 
     assertThat(peers.find(SECOND.member())).isEmpty();
@@ -61,19 +61,19 @@ class KnownPeersTest {
   @Test
   void peersRemembered_openedAgain_areKnownWithTheirLatestBoot() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
-    peers.remember(SECOND);
-    peers.remember(THIRD);
-    peers.remember(SECOND_AGAIN);
+    peers.save(SECOND);
+    peers.save(THIRD);
+    peers.save(SECOND_AGAIN);
 
     KnownPeers again = KnownPeers.open(files, OWNER);
 
-    assertThat(again.find(SECOND.member())).contains(new Known(new UUID(0x20, 0x21), 6));
-    assertThat(again.find(THIRD.member())).contains(new Known(new UUID(0x30, 0x31), 1));
+    assertThat(again.find(SECOND.member())).contains(new KnownPeer(new UUID(0x20, 0x21), 6));
+    assertThat(again.find(THIRD.member())).contains(new KnownPeer(new UUID(0x30, 0x31), 1));
   }
 
   @Test
   void onePeer_written_hasTheBytesOfFormat1() throws IOException {
-    KnownPeers.open(files, OWNER).remember(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND);
 
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(file)))
         .isEqualTo(
@@ -90,18 +90,18 @@ class KnownPeersTest {
   }
 
   @Test
-  void peerRemembered_powerFails_isKnownAllTheSame() throws IOException {
+  void peerRecorded_powerFails_isStillKnown() throws IOException {
     for (int seed = 0; seed < 100; seed++) {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
-      peers.remember(SECOND);
-      peers.remember(SECOND_AGAIN);
+      peers.save(SECOND);
+      peers.save(SECOND_AGAIN);
 
       KnownPeers again = KnownPeers.open(disk.afterPowerLoss(new Random(seed)), OWNER);
 
       assertThat(again.find(SECOND.member()))
           .as("seed %d", seed)
-          .contains(new Known(new UUID(0x20, 0x21), 6));
+          .contains(new KnownPeer(new UUID(0x20, 0x21), 6));
     }
   }
 
@@ -112,22 +112,22 @@ class KnownPeersTest {
       for (int seed = 0; seed < 20; seed++) {
         FaultyFiles disk = new FaultyFiles();
         KnownPeers peers = KnownPeers.open(disk, OWNER);
-        peers.remember(SECOND);
+        peers.save(SECOND);
         disk.crashAtStep(step);
-        isCrashing = isRefused(() -> peers.remember(SECOND_AGAIN));
+        isCrashing = isRejected(() -> peers.save(SECOND_AGAIN));
 
         KnownPeers again = KnownPeers.open(disk.afterPowerLoss(new Random(seed)), OWNER);
 
         assertThat(again.find(SECOND.member()))
             .as("step %d, seed %d", step, seed)
             .get()
-            .extracting(Known::bootEpoch)
+            .extracting(KnownPeer::bootEpoch)
             .isIn(isCrashing ? List.of(5L, 6L) : List.of(6L));
       }
     }
   }
 
-  private static boolean isRefused(ThrowingCallable action) {
+  private static boolean isRejected(ThrowingCallable action) {
     try {
       action.call();
       return false;
@@ -142,13 +142,13 @@ class KnownPeersTest {
   void samePeer_rememberedAgain_writesNothing() throws IOException {
     FaultyFiles disk = new FaultyFiles();
     KnownPeers peers = KnownPeers.open(disk, OWNER);
-    peers.remember(SECOND);
+    peers.save(SECOND);
     disk.setHook(
         (operation, name) -> {
           throw new IOException("%s of %s is not needed".formatted(operation, name));
         });
 
-    peers.remember(SECOND);
+    peers.save(SECOND);
 
     assertThat(peers.find(SECOND.member())).isPresent();
   }
@@ -158,7 +158,7 @@ class KnownPeersTest {
     for (Operation failing : CHANGES) {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
-      peers.remember(SECOND);
+      peers.save(SECOND);
       disk.setHook(
           (operation, _) -> {
             if (operation == failing) {
@@ -166,17 +166,17 @@ class KnownPeersTest {
             }
           });
 
-      assertThatThrownBy(() -> peers.remember(SECOND_AGAIN)).hasMessageContaining("disk fails");
+      assertThatThrownBy(() -> peers.save(SECOND_AGAIN)).hasMessageContaining("disk fails");
       disk.setHook((_, _) -> {});
-      assertThatThrownBy(() -> peers.remember(SECOND_AGAIN)).hasMessageContaining("earlier write");
+      assertThatThrownBy(() -> peers.save(SECOND_AGAIN)).hasMessageContaining("earlier write");
     }
   }
 
   @Test
-  void everyByte_flipped_isRefused() throws IOException {
+  void everyByte_flipped_isRejected() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
-    peers.remember(SECOND);
-    peers.remember(THIRD);
+    peers.save(SECOND);
+    peers.save(THIRD);
     byte[] good = Files.readAllBytes(file);
 
     for (int i = 0; i < good.length; i++) {
@@ -192,8 +192,8 @@ class KnownPeersTest {
   }
 
   @Test
-  void everyLength_cut_isRefused() throws IOException {
-    KnownPeers.open(files, OWNER).remember(SECOND);
+  void everyLength_truncated_isRejected() throws IOException {
+    KnownPeers.open(files, OWNER).save(SECOND);
     byte[] good = Files.readAllBytes(file);
 
     for (int length = 0; length < good.length; length++) {
@@ -206,8 +206,8 @@ class KnownPeersTest {
   }
 
   @Test
-  void laterFormat_opened_isRefusedWithBothNumbers() throws IOException {
-    KnownPeers.open(files, OWNER).remember(SECOND);
+  void laterFormat_opened_isRejectedWithBothNumbers() throws IOException {
+    KnownPeers.open(files, OWNER).save(SECOND);
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     CRC32C crc = new CRC32C();
     crc.update(bytes.putInt(8, 2).slice(0, bytes.limit() - 4));
@@ -220,8 +220,8 @@ class KnownPeersTest {
   }
 
   @Test
-  void fileOfAnotherStore_opened_isRefused() throws IOException {
-    KnownPeers.open(files, OWNER).remember(SECOND);
+  void fileOfAnotherStore_opened_isRejected() throws IOException {
+    KnownPeers.open(files, OWNER).save(SECOND);
 
     assertThatThrownBy(() -> KnownPeers.open(files, new UUID(0x77, 0x78)))
         .isInstanceOf(UnusableKnownPeersException.class)
@@ -232,7 +232,7 @@ class KnownPeersTest {
   void temporaryFileLeftBehind_peerRemembered_isReplaced() throws IOException {
     Files.writeString(directory.resolve("known-peers.tmp"), "half");
 
-    KnownPeers.open(files, OWNER).remember(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND);
 
     assertThat(KnownPeers.open(files, OWNER).find(SECOND.member())).isPresent();
   }

@@ -2,7 +2,7 @@ package io.kvorum.raft.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerAddress.Security;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import org.junit.jupiter.api.Test;
@@ -16,25 +16,26 @@ class PeerAddressTest {
     UnixDomainSocketAddress file = UnixDomainSocketAddress.of("/run/a:1");
 
     assertThat(PeerAddress.parse("http://a.example:2380"))
-        .contains(new PeerAddress(name, Traffic.PLAIN));
+        .contains(new PeerAddress(name, Security.PLAIN));
     assertThat(PeerAddress.parse("https://a.example:2380"))
-        .contains(new PeerAddress(name, Traffic.ENCRYPTED));
-    assertThat(PeerAddress.parse("unix:///run/a:1")).contains(new PeerAddress(file, Traffic.PLAIN));
+        .contains(new PeerAddress(name, Security.ENCRYPTED));
+    assertThat(PeerAddress.parse("unix:///run/a:1"))
+        .contains(new PeerAddress(file, Security.PLAIN));
     assertThat(PeerAddress.parse("unixs:///run/a:1"))
-        .contains(new PeerAddress(file, Traffic.ENCRYPTED));
+        .contains(new PeerAddress(file, Security.ENCRYPTED));
   }
 
   @Test
   void encryptedName_resolved_isStillEncryptedAndKnowsItsName() throws Exception {
-    PeerAddress resolved = PeerAddress.parse("https://localhost:2380").orElseThrow().resolved();
+    PeerAddress resolved = PeerAddress.parse("https://localhost:2380").orElseThrow().resolve();
 
-    assertThat(resolved.traffic()).isEqualTo(Traffic.ENCRYPTED);
+    assertThat(resolved.security()).isEqualTo(Security.ENCRYPTED);
     assertThat(((InetSocketAddress) resolved.socket()).isUnresolved()).isFalse();
     assertThat(((InetSocketAddress) resolved.socket()).getHostString()).isEqualTo("localhost");
   }
 
   @Test
-  void addressOfVersion6_parsed_losesItsBrackets() {
+  void ipv6Address_parsed_losesItsBrackets() {
     assertThat(PeerAddress.parse("http://[::1]:2380"))
         .contains(PeerAddress.plain(InetSocketAddress.createUnresolved("::1", 2380)));
   }
@@ -56,7 +57,7 @@ class PeerAddressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "a:2380", "http://a", "http://:2380", "ftp://a:21", "http://a b:1"})
-  void otherTexts_parsed_areNoAddresses(String text) {
+  void invalidAddresses_parsed_areRejected(String text) {
     assertThat(PeerAddress.parse(text)).isEmpty();
   }
 }

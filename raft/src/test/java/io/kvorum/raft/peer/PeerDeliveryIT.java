@@ -61,7 +61,7 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void notesBetweenMessages_sent_arriveAtTheirConsumerInOrder() throws Exception {
+  void serverMessagesBetweenRaftMessages_sent_arriveInOrder() throws Exception {
     PeerLimits roomy = withQueue(20_000, 8L << 20);
     PeerServer server = fixture.server(directory, 0, roomy);
     PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), roomy, atLinks);
@@ -69,12 +69,12 @@ class PeerDeliveryIT {
 
     for (int number = 1; number <= 5_000; number++) {
       links.send(numbered(SECOND, number));
-      assertThat(links.send(FIRST, note("note " + number))).isTrue();
+      assertThat(links.send(FIRST, serverMessage("note " + number))).isTrue();
     }
 
     for (int number = 1; number <= 5_000; number++) {
       assertThat(numberOf(fixture.nextDelivered())).isEqualTo(number);
-      assertThat(fixture.nextNoted()).isEqualTo("2 note " + number);
+      assertThat(fixture.nextServerMessage()).isEqualTo("2 note " + number);
     }
     assertThat(fixture.arrivals)
         .containsExactlyElementsOf(
@@ -85,11 +85,11 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void noteToAPeerWithoutConnection_orToAStranger_isNotQueued() throws Exception {
+  void serverMessage_toDisconnectedOrUnknownPeer_isNotQueued() throws Exception {
     PeerLinks links = fixture.links(SECOND_IDENTITY, deadAddress(), LIMITS, atLinks);
 
-    assertThat(links.send(FIRST, note("unheard"))).isFalse();
-    assertThat(links.send(THIRD, note("unheard"))).isFalse();
+    assertThat(links.send(FIRST, serverMessage("unheard"))).isFalse();
+    assertThat(links.send(THIRD, serverMessage("unheard"))).isFalse();
 
     atLinks.await("unreachable 1");
     assertThat(atLinks.droppedOutgoing.get()).isEqualTo(2);
@@ -97,16 +97,16 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void noteUnderAnotherName_orForAnother_isDroppedAndCounted() throws Exception {
+  void serverMessage_wrongSenderOrRecipient_isDroppedAndCounted() throws Exception {
     PeerServer server = fixture.server(directory);
-    RawPeer peer = fixture.raw(server).greet(SECOND_IDENTITY);
+    RawPeer peer = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
     peer.reply();
 
-    peer.frame(WireCodec.encodeNote(THIRD, FIRST, note("forged")).toByteArray());
-    peer.frame(WireCodec.encodeNote(SECOND, THIRD, note("stray")).toByteArray());
-    peer.frame(WireCodec.encodeNote(SECOND, FIRST, note("heard")).toByteArray());
+    peer.frame(WireCodec.encodeServerMessage(THIRD, FIRST, serverMessage("forged")).toByteArray());
+    peer.frame(WireCodec.encodeServerMessage(SECOND, THIRD, serverMessage("stray")).toByteArray());
+    peer.frame(WireCodec.encodeServerMessage(SECOND, FIRST, serverMessage("heard")).toByteArray());
 
-    assertThat(fixture.nextNoted()).isEqualTo("2 heard");
+    assertThat(fixture.nextServerMessage()).isEqualTo("2 heard");
     assertThat(fixture.atServer.count("dropped from 2")).isEqualTo(2);
   }
 
@@ -264,7 +264,7 @@ class PeerDeliveryIT {
               new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort()),
               LIMITS,
               atLinks);
-      try (Socket silent = acceptByHand(listener)) {
+      try (Socket silent = acceptManually(listener)) {
         atLinks.await("connected 1 OUTGOING");
 
         int sends = 1000;
@@ -286,7 +286,7 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void peerTakesALongMessageSlowly_heartbeatComesBetweenItsParts() throws Exception {
+  void peerReadsLargeMessageSlowly_heartbeatIsSentBetweenFragments() throws Exception {
     try (ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       PeerLinks links =
           fixture.links(
@@ -294,7 +294,7 @@ class PeerDeliveryIT {
               new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort()),
               LIMITS,
               atLinks);
-      try (Socket slow = acceptByHand(listener)) {
+      try (Socket slow = acceptManually(listener)) {
         atLinks.await("connected 1 OUTGOING");
         links.send(large(1, 16_000_000));
         queuedOnceTheSocketIsFull(link(links));
@@ -303,17 +303,17 @@ class PeerDeliveryIT {
 
         DataInputStream in = new DataInputStream(slow.getInputStream());
         long bytesBefore = 0;
-        Decoded said = nextSaid(in);
-        while (!(said instanceof Decoded.Messages)) {
-          bytesBefore += said instanceof Decoded.Part(_, var content) ? content.size() : 0;
-          said = nextSaid(in);
+        Decoded message = nextMessage(in);
+        while (!(message instanceof Decoded.Messages)) {
+          bytesBefore += message instanceof Decoded.Fragment(_, var content) ? content.size() : 0;
+          message = nextMessage(in);
         }
         assertThat(bytesBefore).isBetween(1L, 15_999_999L);
       }
     }
   }
 
-  private static Decoded nextSaid(DataInputStream in) throws IOException {
+  private static Decoded nextMessage(DataInputStream in) throws IOException {
     byte[] frame = new byte[in.readInt()];
     in.readFully(frame);
     return WireCodec.decode(frame);
@@ -331,7 +331,7 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void connectionCutAgainAndAgain_nothingArrivesTwice() throws Exception {
+  void connectionDroppedRepeatedly_nothingArrivesTwice() throws Exception {
     PeerServer server = fixture.server(directory);
     PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atLinks);
     long number = 0;
@@ -361,13 +361,13 @@ class PeerDeliveryIT {
   @Test
   void secondConnectionOfAPeer_replacesTheFirst() throws Exception {
     PeerServer server = fixture.server(directory);
-    RawPeer first = fixture.raw(server).greet(SECOND_IDENTITY);
+    RawPeer first = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
     assertThat(first.reply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
 
-    RawPeer second = fixture.raw(server).greet(SECOND_IDENTITY);
+    RawPeer second = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
     assertThat(second.reply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
 
-    assertThat(first.rest()).isEmpty();
+    assertThat(first.readToEof()).isEmpty();
     second.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
     assertThat(fixture.atServer.all)
@@ -377,7 +377,7 @@ class PeerDeliveryIT {
   @Test
   void strayAndUnknownMessages_received_areDroppedAndCounted() throws Exception {
     PeerServer server = fixture.server(directory);
-    RawPeer peer = fixture.raw(server).greet(SECOND_IDENTITY);
+    RawPeer peer = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
     peer.reply();
     Envelope forAnother = new Envelope(SECOND, THIRD, 7, new RaftMessage.ReadIndexRequest(3));
 
@@ -416,7 +416,7 @@ class PeerDeliveryIT {
   }
 
   /// Accepts a connection and its handshake, then reads nothing more.
-  private static Socket acceptByHand(ServerSocket listener) throws IOException {
+  private static Socket acceptManually(ServerSocket listener) throws IOException {
     Socket socket = listener.accept();
     socket.setSoTimeout(15_000);
     DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -452,7 +452,7 @@ class PeerDeliveryIT {
         SECOND, new RaftMessage.ForwardedProposal(number, ByteString.copyFrom(new byte[bytes])));
   }
 
-  private static ByteString note(String text) {
+  private static ByteString serverMessage(String text) {
     return ByteString.copyFromUtf8(text);
   }
 
@@ -469,12 +469,12 @@ class PeerDeliveryIT {
         messages,
         bytes,
         LIMITS.inFlightBytes(),
-        LIMITS.halfOpen(),
-        LIMITS.handshake(),
-        LIMITS.firstRetry(),
-        LIMITS.lastRetry(),
-        LIMITS.unanswered(),
-        LIMITS.snapshotIdle(),
+        LIMITS.pendingHandshakes(),
+        LIMITS.handshakeTimeout(),
+        LIMITS.initialBackoff(),
+        LIMITS.maxBackoff(),
+        LIMITS.tcpUserTimeout(),
+        LIMITS.snapshotIdleTimeout(),
         LIMITS.snapshotConnections());
   }
 }

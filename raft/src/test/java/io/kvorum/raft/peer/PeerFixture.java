@@ -63,7 +63,7 @@ final class PeerFixture {
   final BlockingQueue<Envelope> delivered = new LinkedBlockingQueue<>();
 
   /// The server messages that member 1 has received, each prefixed with its sender.
-  final BlockingQueue<String> noted = new LinkedBlockingQueue<>();
+  final BlockingQueue<String> serverMessages = new LinkedBlockingQueue<>();
 
   /// The kinds of everything received, in order: "message" or "note".
   final Queue<String> arrivals = new ConcurrentLinkedQueue<>();
@@ -90,11 +90,11 @@ final class PeerFixture {
         PeerServer.bind(
             List.of(
                 PeerAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))),
-            new PeerServer.Member(
+            new PeerServer.Context(
                     KnownPeers.open(files, FIRST_IDENTITY.storeUuid()),
                     removed::contains,
-                    this::take,
-                    this::takeNote,
+                    this::onMessage,
+                    this::onServerMessage,
                     path ->
                         path.equals("/version")
                             ? Optional.of("{\"etcdserver\":\"3.6.0\"}")
@@ -110,19 +110,19 @@ final class PeerFixture {
     return new PeerSockets(group.next(), limits, PeerEncryption.NONE);
   }
 
-  static SnapshotDialler snapshots(PeerLinks links) {
-    return new SnapshotDialler(
+  static SnapshotDialer snapshots(PeerLinks links) {
+    return new SnapshotDialer(
         links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
   }
 
-  private void take(Envelope envelope) {
+  private void onMessage(Envelope envelope) {
     arrivals.add("message");
     delivered.add(envelope);
   }
 
-  private void takeNote(MemberId from, ByteString note) {
+  private void onServerMessage(MemberId from, ByteString note) {
     arrivals.add("note");
-    noted.add(from + " " + note.toStringUtf8());
+    serverMessages.add(from + " " + note.toStringUtf8());
   }
 
   /// Creates the member's links to member 1 at this address.
@@ -167,8 +167,8 @@ final class PeerFixture {
   }
 
   /// The next server message that member 1 gets.
-  String nextNoted() throws InterruptedException {
-    String next = noted.poll(15, TimeUnit.SECONDS);
+  String nextServerMessage() throws InterruptedException {
+    String next = serverMessages.poll(15, TimeUnit.SECONDS);
     if (next == null) {
       throw new AssertionError("no note was delivered; the server reported " + atServer.all);
     }

@@ -8,7 +8,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerAddress.Security;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,17 +25,21 @@ class PeerMemoryIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void directMemoryExhausted_messageSent_onlyTheConnectionEnds(boolean atReceiver)
+  void directMemoryExhausted_messageSent_onlyTheConnectionCloses(boolean atReceiver)
       throws Exception {
-    NamedEncryption receiving = new NamedEncryption(FIRST);
-    NamedEncryption sending = new NamedEncryption(SECOND);
+    FakePeerEncryption receiving = new FakePeerEncryption(FIRST);
+    FakePeerEncryption sending = new FakePeerEncryption(SECOND);
     try (TransportNode receiver = new TransportNode(FIRST_IDENTITY, LIMITS, receiving);
         TransportNode sender = new TransportNode(SECOND_IDENTITY, LIMITS, sending)) {
-      receiver.listen(directory, (_, _) -> {}, Traffic.ENCRYPTED);
+      receiver.listen(directory, (_, _) -> {}, Security.ENCRYPTED);
       sender.follow(FIRST, receiver.addresses());
       sender.events.await("connected 1 OUTGOING");
 
-      (atReceiver ? receiving : sending).channels.element().config().setAllocator(new Exhausted());
+      (atReceiver ? receiving : sending)
+          .channels
+          .element()
+          .config()
+          .setAllocator(new ExhaustedAllocator());
       sender.send(FIRST, 16);
 
       sender.events.await("connected 1 OUTGOING");
@@ -50,7 +54,7 @@ class PeerMemoryIT {
   void largeFrame_onlyAnnounced_isNotAllocated() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     FrameDecoder decoder = new FrameDecoder();
-    decoder.allow(16 << 20);
+    decoder.setMaxFrameBytes(16 << 20);
     EmbeddedChannel channel = new EmbeddedChannel(decoder);
     ByteBuf start = Unpooled.buffer().writeInt(16 << 20).writeLong(17);
     long before = threads.getCurrentThreadAllocatedBytes();
@@ -60,7 +64,7 @@ class PeerMemoryIT {
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4 << 20);
   }
 
-  private static final class Exhausted extends AbstractByteBufAllocator {
+  private static final class ExhaustedAllocator extends AbstractByteBufAllocator {
     @Override
     protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
       return newDirectBuffer(initialCapacity, maxCapacity);

@@ -65,7 +65,7 @@ class PeerTransportIT {
     return transport
         .listen(
             List.of(PeerAddress.plain(address)),
-            new PeerServer.Member(
+            new PeerServer.Context(
                 KnownPeers.open(DirectoryFiles.at(files), self.storeUuid()),
                 _ -> false,
                 _ -> {},
@@ -107,7 +107,7 @@ class PeerTransportIT {
   }
 
   @Test
-  void peerThatWasAway_connects_isConnectedToAtOnce() throws Exception {
+  void peerThatWasAway_connects_isConnectedToImmediately() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, withRetriesAfter(NEVER), atFirst);
     InetSocketAddress ofFirst = listen(first, FIRST_IDENTITY, 0);
     int port = freePort();
@@ -130,7 +130,7 @@ class PeerTransportIT {
 
   /// Decision 15.
   @Test
-  void peerWhoseProcessEnds_isReportedGoneOnce() throws Exception {
+  void peerProcessExits_isReportedDownOnce() throws Exception {
     connectFirstToSecondAndStopIt(ofSecond -> List.of(ofSecond, ofSecond));
 
     atFirst.await("gone 2");
@@ -141,7 +141,7 @@ class PeerTransportIT {
 
   /// Decision 15: the peer may be listening elsewhere, or not yet listening.
   @Test
-  void peerThatWasNeverConnected_refuses_isNotReportedGone() throws Exception {
+  void peerNeverConnected_refusesConnection_isNotReportedDown() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);
     listen(first, FIRST_IDENTITY, 0);
 
@@ -162,7 +162,7 @@ class PeerTransportIT {
 
   /// Decision 15: the server that listens at one of the addresses may be the peer.
   @Test
-  void peerWithAnAddressThatAccepts_isNotReportedGone() throws Exception {
+  void peerWithReachableAddress_isNotReportedDown() throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       connectFirstToSecondAndStopIt(
           ofSecond -> List.of(ofSecond, (InetSocketAddress) other.getLocalSocketAddress()));
@@ -197,7 +197,7 @@ class PeerTransportIT {
   void fullWindowOfAppends_fitsTheQueueToThePeerAndItsInbox() {
     long windowBytes = RaftOptions.defaults().replication().windowBytes();
 
-    assertThat(PeerLimits.standard(0).queueBytes()).isGreaterThan(windowBytes);
+    assertThat(PeerLimits.defaults(0).queueBytes()).isGreaterThan(windowBytes);
     assertThat(RaftNodeOptions.defaults(FIRST).inboxBytes()).isGreaterThan(windowBytes);
   }
 
@@ -214,12 +214,12 @@ class PeerTransportIT {
         LIMITS.queueMessages(),
         LIMITS.queueBytes(),
         LIMITS.inFlightBytes(),
-        LIMITS.halfOpen(),
-        LIMITS.handshake(),
+        LIMITS.pendingHandshakes(),
+        LIMITS.handshakeTimeout(),
         wait,
         wait,
-        LIMITS.unanswered(),
-        LIMITS.snapshotIdle(),
+        LIMITS.tcpUserTimeout(),
+        LIMITS.snapshotIdleTimeout(),
         LIMITS.snapshotConnections());
   }
 }

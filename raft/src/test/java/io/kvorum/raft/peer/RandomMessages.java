@@ -5,12 +5,12 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -108,17 +108,17 @@ final class RandomMessages {
     };
   }
 
-  private Answer answer() {
-    return random.nextBoolean() ? Answer.GRANTED : Answer.REFUSED;
+  private Response answer() {
+    return random.nextBoolean() ? Response.GRANTED : Response.REJECTED;
   }
 
-  private ProposalRefusal refusal() {
+  private ProposalRejection refusal() {
     return List.of(
-            ProposalRefusal.NOT_LEADER,
-            ProposalRefusal.UNCOMMITTED_LIMIT,
-            ProposalRefusal.CHANGE_PENDING,
-            ProposalRefusal.CHANGE_ILLEGAL,
-            ProposalRefusal.TRANSFERRING)
+            ProposalRejection.NOT_LEADER,
+            ProposalRejection.UNCOMMITTED_LIMIT,
+            ProposalRejection.CHANGE_PENDING,
+            ProposalRejection.CHANGE_ILLEGAL,
+            ProposalRejection.TRANSFERRING)
         .get(random.nextInt(5));
   }
 

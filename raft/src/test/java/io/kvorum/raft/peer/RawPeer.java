@@ -16,21 +16,21 @@ import java.util.UUID;
 
 /// A plain socket to a peer port, for sending invalid traffic.
 final class RawPeer implements Closeable {
-  private static final int PATIENCE_MILLIS = 15_000;
+  private static final int TIMEOUT_MILLIS = 15_000;
 
   private final Socket socket;
 
   RawPeer(InetSocketAddress address) throws IOException {
     socket = new Socket();
-    socket.setSoTimeout(PATIENCE_MILLIS);
-    socket.connect(address, PATIENCE_MILLIS);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    socket.connect(address, TIMEOUT_MILLIS);
   }
 
   String localAddress() {
     return socket.getLocalSocketAddress().toString();
   }
 
-  void waitAtMost(int millis) throws IOException {
+  void setReadTimeout(int millis) throws IOException {
     socket.setSoTimeout(millis);
   }
 
@@ -53,15 +53,15 @@ final class RawPeer implements Closeable {
     return write(ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes).array());
   }
 
-  RawPeer greet(PeerIdentity as) throws IOException {
-    return frame(greeting(1, as));
+  RawPeer sendHandshake(PeerIdentity as) throws IOException {
+    return frame(handshakeBytes(1, as));
   }
 
-  static byte[] greeting(int version, PeerIdentity as) {
+  static byte[] handshakeBytes(int version, PeerIdentity as) {
     return handshake(version, as).build().toByteArray();
   }
 
-  static byte[] greetingForInvitedSnapshot(PeerIdentity as) {
+  static byte[] invitedSnapshotHandshake(PeerIdentity as) {
     return handshake(2, as).setPurpose(Handshake.Purpose.INVITED_SNAPSHOT).build().toByteArray();
   }
 
@@ -92,7 +92,7 @@ final class RawPeer implements Closeable {
   }
 
   /// Reads until EOF.
-  String rest() throws IOException {
+  String readToEof() throws IOException {
     StringBuilder text = new StringBuilder();
     byte[] bytes = new byte[4096];
     try {

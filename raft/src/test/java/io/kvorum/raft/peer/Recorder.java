@@ -24,7 +24,7 @@ final class Recorder implements PeerListener {
   final AtomicLong droppedOutgoing = new AtomicLong();
   private final BlockingQueue<String> unseen = new LinkedBlockingQueue<>();
 
-  private void note(String event) {
+  private void add(String event) {
     all.add(event);
     unseen.add(event);
   }
@@ -44,68 +44,68 @@ final class Recorder implements PeerListener {
   }
 
   @Override
-  public void unreachable(MemberId peer) {
-    note("unreachable " + peer);
+  public void onUnreachable(MemberId peer) {
+    add("unreachable " + peer);
   }
 
   @Override
-  public void gone(MemberId peer) {
-    note("gone " + peer);
+  public void onPeerDown(MemberId peer) {
+    add("gone " + peer);
   }
 
   @Override
-  public void removed(MemberId by, Set<MemberId> voters) {
-    note("removed by " + by + " of " + voters);
+  public void onRemoved(MemberId by, Set<MemberId> voters) {
+    add("removed by " + by + " of " + voters);
   }
 
   @Override
-  public void failed(Throwable cause) {
-    note("failed");
+  public void onFailure(Throwable cause) {
+    add("failed");
   }
 
   @Override
-  public void connected(MemberId peer, Direction direction) {
-    note("connected " + peer + " " + direction);
+  public void onConnected(MemberId peer, Direction direction) {
+    add("connected " + peer + " " + direction);
   }
 
   @Override
-  public void disconnected(MemberId peer, Direction direction) {
-    note("disconnected " + peer + " " + direction);
+  public void onDisconnected(MemberId peer, Direction direction) {
+    add("disconnected " + peer + " " + direction);
   }
 
   @Override
-  public void failedToConnect(MemberId peer) {
-    note("failed to connect " + peer);
+  public void onConnectFailed(MemberId peer) {
+    add("failed to connect " + peer);
   }
 
   @Override
-  public void sent(MemberId peer, long bytes) {
+  public void onBytesSent(MemberId peer, long bytes) {
     sentBytes.addAndGet(bytes);
   }
 
   @Override
-  public void received(MemberId peer, long bytes) {
+  public void onBytesReceived(MemberId peer, long bytes) {
     receivedBytes.addAndGet(bytes);
   }
 
   @Override
-  public void roundTrip(MemberId peer, long nanos) {
+  public void onRoundTrip(MemberId peer, long nanos) {
     roundTripNanos.set(nanos);
-    note("round trip " + peer);
+    add("round trip " + peer);
   }
 
   @Override
-  public void droppedOutgoing(MemberId peer) {
+  public void onOutgoingDropped(MemberId peer) {
     droppedOutgoing.incrementAndGet();
   }
 
   @Override
-  public void droppedIncoming(MemberId peer) {
-    note("dropped from " + peer);
+  public void onIncomingDropped(MemberId peer) {
+    add("dropped from " + peer);
   }
 
   @Override
-  public void refusedConnection(String reason) {
-    note("refused: " + reason);
+  public void onConnectionRejected(String reason) {
+    add("refused: " + reason);
   }
 }

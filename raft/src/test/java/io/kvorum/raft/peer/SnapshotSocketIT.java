@@ -40,18 +40,18 @@ class SnapshotSocketIT {
   @TempDir private Path directory;
   private final PeerFixture fixture = new PeerFixture();
   private PeerServer server;
-  private CuttingRelay relay;
-  private SnapshotDialler dialler;
+  private DisconnectingProxy proxy;
+  private SnapshotDialer dialer;
   private SnapshotFixture members;
 
   @BeforeEach
   void open() throws IOException {
-    members = new SnapshotFixture(directory, peer -> dialler.open(peer));
+    members = new SnapshotFixture(directory, peer -> dialer.open(peer));
     PeerLinks receiving = links(SECOND_IDENTITY);
     server =
         PeerServer.bind(
             List.of(PeerAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
-            new PeerServer.Member(
+            new PeerServer.Context(
                     KnownPeers.open(
                         DirectoryFiles.at(directory.resolve("peers")), SECOND_IDENTITY.storeUuid()),
                     fixture.removed::contains,
@@ -61,9 +61,9 @@ class SnapshotSocketIT {
                 .withSnapshots(members.receiver),
             receiving,
             PeerFixture.snapshots(receiving));
-    relay = new CuttingRelay(addressOf(server));
-    dialler = dialler(FIRST_IDENTITY);
-    members.sending.reach(9, STATE);
+    proxy = new DisconnectingProxy(addressOf(server));
+    dialer = dialer(FIRST_IDENTITY);
+    members.sending.advanceTo(9, STATE);
   }
 
   private PeerLinks links(PeerIdentity self) {
@@ -71,12 +71,12 @@ class SnapshotSocketIT {
         self, fixture.sockets(PeerFixture.LIMITS), fixture.atServer, new Random(1));
   }
 
-  private SnapshotDialler dialler(PeerIdentity self) {
-    return dialler(self, relay.address());
+  private SnapshotDialer dialer(PeerIdentity self) {
+    return dialer(self, proxy.address());
   }
 
-  private SnapshotDialler dialler(PeerIdentity self, InetSocketAddress receiver) {
-    return new SnapshotDialler(
+  private SnapshotDialer dialer(PeerIdentity self, InetSocketAddress receiver) {
+    return new SnapshotDialer(
         () -> self,
         fixture.sockets(PeerFixture.LIMITS),
         _ -> List.of(PeerAddress.plain(receiver)),
@@ -87,36 +87,37 @@ class SnapshotSocketIT {
   @AfterEach
   void close() throws Exception {
     members.close();
-    relay.close();
+    proxy.close();
     server.close();
     fixture.close();
   }
 
   @Test
   @Tag("slow")
-  void connectionCut_atEachByte_isResumedUntilTheSnapshotIsComplete() throws Exception {
-    relay.cutAfter(Long.MAX_VALUE);
+  void connectionDropped_atEachByte_resumesUntilSnapshotIsComplete() throws Exception {
+    proxy.cutAfter(Long.MAX_VALUE);
     assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
     members.assertDelivered();
-    long whole = relay.passed();
+    long whole = proxy.forwardedBytes();
 
     for (long cut = 0; cut < whole; cut++) {
-      members.sending.reach(10 + cut, STATE);
-      relay.cutAfter(cut);
+      members.sending.advanceTo(10 + cut, STATE);
+      proxy.cutAfter(cut);
       assertThat(members.deliver()).as("cut after %d of %d", cut, whole).isEqualTo(Delivery.FAILED);
 
-      relay.cutAfter(Long.MAX_VALUE);
+      proxy.cutAfter(Long.MAX_VALUE);
       assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
 
       members.assertDelivered();
-      assertThat(relay.passed()).isLessThanOrEqualTo(whole + 16); // longer numbers in the offer
+      assertThat(proxy.forwardedBytes())
+          .isLessThanOrEqualTo(whole + 16); // longer numbers in the offer
     }
   }
 
   @Test
   void largeFiles_streamed_arriveWholeInBoundedMemory() throws Exception {
     byte[] large = bytes(3_000_001);
-    members.sending.reach(9, Map.of("a", large, "b", large));
+    members.sending.advanceTo(9, Map.of("a", large, "b", large));
 
     assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
 
@@ -130,7 +131,7 @@ class SnapshotSocketIT {
     PeerServer silent =
         PeerServer.bind(
             List.of(PeerAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
-            new PeerServer.Member(
+            new PeerServer.Context(
                     KnownPeers.open(
                         DirectoryFiles.at(directory.resolve("others")),
                         SECOND_IDENTITY.storeUuid()),
@@ -141,7 +142,7 @@ class SnapshotSocketIT {
                 .withSnapshots((_, _) -> awaitUninterruptibly(stopped)),
             receiving,
             PeerFixture.snapshots(receiving));
-    SnapshotDialler direct = dialler(FIRST_IDENTITY, addressOf(silent));
+    SnapshotDialer direct = dialer(FIRST_IDENTITY, addressOf(silent));
     SnapshotConnection connection = direct.open(SnapshotFixture.RECEIVER);
     SnapshotMessage.Chunk chunk =
         new SnapshotMessage.Chunk(0, 0, ByteString.copyFrom(bytes(100_000)), 0);
@@ -181,23 +182,23 @@ class SnapshotSocketIT {
   }
 
   @Test
-  void otherMemberAnswers_dialled_isRefused() {
-    assertThatThrownBy(() -> dialler(FIRST_IDENTITY).open(FIRST))
+  void otherMemberResponds_dialed_isRejected() {
+    assertThatThrownBy(() -> dialer(FIRST_IDENTITY).open(FIRST))
         .hasMessageContaining("answers there");
   }
 
   @Test
-  void removedMember_dials_isRefused() {
+  void removedMember_dials_isRejected() {
     fixture.removed.add(FIRST);
 
-    assertThatThrownBy(() -> dialler(FIRST_IDENTITY).open(SnapshotFixture.RECEIVER))
+    assertThatThrownBy(() -> dialer(FIRST_IDENTITY).open(SnapshotFixture.RECEIVER))
         .hasMessageContaining("removed");
   }
 
   @Test
-  void memberAcceptsNoSnapshots_dialled_closesTheConnection() throws IOException {
+  void memberAcceptsNoSnapshots_dialed_closesTheConnection() throws IOException {
     PeerServer plain = fixture.server(directory.resolve("plain"));
-    SnapshotDialler toPlain = dialler(SECOND_IDENTITY, addressOf(plain));
+    SnapshotDialer toPlain = dialer(SECOND_IDENTITY, addressOf(plain));
 
     SnapshotConnection connection = toPlain.open(FIRST);
 

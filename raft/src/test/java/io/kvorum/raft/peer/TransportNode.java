@@ -4,8 +4,8 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.PeerAddress.Traffic;
-import io.kvorum.raft.snapshot.SnapshotInbox;
+import io.kvorum.raft.peer.PeerAddress.Security;
+import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,16 +38,17 @@ final class TransportNode implements AutoCloseable {
 
   /// @param files the directory in which known peers are stored
   /// @param ports the kinds of addresses to listen on
-  TransportNode listen(Path files, SnapshotInbox snapshots, Traffic... ports) throws IOException {
+  TransportNode listen(Path files, SnapshotConnectionHandler snapshots, Security... ports)
+      throws IOException {
     List<PeerAddress> free = new ArrayList<>();
-    for (Traffic traffic : ports) {
+    for (Security security : ports) {
       free.add(
-          new PeerAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), traffic));
+          new PeerAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), security));
     }
     PeerServer server =
         transport.listen(
             free,
-            new PeerServer.Member(
+            new PeerServer.Context(
                     KnownPeers.open(DirectoryFiles.at(files), self.storeUuid()),
                     _ -> false,
                     delivered::add,
@@ -88,9 +89,9 @@ final class TransportNode implements AutoCloseable {
   }
 
   /// An address that refuses connections.
-  static PeerAddress nowhere(Traffic traffic) throws IOException {
+  static PeerAddress deadAddress(Security security) throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return new PeerAddress(socket.getLocalSocketAddress(), traffic);
+      return new PeerAddress(socket.getLocalSocketAddress(), security);
     }
   }
 

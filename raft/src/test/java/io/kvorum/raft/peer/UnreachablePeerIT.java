@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.log.DirectoryFiles;
-import io.kvorum.raft.peer.PeerAddress.Traffic;
+import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotFixture;
-import io.kvorum.raft.snapshot.SnapshotInbox;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Member 2 can connect to member 1 but not vice versa, so member 1 sends over the connections
 /// opened by member 2.
 class UnreachablePeerIT {
-  private static final SnapshotInbox NO_SNAPSHOTS = (_, _) -> {};
+  private static final SnapshotConnectionHandler NO_SNAPSHOTS = (_, _) -> {};
 
   @TempDir private Path directory;
   private final LogLines lines = LogLines.collect();
@@ -41,7 +41,7 @@ class UnreachablePeerIT {
   @BeforeEach
   void startFirst() throws IOException {
     first = start(FIRST_IDENTITY, NO_SNAPSHOTS);
-    first.follow(SECOND, List.of(TransportNode.nowhere(Traffic.PLAIN)));
+    first.follow(SECOND, List.of(TransportNode.deadAddress(Security.PLAIN)));
   }
 
   @AfterEach
@@ -52,13 +52,14 @@ class UnreachablePeerIT {
     }
   }
 
-  private TransportNode start(PeerIdentity self, SnapshotInbox snapshots) throws IOException {
+  private TransportNode start(PeerIdentity self, SnapshotConnectionHandler snapshots)
+      throws IOException {
     TransportNode node = new TransportNode(self, LIMITS, PeerEncryption.NONE);
     opened.push(node);
     return node.listen(
         Files.createDirectories(directory.resolve("of-" + self.member())),
         snapshots,
-        Traffic.PLAIN);
+        Security.PLAIN);
   }
 
   private TransportNode startSecond(PeerIdentity self) throws IOException {
@@ -67,10 +68,10 @@ class UnreachablePeerIT {
     return second;
   }
 
-  private RawPeer dialByHand(int version) throws IOException {
+  private RawPeer dialManually(int version) throws IOException {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
-    raw.frame(RawPeer.greeting(version, SECOND_IDENTITY));
+    raw.frame(RawPeer.handshakeBytes(version, SECOND_IDENTITY));
     assertThat(raw.reply().getProtocolVersion()).isEqualTo(2);
     return raw.frame(WireCodec.encode(PeerFixture.numbered(SECOND, 3)).toByteArray());
   }
@@ -103,7 +104,7 @@ class UnreachablePeerIT {
   }
 
   @Test
-  void unreachablePeer_restarts_isAnsweredAgainAndLoggedOnce() throws Exception {
+  void unreachablePeer_restarts_isServedAgainAndLoggedOnce() throws Exception {
     for (int boot = 5; boot < 8; boot++) {
       TransportNode second = startSecond(PeerFixture.identity(SECOND, boot));
       first.events.await("round trip 2");
@@ -119,7 +120,7 @@ class UnreachablePeerIT {
   /// Decision 15: its address has always refused connections, so a refused connection is no
   /// evidence.
   @Test
-  void unreachablePeer_ends_isNotReportedGone() throws Exception {
+  void unreachablePeer_exits_isNotReportedDown() throws Exception {
     TransportNode second = startSecond(SECOND_IDENTITY);
     first.events.await("connected 2 OUTGOING");
     opened.remove(second);
@@ -149,50 +150,52 @@ class UnreachablePeerIT {
 
   @Test
   void peerOfTheFirstProtocolVersion_getsNothingOnItsConnection() throws Exception {
-    RawPeer old = dialByHand(1);
+    RawPeer old = dialManually(1);
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
     assertThat(first.send(SECOND, 17)).isFalse();
     old.close();
 
-    RawPeer current = dialByHand(2);
+    RawPeer current = dialManually(2);
 
     assertThat(WireCodec.decode(current.nextFrame())).isInstanceOf(Decoded.Pinged.class);
   }
 
   @Test
   void secondConnectionOfAPeer_takesOver() throws Exception {
-    RawPeer before = dialByHand(2);
+    RawPeer before = dialManually(2);
     assertThat(WireCodec.decode(before.nextFrame())).isInstanceOf(Decoded.Pinged.class);
 
-    RawPeer after = dialByHand(2);
+    RawPeer after = dialManually(2);
 
     assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.Pinged.class);
-    before.rest(); // until EOF
+    before.readToEof(); // until EOF
   }
 
   @Test
   void peerWithEncryptedAddressesOnly_getsNothingInPlainText() throws Exception {
-    first.follow(SECOND, List.of(TransportNode.nowhere(Traffic.ENCRYPTED)));
+    first.follow(SECOND, List.of(TransportNode.deadAddress(Security.ENCRYPTED)));
 
-    RawPeer plain = dialByHand(2);
+    RawPeer plain = dialManually(2);
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
     assertThat(first.send(SECOND, 17)).isFalse();
 
     first.follow(
         SECOND,
-        List.of(TransportNode.nowhere(Traffic.ENCRYPTED), TransportNode.nowhere(Traffic.PLAIN)));
+        List.of(
+            TransportNode.deadAddress(Security.ENCRYPTED),
+            TransportNode.deadAddress(Security.PLAIN)));
     assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.Pinged.class);
   }
 
   /// raft-M12: member 1 has lost its votes. Member 2 would reject its handshake, but its messages
   /// could still get through.
   @Test
-  void peerWithAnotherStore_answers_isNotHeard() throws Exception {
+  void peerWithAnotherStore_responds_isIgnored() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
     KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
-        .remember(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
+        .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = startSecond(SECOND_IDENTITY);
     first.events.await("connected 2 OUTGOING");
 
@@ -209,7 +212,7 @@ class UnreachablePeerIT {
   void peerThatRejectsThisMember_connects_getsNothingOnItsConnection() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
     KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
-        .remember(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
+        .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
     first.follow(SECOND, second.addresses());
     second.events.await("refused: member 1: store replaced");
@@ -230,7 +233,7 @@ class UnreachablePeerIT {
       TransportNode second = start(SECOND_IDENTITY, members.receiver);
       second.follow(FIRST, first.addresses());
       first.events.await("connected 2 OUTGOING");
-      members.sending.reach(9, Map.of("a", SnapshotFixture.bytes(300_000), "b", new byte[0]));
+      members.sending.advanceTo(9, Map.of("a", SnapshotFixture.bytes(300_000), "b", new byte[0]));
 
       assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
 
@@ -245,11 +248,11 @@ class UnreachablePeerIT {
   }
 
   @Test
-  void connectionForASnapshot_nobodyWaitsForIt_isRefused() throws Exception {
+  void snapshotConnection_notExpected_isRejected() throws Exception {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
 
-    raw.frame(RawPeer.greetingForInvitedSnapshot(SECOND_IDENTITY)).reply();
+    raw.frame(RawPeer.invitedSnapshotHandshake(SECOND_IDENTITY)).reply();
 
     first.events.await("refused: no snapshot is pending for this connection");
   }

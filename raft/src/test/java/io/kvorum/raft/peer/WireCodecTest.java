@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolation;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
@@ -54,7 +54,7 @@ class WireCodecTest {
 
   @ParameterizedTest
   @ValueSource(longs = {5, 29})
-  void mutilatedBytes_decoded_neverThrow(long seed) {
+  void corruptedBytes_decoded_neverThrow(long seed) {
     RandomMessages messages = new RandomMessages(seed);
     Random random = new Random(seed);
     for (int i = 0; i < 500 * RandomMessages.KINDS; i++) {
@@ -71,14 +71,15 @@ class WireCodecTest {
   }
 
   @Test
-  void note_encodedAndDecoded_isTheSame() {
-    ByteString longest = ByteString.copyFrom(new byte[WireCodec.NOTE_BYTES]);
+  void serverMessage_encodedAndDecoded_isUnchanged() {
+    ByteString longest = ByteString.copyFrom(new byte[WireCodec.MAX_SERVER_MESSAGE_BYTES]);
 
     for (ByteString note : List.of(ByteString.EMPTY, ByteString.copyFromUtf8("abc"), longest)) {
-      byte[] sent = WireCodec.encodeNote(new MemberId(-5), new MemberId(2), note).toByteArray();
+      byte[] sent =
+          WireCodec.encodeServerMessage(new MemberId(-5), new MemberId(2), note).toByteArray();
 
       assertThat(WireCodec.decode(sent))
-          .isEqualTo(new Decoded.Note(new MemberId(-5), new MemberId(2), note));
+          .isEqualTo(new Decoded.ServerMessage(new MemberId(-5), new MemberId(2), note));
     }
   }
 
@@ -94,16 +95,16 @@ class WireCodecTest {
   }
 
   @Test
-  void tooLongNote_isNotEncoded_decodedItIsMalformed() {
-    ByteString note = ByteString.copyFrom(new byte[WireCodec.NOTE_BYTES + 1]);
+  void oversizedServerMessage_isNotEncoded_andDecodesAsMalformed() {
+    ByteString note = ByteString.copyFrom(new byte[WireCodec.MAX_SERVER_MESSAGE_BYTES + 1]);
 
-    assertThatThrownBy(() -> WireCodec.encodeNote(new MemberId(1), new MemberId(2), note))
-        .isInstanceOf(InvariantViolation.class);
+    assertThatThrownBy(() -> WireCodec.encodeServerMessage(new MemberId(1), new MemberId(2), note))
+        .isInstanceOf(InvariantViolationException.class);
     assertMalformed(Envelope.newBuilder().setFrom(1).setTo(2).setNote(note));
   }
 
   @Test
-  void cutMessage_decoded_isMalformed() {
+  void truncatedMessage_decoded_isMalformed() {
     byte[] bytes =
         Envelope.newBuilder()
             .setProposalForward(
@@ -184,9 +185,9 @@ class WireCodecTest {
   }
 
   @Test
-  void everyRefusal_encodedAndDecoded_isStillARefusal() {
-    for (ProposalRefusal refusal : ProposalRefusal.values()) {
-      var sent = envelope(new RaftMessage.ForwardedProposalRefused(5, refusal));
+  void everyRejection_encodedAndDecoded_isStillARejection() {
+    for (ProposalRejection rejection : ProposalRejection.values()) {
+      var sent = envelope(new RaftMessage.ForwardedProposalRefused(5, rejection));
 
       assertThat(WireCodec.decode(WireCodec.encode(sent).toByteArray()))
           .isInstanceOfSatisfying(
@@ -206,7 +207,8 @@ class WireCodecTest {
             new Decoded.Messages(
                 List.of(
                     envelope(
-                        new RaftMessage.ForwardedProposalRefused(5, ProposalRefusal.NOT_LEADER)))));
+                        new RaftMessage.ForwardedProposalRefused(
+                            5, ProposalRejection.NOT_LEADER)))));
   }
 
   private static io.kvorum.raft.Envelope envelope(RaftMessage message) {

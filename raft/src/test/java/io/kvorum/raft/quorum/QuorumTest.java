@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.quorum.VoteTally.Answer;
+import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Checks quorum arithmetic against its definition: a quorum contains a majority of the voters and
 /// a majority of the outgoing voters (raft-M5).
 class QuorumTest {
-  private static final List<Answer> ANSWERS = List.of(Answer.values());
+  private static final List<Response> RESPONSES = List.of(Response.values());
 
   private final SplittableRandom random = new SplittableRandom(20_251);
 
@@ -34,7 +34,8 @@ class QuorumTest {
       Map<MemberId, Long> values = new TreeMap<>();
       configuration.members().forEach(member -> values.put(member, random.nextLong(12)));
 
-      long reached = Quorum.of(configuration).reachedBy(member -> values.getOrDefault(member, 0L));
+      long reached =
+          Quorum.of(configuration).quorumValue(member -> values.getOrDefault(member, 0L));
 
       long expected =
           LongStream.range(0, 12)
@@ -49,25 +50,26 @@ class QuorumTest {
   }
 
   @Test
-  void randomConfigurations_vote_isDecidedWhenNoRemainingAnswerCanChangeIt() {
+  void randomConfigurations_vote_isDecidedWhenNoRemainingResponseCanChangeIt() {
     for (int run = 0; run < 20_000; run++) {
       Configuration configuration = randomConfiguration();
-      Map<MemberId, Answer> answers = new TreeMap<>();
+      Map<MemberId, Response> responses = new TreeMap<>();
       VoteTally tally = new VoteTally();
       for (MemberId member : configuration.members()) {
-        Answer answer = ANSWERS.get(random.nextInt(ANSWERS.size()));
-        answers.put(member, answer);
-        if (answer != Answer.MISSING) {
-          tally.record(member, answer);
+        Response response = RESPONSES.get(random.nextInt(RESPONSES.size()));
+        responses.put(member, response);
+        if (response != Response.MISSING) {
+          tally.record(member, response);
         }
       }
 
       VoteOutcome outcome = tally.outcome(Quorum.of(configuration));
 
-      boolean isWon = hasQuorum(configuration, member -> answers.get(member) == Answer.GRANTED);
-      boolean canBeWon = hasQuorum(configuration, member -> answers.get(member) != Answer.REFUSED);
+      boolean isWon = hasQuorum(configuration, member -> responses.get(member) == Response.GRANTED);
+      boolean canBeWon =
+          hasQuorum(configuration, member -> responses.get(member) != Response.REJECTED);
       assertThat(outcome)
-          .as("%s %s", configuration, answers)
+          .as("%s %s", configuration, responses)
           .isEqualTo(isWon ? VoteOutcome.WON : canBeWon ? VoteOutcome.OPEN : VoteOutcome.LOST);
     }
   }
@@ -78,7 +80,7 @@ class QuorumTest {
       Configuration configuration = randomConfiguration();
       NavigableSet<MemberId> present = randomMembers(8);
 
-      assertThat(Quorum.of(configuration).isReachedBy(present::contains))
+      assertThat(Quorum.of(configuration).hasQuorum(present::contains))
           .as("%s %s", configuration, present)
           .isEqualTo(hasQuorum(configuration, present::contains));
     }
@@ -103,7 +105,7 @@ class QuorumTest {
     "0 0 0 9 9 9 9, 9",
   })
   void oneHalf_acknowledged_reachesTheMajority(String values, long expected) {
-    assertThat(Quorum.of(voters(values)).reachedBy(acknowledging(values))).isEqualTo(expected);
+    assertThat(Quorum.of(voters(values)).quorumValue(acknowledging(values))).isEqualTo(expected);
   }
 
   /// raft-E6: the voters' responses in order: `+`, `-` or none.
@@ -127,16 +129,17 @@ class QuorumTest {
     "- - - + +, LOST",
     "+ + + - -, WON",
   })
-  void oneHalf_vote_isDecidedByTheMajority(String answers, VoteOutcome expected) {
+  void oneHalf_vote_isDecidedByTheMajority(String responses, VoteOutcome expected) {
     VoteTally tally = new VoteTally();
-    String[] words = answers.split(" ", -1);
+    String[] words = responses.split(" ", -1);
     for (int i = 0; i < words.length; i++) {
       if (!words[i].equals(".")) {
-        tally.record(new MemberId(i + 1), words[i].equals("+") ? Answer.GRANTED : Answer.REFUSED);
+        tally.record(
+            new MemberId(i + 1), words[i].equals("+") ? Response.GRANTED : Response.REJECTED);
       }
     }
 
-    assertThat(tally.outcome(Quorum.of(voters(answers)))).isEqualTo(expected);
+    assertThat(tally.outcome(Quorum.of(voters(responses)))).isEqualTo(expected);
   }
 
   /// raft-M5, mutant 20: neither the majority of one half nor that of the union is enough.
@@ -144,11 +147,11 @@ class QuorumTest {
   void jointHalves_majorityOfOneOrOfTheUnion_isNoQuorum() {
     Quorum joint = Quorum.of(joint(members(1, 2, 3), members(3, 4, 5)));
 
-    assertThat(joint.isReachedBy(members(1, 2, 3)::contains)).isFalse();
-    assertThat(joint.isReachedBy(members(3, 4, 5)::contains)).isFalse();
-    assertThat(joint.isReachedBy(members(1, 2, 4)::contains)).isFalse();
-    assertThat(joint.isReachedBy(members(1, 3, 4)::contains)).isTrue();
-    assertThat(joint.isReachedBy(members(1, 2, 4, 5)::contains)).isTrue();
+    assertThat(joint.hasQuorum(members(1, 2, 3)::contains)).isFalse();
+    assertThat(joint.hasQuorum(members(3, 4, 5)::contains)).isFalse();
+    assertThat(joint.hasQuorum(members(1, 2, 4)::contains)).isFalse();
+    assertThat(joint.hasQuorum(members(1, 3, 4)::contains)).isTrue();
+    assertThat(joint.hasQuorum(members(1, 2, 4, 5)::contains)).isTrue();
   }
 
   /// raft-M5: the halves are symmetric, and two equal halves behave like one.
@@ -161,9 +164,9 @@ class QuorumTest {
       VoteTally tally = new VoteTally();
       for (long id = 1; id <= 8; id++) {
         values.put(new MemberId(id), random.nextLong(12));
-        Answer answer = ANSWERS.get(random.nextInt(ANSWERS.size()));
-        if (answer != Answer.MISSING) {
-          tally.record(new MemberId(id), answer);
+        Response response = RESPONSES.get(random.nextInt(RESPONSES.size()));
+        if (response != Response.MISSING) {
+          tally.record(new MemberId(id), response);
         }
       }
       Quorum one = Quorum.of(joint(first, second));
@@ -171,9 +174,9 @@ class QuorumTest {
       Quorum twice = Quorum.of(joint(first, first));
       Quorum once = Quorum.of(Configuration.ofVoters(first));
 
-      assertThat(one.reachedBy(values::get)).isEqualTo(other.reachedBy(values::get));
+      assertThat(one.quorumValue(values::get)).isEqualTo(other.quorumValue(values::get));
       assertThat(tally.outcome(one)).isEqualTo(tally.outcome(other));
-      assertThat(twice.reachedBy(values::get)).isEqualTo(once.reachedBy(values::get));
+      assertThat(twice.quorumValue(values::get)).isEqualTo(once.quorumValue(values::get));
       assertThat(tally.outcome(twice)).isEqualTo(tally.outcome(once));
     }
   }
@@ -186,33 +189,33 @@ class QuorumTest {
       NavigableSet<MemberId> some = randomMembers(8);
 
       assertThat(
-              quorum.isReachedBy(some::contains)
-                  && quorum.isReachedBy(member -> !some.contains(member)))
+              quorum.hasQuorum(some::contains)
+                  && quorum.hasQuorum(member -> !some.contains(member)))
           .isFalse();
     }
   }
 
   /// raft-M1: learners, including staged ones, do not count toward a quorum.
   @Test
-  void learners_present_countForNothing() {
+  void learners_present_doNotCount() {
     Configuration withLearners = Configuration.of(members(1, 2, 3), members(4, 5));
     Configuration staged =
         new Configuration(members(1, 2, 3), members(1, 2, 3, 4), members(5), members(4), false);
 
-    assertThat(Quorum.of(withLearners).isReachedBy(members(1, 4, 5)::contains)).isFalse();
-    assertThat(Quorum.of(staged).isReachedBy(members(1, 4, 5)::contains)).isFalse();
-    assertThat(Quorum.of(staged).isReachedBy(members(1, 2, 5)::contains)).isFalse();
-    assertThat(Quorum.of(staged).isReachedBy(members(1, 2, 4)::contains)).isTrue();
+    assertThat(Quorum.of(withLearners).hasQuorum(members(1, 4, 5)::contains)).isFalse();
+    assertThat(Quorum.of(staged).hasQuorum(members(1, 4, 5)::contains)).isFalse();
+    assertThat(Quorum.of(staged).hasQuorum(members(1, 2, 5)::contains)).isFalse();
+    assertThat(Quorum.of(staged).hasQuorum(members(1, 2, 4)::contains)).isTrue();
   }
 
   /// raft-E6: a late or duplicate response is ignored.
   @Test
-  void secondAnswerOfAMember_recorded_isIgnored() {
+  void secondResponseOfAMember_recorded_isIgnored() {
     VoteTally tally = new VoteTally();
     MemberId voter = new MemberId(3);
-    tally.record(voter, Answer.REFUSED);
+    tally.record(voter, Response.REJECTED);
 
-    tally.record(voter, Answer.GRANTED);
+    tally.record(voter, Response.GRANTED);
 
     assertThat(tally.outcome(Quorum.of(Configuration.ofVoters(Collections.singleton(voter)))))
         .isEqualTo(VoteOutcome.LOST);
@@ -222,8 +225,8 @@ class QuorumTest {
   void noVoters_anything_isNeverReached() {
     Quorum nobody = Quorum.of(Configuration.EMPTY);
 
-    assertThat(nobody.reachedBy(_ -> 17)).isZero();
-    assertThat(nobody.isReachedBy(_ -> true)).isFalse();
+    assertThat(nobody.quorumValue(_ -> 17)).isZero();
+    assertThat(nobody.hasQuorum(_ -> true)).isFalse();
     assertThat(new VoteTally().outcome(nobody)).isEqualTo(VoteOutcome.LOST);
   }
 
@@ -260,9 +263,9 @@ class QuorumTest {
     return members;
   }
 
-  private NavigableSet<MemberId> randomMembers(int most) {
+  private NavigableSet<MemberId> randomMembers(int max) {
     NavigableSet<MemberId> members = new TreeSet<>();
-    for (int count = random.nextInt(1, most + 1); count > 0; count--) {
+    for (int count = random.nextInt(1, max + 1); count > 0; count--) {
       members.add(new MemberId(random.nextInt(1, 9)));
     }
     return members;

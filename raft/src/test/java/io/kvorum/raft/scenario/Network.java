@@ -18,7 +18,7 @@ final class Network {
 
   void send(Envelope envelope) {
     Link link = new Link(envelope.from(), envelope.to());
-    sent.merge(link + " " + MessageForm.kind(envelope), 1L, Long::sum);
+    sent.merge(link + " " + MessageSyntax.kind(envelope), 1L, Long::sum);
     if (!cut.contains(link)) {
       queue(link).add(envelope);
     }

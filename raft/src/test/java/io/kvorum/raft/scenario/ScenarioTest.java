@@ -19,7 +19,7 @@ class ScenarioTest {
   private static final int SCENARIOS = 61;
 
   static List<String> scenarios() throws IOException, URISyntaxException {
-    try (Stream<Path> files = Files.list(folder())) {
+    try (Stream<Path> files = Files.list(directory())) {
       return files
           .map(file -> file.getFileName().toString())
           .filter(name -> name.endsWith(".scenario"))
@@ -28,27 +28,27 @@ class ScenarioTest {
     }
   }
 
-  private static Path folder() throws URISyntaxException {
+  private static Path directory() throws URISyntaxException {
     return Path.of(Objects.requireNonNull(ScenarioTest.class.getResource("/scenarios")).toURI());
   }
 
   @ParameterizedTest
   @MethodSource("scenarios")
   void scenario_run_holds(String name) throws Exception {
-    List<String> lines = Files.readAllLines(folder().resolve(name));
+    List<String> lines = Files.readAllLines(directory().resolve(name));
     World world = new World();
-    int facts = 0;
+    int expectationCount = 0;
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).replaceAll("(^|\\s)#.*", "").strip();
       // A line of equals signs begins another scenario in the same file.
       if (line.startsWith("====")) {
         world = new World();
       } else if (!line.isEmpty()) {
-        facts += line.startsWith("expect ") ? 1 : 0;
+        expectationCount += line.startsWith("expect ") ? 1 : 0;
         execute(world, line, name + ":" + (i + 1));
       }
     }
-    assertThat(facts).as("expectations in %s", name).isPositive();
+    assertThat(expectationCount).as("expectations in %s", name).isPositive();
   }
 
   /// Every scenario listed in spec/raft.md §5, and every later one, has a file whose first line
@@ -61,7 +61,7 @@ class ScenarioTest {
         .containsExactlyElementsOf(
             IntStream.rangeClosed(1, SCENARIOS).mapToObj("%02d"::formatted).toList());
     for (String name : files) {
-      assertThat(Files.readAllLines(folder().resolve(name)).getFirst())
+      assertThat(Files.readAllLines(directory().resolve(name)).getFirst())
           .as(name)
           .matches("# raft-[A-Z]+[0-9]+.*");
     }
@@ -69,18 +69,18 @@ class ScenarioTest {
 
   private static void execute(World world, String line, String where) {
     try {
-      Words words = Words.of(line);
-      if (words.at(0).equals("expect")) {
-        new Facts(world)
-            .difference(words.from(1))
+      ScenarioLine scenarioLine = ScenarioLine.of(line);
+      if (scenarioLine.at(0).equals("expect")) {
+        new Expectations(world)
+            .difference(scenarioLine.from(1))
             .ifPresent(
                 difference -> {
                   throw new AssertionError(difference);
                 });
       } else {
-        world.execute(words);
+        world.execute(scenarioLine);
       }
-      world.witness.checkLogsMatch();
+      world.invariantChecker.checkLogsMatch();
     } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(where + ": " + line + "\n  " + failure.getMessage(), failure);
     }

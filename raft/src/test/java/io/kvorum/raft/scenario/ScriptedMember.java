@@ -1,6 +1,6 @@
 package io.kvorum.raft.scenario;
 
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.raft.CoreProbe;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
@@ -8,14 +8,14 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Input;
-import io.kvorum.raft.LogRolledBack;
+import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.StartRefused;
 import io.kvorum.raft.StartState;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChanger;
@@ -61,9 +61,9 @@ final class ScriptedMember {
   final List<Envelope> sent = new ArrayList<>();
 
   final List<Entry> appliedNow = new ArrayList<>();
-  final List<Ready.ReadVerdict> reads = new ArrayList<>();
-  final List<Ready.RefusedProposal> refusals = new ArrayList<>();
-  final Deque<Ready.SnapshotWanted> snapshotsWanted = new ArrayDeque<>();
+  final List<Ready.ReadIndexResult> reads = new ArrayList<>();
+  final List<Ready.RejectedProposal> rejections = new ArrayList<>();
+  final Deque<Ready.SnapshotRequest> snapshotsWanted = new ArrayDeque<>();
 
   ScriptedMember(
       MemberId id,
@@ -121,7 +121,7 @@ final class ScriptedMember {
     try {
       core = new RaftCore(id, options, startState(), new SplittableRandom(31 * id.value() + boot));
       drain();
-    } catch (StartRefused refused) {
+    } catch (RaftRecoveryException refused) {
       core = null;
       fatal = String.valueOf(refused.getMessage());
     }
@@ -166,7 +166,7 @@ final class ScriptedMember {
     try {
       inputs.forEach(core::step);
       drain();
-    } catch (InvariantViolation | LogRolledBack violation) {
+    } catch (InvariantViolationException | LogRolledBackException violation) {
       fatal = String.valueOf(violation.getMessage());
       core = null;
     }
@@ -180,9 +180,9 @@ final class ScriptedMember {
       ready.install().ifPresent(unapplied::addLast);
       unapplied.addAll(ready.committed());
       logReads.addAll(ready.logReads());
-      snapshotsWanted.addAll(ready.snapshotsWanted());
+      snapshotsWanted.addAll(ready.snapshotRequests());
       reads.addAll(ready.reads());
-      refusals.addAll(ready.refusals());
+      rejections.addAll(ready.rejections());
       ready.dropLogTo().ifPresent(this::dropLog);
     }
   }
@@ -274,7 +274,7 @@ final class ScriptedMember {
     applied = entry.id();
     appliedNow.add(entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
-      ConfigChange change = ChangeText.parse(entry.payload().toStringUtf8());
+      ConfigChange change = ConfigChangeParser.parse(entry.payload().toStringUtf8());
       // An illegal change is a no-op (raft-M2, raft-M7).
       if (ConfigChanger.apply(configuration, change)
           instanceof ConfigChanger.Outcome.Changed(var changed)) {
@@ -305,7 +305,7 @@ final class ScriptedMember {
   }
 
   Ready.RoleChange role() {
-    return core().roleNow();
+    return core().currentRole();
   }
 
   boolean isLeader() {

@@ -1,7 +1,7 @@
 package io.kvorum.raft.scenario;
 
-import io.kvorum.raft.ProposalRefusal;
-import io.kvorum.raft.Ready.ReadVerdict;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.Ready.ReadIndexResult;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -9,8 +9,8 @@ import java.util.Optional;
 /// Tracks a scenario's named proposals and reads and their outcomes.
 final class Tokens {
   private final Map<String, Long> tokens = new HashMap<>();
-  private final Map<Long, ProposalRefusal> refusals = new HashMap<>();
-  private final Map<Long, ReadVerdict> reads = new HashMap<>();
+  private final Map<Long, ProposalRejection> rejections = new HashMap<>();
+  private final Map<Long, ReadIndexResult> reads = new HashMap<>();
   private long last;
 
   long add(String name) {
@@ -19,22 +19,22 @@ final class Tokens {
     return last;
   }
 
-  void refused(long token, ProposalRefusal refusal) {
-    refusals.put(token, refusal);
+  void onRejected(long token, ProposalRejection rejection) {
+    rejections.put(token, rejection);
   }
 
   /// Each read completes exactly once.
-  void decided(ReadVerdict verdict) {
+  void onReadResult(ReadIndexResult verdict) {
     if (reads.put(verdict.token(), verdict) != null) {
       throw new AssertionError("second verdict: " + verdict);
     }
   }
 
-  Optional<ProposalRefusal> refusal(String name) {
-    return Optional.ofNullable(refusals.get(token(name)));
+  Optional<ProposalRejection> rejection(String name) {
+    return Optional.ofNullable(rejections.get(token(name)));
   }
 
-  Optional<ReadVerdict> read(String name) {
+  Optional<ReadIndexResult> read(String name) {
     return Optional.ofNullable(reads.get(token(name)));
   }
 

@@ -27,12 +27,12 @@ import java.util.function.Predicate;
 
 /// The members and network of a scenario. Executes all commands except `expect`.
 final class World {
-  private static final int MOST_STEPS = 20_000;
+  private static final int MAX_STEPS = 20_000;
 
   final NavigableMap<MemberId, ScriptedMember> members = new TreeMap<>();
   final Network network = new Network();
   final Tokens tokens = new Tokens();
-  final Witness witness = new Witness(this);
+  final InvariantChecker invariantChecker = new InvariantChecker(this);
   private final Set<MemberId> paused = new TreeSet<>();
   private final Set<MemberId> heldDisks = new TreeSet<>();
   private final Set<MemberId> heldAppliers = new TreeSet<>();
@@ -53,50 +53,54 @@ final class World {
     return member != null && member.holdsDurably(entry);
   }
 
-  void execute(Words words) {
-    switch (words.at(0)) {
-      case "cluster" -> found(words);
-      case "spawn" -> spawn(words);
-      case "opt" -> setOptions(words);
-      case "disk-holds" -> writeToDisk(words);
-      case "restart" -> restart(words);
-      case "pause" -> paused.add(words.member(1));
-      case "resume" -> paused.remove(words.member(1));
-      case "stop" -> member(words.member(1)).step(new Input.Stop());
-      case "tick" -> tick(words);
-      case "campaign" -> campaign(member(words.member(1)));
-      case "propose" -> propose(words);
-      case "conf" -> proposeChange(words);
-      case "read" -> read(words);
-      case "transfer" -> transfer(words);
-      case "compact" -> compact(words);
-      case "snap" -> snapshot(words);
+  void execute(ScenarioLine scenarioLine) {
+    switch (scenarioLine.at(0)) {
+      case "cluster" -> bootstrap(scenarioLine);
+      case "spawn" -> spawn(scenarioLine);
+      case "opt" -> setOptions(scenarioLine);
+      case "disk-holds" -> writeToDisk(scenarioLine);
+      case "restart" -> restart(scenarioLine);
+      case "pause" -> paused.add(scenarioLine.member(1));
+      case "resume" -> paused.remove(scenarioLine.member(1));
+      case "stop" -> member(scenarioLine.member(1)).step(new Input.Stop());
+      case "tick" -> tick(scenarioLine);
+      case "campaign" -> campaign(member(scenarioLine.member(1)));
+      case "propose" -> propose(scenarioLine);
+      case "conf" -> proposeChange(scenarioLine);
+      case "read" -> read(scenarioLine);
+      case "transfer" -> transfer(scenarioLine);
+      case "compact" -> compact(scenarioLine);
+      case "snap" -> snapshot(scenarioLine);
       case "unreachable" ->
-          member(words.member(1)).step(new Input.PeerUnreachable(words.member(2)));
-      case "gone" -> member(words.member(1)).step(new Input.PeerGone(words.member(2)));
-      case "reached" -> member(words.member(1)).step(new Input.PeerReached(words.member(2)));
-      case "disk" -> disk(words);
-      case "apply" -> apply(words);
-      case "deliver" -> select(words).forEach(this::deliver);
-      case "drop" -> select(words);
-      case "dup" -> duplicate(words);
-      case "misroute" -> select(words).forEach(each -> misroute(each, words.member(3)));
-      case "send" -> network.send(MessageForm.parse(words.link(1), words));
-      case "delay" -> delay(words);
-      case "cut", "oneway", "heal" -> rewire(words);
-      case "run" -> run(words);
-      default -> throw new IllegalArgumentException("unknown command: " + words);
+          member(scenarioLine.member(1)).step(new Input.PeerUnreachable(scenarioLine.member(2)));
+      case "gone" ->
+          member(scenarioLine.member(1)).step(new Input.PeerDown(scenarioLine.member(2)));
+      case "reached" ->
+          member(scenarioLine.member(1)).step(new Input.PeerConnected(scenarioLine.member(2)));
+      case "disk" -> disk(scenarioLine);
+      case "apply" -> apply(scenarioLine);
+      case "deliver" -> select(scenarioLine).forEach(this::deliver);
+      case "drop" -> select(scenarioLine);
+      case "dup" -> duplicate(scenarioLine);
+      case "misroute" ->
+          select(scenarioLine).forEach(each -> misroute(each, scenarioLine.member(3)));
+      case "send" -> network.send(MessageSyntax.parse(scenarioLine.link(1), scenarioLine));
+      case "delay" -> delay(scenarioLine);
+      case "cut", "oneway", "heal" -> rewire(scenarioLine);
+      case "run" -> run(scenarioLine);
+      default -> throw new IllegalArgumentException("unknown command: " + scenarioLine);
     }
     collect();
   }
 
-  private void found(Words words) {
-    options = OptionsText.change(options, words);
-    servesSnapshots = !words.named("snapshots").equals(Optional.of("held"));
-    List<MemberId> voters = Words.members(words.at(1));
-    List<MemberId> learners = words.named("learner").map(Words::members).orElse(List.of());
+  private void bootstrap(ScenarioLine scenarioLine) {
+    options = OptionsParser.change(options, scenarioLine);
+    servesSnapshots = !scenarioLine.named("snapshots").equals(Optional.of("held"));
+    List<MemberId> voters = ScenarioLine.members(scenarioLine.at(1));
+    List<MemberId> learners =
+        scenarioLine.named("learner").map(ScenarioLine::members).orElse(List.of());
     Configuration configuration = Configuration.of(voters, learners);
-    EntryId base = new EntryId(1, words.named("index", 1));
+    EntryId base = new EntryId(1, scenarioLine.named("index", 1));
     for (MemberId id : configuration.members()) {
       HardState hardState = new HardState(new Ballot(1, Optional.empty()), base.index());
       members.put(id, new ScriptedMember(id, options, configuration, base, hardState));
@@ -104,47 +108,49 @@ final class World {
   }
 
   /// Starts a new member with an empty disk.
-  private void spawn(Words words) {
-    MemberId id = words.member(1);
+  private void spawn(ScenarioLine scenarioLine) {
+    MemberId id = scenarioLine.member(1);
     members.put(
         id, new ScriptedMember(id, options, Configuration.EMPTY, EntryId.NONE, HardState.NONE));
   }
 
   /// The options take effect at the next start of the member, except for `flush`.
-  private void setOptions(Words words) {
-    ScriptedMember member = member(words.member(1));
-    member.options = OptionsText.change(member.options, words);
-    member.keepsApplied = words.isOn("flush", member.keepsApplied);
+  private void setOptions(ScenarioLine scenarioLine) {
+    ScriptedMember member = member(scenarioLine.member(1));
+    member.options = OptionsParser.change(member.options, scenarioLine);
+    member.keepsApplied = scenarioLine.isOn("flush", member.keepsApplied);
   }
 
   /// `disk-holds 2 = 1/2 3/3:+v4 term=3 vote=1 commit=2`
-  private void writeToDisk(Words words) {
-    List<Entry> entries = words.logFrom(2);
-    long term = words.named("term", entries.isEmpty() ? 1 : entries.getLast().term());
-    Ballot ballot = new Ballot(term, words.named("vote").map(Words::member));
-    ScriptedMember member = member(words.member(1));
-    member.writeToDisk(entries, new HardState(ballot, words.named("commit", 1)));
+  private void writeToDisk(ScenarioLine scenarioLine) {
+    List<Entry> entries = scenarioLine.logFrom(2);
+    long term = scenarioLine.named("term", entries.isEmpty() ? 1 : entries.getLast().term());
+    Ballot ballot = new Ballot(term, scenarioLine.named("vote").map(ScenarioLine::member));
+    ScriptedMember member = member(scenarioLine.member(1));
+    member.writeToDisk(entries, new HardState(ballot, scenarioLine.named("commit", 1)));
     member.restart(0);
   }
 
-  private void restart(Words words) {
-    ScriptedMember member = member(words.member(1));
-    if (words.has("wipe")) {
+  private void restart(ScenarioLine scenarioLine) {
+    ScriptedMember member = member(scenarioLine.member(1));
+    if (scenarioLine.has("wipe")) {
       member.wipe();
-    } else if (words.has("lose-unsynced")) {
+    } else if (scenarioLine.has("lose-unsynced")) {
       member.restart(0);
     } else {
-      member.restart((int) words.named("tear", Integer.MAX_VALUE));
+      member.restart((int) scenarioLine.named("tear", Integer.MAX_VALUE));
     }
-    if (!words.has("keep-network")) {
+    if (!scenarioLine.has("keep-network")) {
       network.dropTo(member.id);
     }
   }
 
-  private void tick(Words words) {
-    long count = words.size() > 2 ? words.number(2) : 1;
+  private void tick(ScenarioLine scenarioLine) {
+    long count = scenarioLine.size() > 2 ? scenarioLine.number(2) : 1;
     Collection<ScriptedMember> ticking =
-        words.at(1).equals("all") ? members.values() : List.of(member(words.member(1)));
+        scenarioLine.at(1).equals("all")
+            ? members.values()
+            : List.of(member(scenarioLine.member(1)));
     for (long i = 0; i < count; i++) {
       ticking.stream()
           .filter(member -> !paused.contains(member.id))
@@ -166,63 +172,66 @@ final class World {
     }
   }
 
-  private void propose(Words words) {
-    String text = words.textFrom(2);
+  private void propose(ScenarioLine scenarioLine) {
+    String text = scenarioLine.textFrom(2);
     ByteString payload = text.equals("(empty)") ? ByteString.EMPTY : ByteString.copyFromUtf8(text);
-    member(words.member(1)).step(new Input.Propose(tokens.add(text), payload));
+    member(scenarioLine.member(1)).step(new Input.Propose(tokens.add(text), payload));
   }
 
-  private void proposeChange(Words words) {
-    String text = words.textFrom(2);
-    member(words.member(1))
+  private void proposeChange(ScenarioLine scenarioLine) {
+    String text = scenarioLine.textFrom(2);
+    member(scenarioLine.member(1))
         .step(
             new Input.ProposeChange(
-                tokens.add(words.at(2)), ChangeText.parse(text), ByteString.copyFromUtf8(text)));
+                tokens.add(scenarioLine.at(2)),
+                ConfigChangeParser.parse(text),
+                ByteString.copyFromUtf8(text)));
   }
 
-  private void read(Words words) {
+  private void read(ScenarioLine scenarioLine) {
     List<Input> reads = new ArrayList<>();
-    for (int i = 2; i < words.size(); i++) {
-      long token = tokens.add(words.at(i));
-      witness.readStarts(token);
+    for (int i = 2; i < scenarioLine.size(); i++) {
+      long token = tokens.add(scenarioLine.at(i));
+      invariantChecker.readStarts(token);
       reads.add(new Input.ReadIndex(token));
     }
-    member(words.member(1)).step(reads);
+    member(scenarioLine.member(1)).step(reads);
   }
 
-  private void transfer(Words words) {
-    String name = "transfer-to-" + words.at(3);
-    member(words.member(1)).step(new Input.TransferLeadership(tokens.add(name), words.member(3)));
+  private void transfer(ScenarioLine scenarioLine) {
+    String name = "transfer-to-" + scenarioLine.at(3);
+    member(scenarioLine.member(1))
+        .step(new Input.TransferLeadership(tokens.add(name), scenarioLine.member(3)));
   }
 
   /// `compact 1 7`: the state is durable up to 7, so the log can be compacted up to that index.
-  private void compact(Words words) {
-    ScriptedMember member = member(words.member(1));
+  private void compact(ScenarioLine scenarioLine) {
+    ScriptedMember member = member(scenarioLine.member(1));
     member.flush();
-    member.step(new Input.StateDurable(words.number(2)));
+    member.step(new Input.StateDurable(scenarioLine.number(2)));
     member.sync(Integer.MAX_VALUE);
   }
 
-  private void snapshot(Words words) {
-    Link link = words.link(1);
+  private void snapshot(ScenarioLine scenarioLine) {
+    Link link = scenarioLine.link(1);
     ScriptedMember sender = member(link.from());
-    switch (words.at(2)) {
+    switch (scenarioLine.at(2)) {
       case "ready" -> {
-        Ready.SnapshotWanted wanted = sender.snapshotsWanted.removeFirst();
-        if (words.named("at").isPresent()) {
-          SnapshotMarker other = MessageForm.marker(words);
+        Ready.SnapshotRequest wanted = sender.snapshotsWanted.removeFirst();
+        if (scenarioLine.named("at").isPresent()) {
+          SnapshotMarker other = MessageSyntax.marker(scenarioLine);
           sender.step(new Input.SnapshotReady(wanted.peer(), wanted.term(), other));
         } else {
           offerSnapshot(sender, wanted);
         }
       }
-      case "ok" -> reportSnapshot(link, words.number(3), Delivery.DELIVERED);
-      case "fail" -> reportSnapshot(link, words.number(3), Delivery.FAILED);
-      default -> throw new IllegalArgumentException("snap ready, ok or fail: " + words);
+      case "ok" -> reportSnapshot(link, scenarioLine.number(3), Delivery.DELIVERED);
+      case "fail" -> reportSnapshot(link, scenarioLine.number(3), Delivery.FAILED);
+      default -> throw new IllegalArgumentException("snap ready, ok or fail: " + scenarioLine);
     }
   }
 
-  private void offerSnapshot(ScriptedMember sender, Ready.SnapshotWanted wanted) {
+  private void offerSnapshot(ScriptedMember sender, Ready.SnapshotRequest wanted) {
     if (sender.applied().index() >= wanted.minIndex()) {
       sender.step(new Input.SnapshotReady(wanted.peer(), wanted.term(), sender.snapshot()));
       if (network.isCut(new Link(sender.id, wanted.peer()))) {
@@ -236,60 +245,63 @@ final class World {
     member(link.from()).step(new Input.SnapshotSent(link.to(), index, delivery));
   }
 
-  private void disk(Words words) {
-    MemberId id = words.member(1);
-    switch (words.at(2)) {
+  private void disk(ScenarioLine scenarioLine) {
+    MemberId id = scenarioLine.member(1);
+    switch (scenarioLine.at(2)) {
       case "hold" -> heldDisks.add(id);
       case "release" -> {
-        int count = words.size() > 3 ? (int) words.number(3) : Integer.MAX_VALUE;
+        int count = scenarioLine.size() > 3 ? (int) scenarioLine.number(3) : Integer.MAX_VALUE;
         if (count == Integer.MAX_VALUE) {
           heldDisks.remove(id);
         }
         member(id).sync(count);
       }
-      default -> throw new IllegalArgumentException("disk hold or release: " + words);
+      default -> throw new IllegalArgumentException("disk hold or release: " + scenarioLine);
     }
   }
 
-  private void apply(Words words) {
-    MemberId id = words.member(1);
-    switch (words.at(2)) {
+  private void apply(ScenarioLine scenarioLine) {
+    MemberId id = scenarioLine.member(1);
+    switch (scenarioLine.at(2)) {
       case "hold" -> heldAppliers.add(id);
       case "block" -> {
         heldAppliers.add(id);
         member(id).step(new Input.StateStoreBlocked());
       }
       case "release" -> {
-        int count = words.size() > 3 ? (int) words.number(3) : Integer.MAX_VALUE;
+        int count = scenarioLine.size() > 3 ? (int) scenarioLine.number(3) : Integer.MAX_VALUE;
         if (count == Integer.MAX_VALUE) {
           heldAppliers.remove(id);
           member(id).step(new Input.StateStoreResumed());
         }
         member(id).apply(count);
       }
-      default -> throw new IllegalArgumentException("apply hold, block or release: " + words);
+      default ->
+          throw new IllegalArgumentException("apply hold, block or release: " + scenarioLine);
     }
   }
 
   /// Removes messages from a link: all of one kind, or `count` of them, taking the latest if `last`
   /// is given.
-  private List<Envelope> select(Words words) {
-    List<Envelope> queue = network.queue(words.link(1));
+  private List<Envelope> select(ScenarioLine scenarioLine) {
+    List<Envelope> queue = network.queue(scenarioLine.link(1));
     Predicate<Envelope> isMeant =
-        words
+        scenarioLine
             .named("type")
-            .<Predicate<Envelope>>map(kind -> each -> MessageForm.kind(each).equals(kind))
+            .<Predicate<Envelope>>map(kind -> each -> MessageSyntax.kind(each).equals(kind))
             .orElse(_ -> true);
-    List<Envelope> found = new ArrayList<>(queue.stream().filter(isMeant).toList());
-    if (words.has("last")) {
-      found = List.of(found.getLast());
+    List<Envelope> bootstrap = new ArrayList<>(queue.stream().filter(isMeant).toList());
+    if (scenarioLine.has("last")) {
+      bootstrap = List.of(bootstrap.getLast());
     } else {
-      found = found.subList(0, (int) Math.min(found.size(), words.named("count", found.size())));
+      bootstrap =
+          bootstrap.subList(
+              0, (int) Math.min(bootstrap.size(), scenarioLine.named("count", bootstrap.size())));
     }
-    if (found.isEmpty()) {
-      throw new AssertionError("nothing to " + words.at(0) + " among " + queue);
+    if (bootstrap.isEmpty()) {
+      throw new AssertionError("nothing to " + scenarioLine.at(0) + " among " + queue);
     }
-    List<Envelope> taken = List.copyOf(found);
+    List<Envelope> taken = List.copyOf(bootstrap);
     taken.forEach(queue::remove);
     return taken;
   }
@@ -311,10 +323,10 @@ final class World {
     member(receiver).step(new Input.Received(envelope));
   }
 
-  private void duplicate(Words words) {
-    List<Envelope> queue = network.queue(words.link(1));
+  private void duplicate(ScenarioLine scenarioLine) {
+    List<Envelope> queue = network.queue(scenarioLine.link(1));
     List<Envelope> before = List.copyOf(queue);
-    select(words).forEach(this::deliver);
+    select(scenarioLine).forEach(this::deliver);
     collect();
     List<Envelope> added = queue.stream().filter(each -> !before.contains(each)).toList();
     queue.clear();
@@ -322,26 +334,26 @@ final class World {
     queue.addAll(added);
   }
 
-  private void delay(Words words) {
-    List<Envelope> late = select(words);
-    network.queue(words.link(1)).addAll(late);
+  private void delay(ScenarioLine scenarioLine) {
+    List<Envelope> late = select(scenarioLine);
+    network.queue(scenarioLine.link(1)).addAll(late);
   }
 
-  private void rewire(Words words) {
-    if (words.size() == 1) {
+  private void rewire(ScenarioLine scenarioLine) {
+    if (scenarioLine.size() == 1) {
       network.heal();
       return;
     }
-    if (words.at(0).equals("oneway")) {
-      network.cut(words.link(1));
+    if (scenarioLine.at(0).equals("oneway")) {
+      network.cut(scenarioLine.link(1));
       return;
     }
-    String[] ends = words.at(1).split("-", -1);
+    String[] ends = scenarioLine.at(1).split("-", -1);
     for (MemberId each : members.keySet()) {
-      boolean isOther = ends.length == 1 && !each.equals(Words.member(ends[0]));
-      if (isOther || (ends.length == 2 && each.equals(Words.member(ends[1])))) {
-        Link link = new Link(Words.member(ends[0]), each);
-        if (words.at(0).equals("cut")) {
+      boolean isOther = ends.length == 1 && !each.equals(ScenarioLine.member(ends[0]));
+      if (isOther || (ends.length == 2 && each.equals(ScenarioLine.member(ends[1])))) {
+        Link link = new Link(ScenarioLine.member(ends[0]), each);
+        if (scenarioLine.at(0).equals("cut")) {
           network.cut(link);
           network.cut(link.reversed());
         } else {
@@ -353,26 +365,28 @@ final class World {
   }
 
   /// `run`, `run 1,2`, `run for=20`, `run until <fact> max=50`.
-  private void run(Words words) {
-    if (words.size() > 1 && words.at(1).equals("until")) {
-      Words fact = Words.of(words.textFrom(2).replaceAll(" max=\\d+$", ""));
-      runUntil(fact, words.named("max", 100));
-    } else if (words.named("for").isPresent()) {
-      for (long i = words.named("for", 1); i > 0; i--) {
+  private void run(ScenarioLine scenarioLine) {
+    if (scenarioLine.size() > 1 && scenarioLine.at(1).equals("until")) {
+      ScenarioLine expectation =
+          ScenarioLine.of(scenarioLine.textFrom(2).replaceAll(" max=\\d+$", ""));
+      runUntil(expectation, scenarioLine.named("max", 100));
+    } else if (scenarioLine.named("for").isPresent()) {
+      for (long i = scenarioLine.named("for", 1); i > 0; i--) {
         tickAll();
         runUntilQuiet(members.keySet());
       }
     } else {
-      runUntilQuiet(words.size() > 1 ? Words.members(words.at(1)) : members.keySet());
+      runUntilQuiet(
+          scenarioLine.size() > 1 ? ScenarioLine.members(scenarioLine.at(1)) : members.keySet());
     }
   }
 
-  private void runUntil(Words fact, long mostTicks) {
-    Facts facts = new Facts(this);
+  private void runUntil(ScenarioLine expectation, long maxTicks) {
+    Expectations expectations = new Expectations(this);
     runUntilQuiet(members.keySet());
-    for (long i = 0; !facts.holds(fact); i++) {
-      if (i == mostTicks) {
-        throw new AssertionError("not within " + mostTicks + " ticks: " + fact);
+    for (long i = 0; !expectations.holds(expectation); i++) {
+      if (i == maxTicks) {
+        throw new AssertionError("not within " + maxTicks + " ticks: " + expectation);
       }
       tickAll();
       runUntilQuiet(members.keySet());
@@ -380,14 +394,14 @@ final class World {
   }
 
   private void tickAll() {
-    tick(Words.of("tick all"));
+    tick(ScenarioLine.of("tick all"));
     collect();
   }
 
   private void runUntilQuiet(Collection<MemberId> ids) {
     int steps = 0;
     while (runOnce(ids)) {
-      if (++steps > MOST_STEPS) {
+      if (++steps > MAX_STEPS) {
         throw new AssertionError("the messages never end");
       }
     }
@@ -434,7 +448,7 @@ final class World {
   /// Checks the members' effects and enqueues their messages.
   private void collect() {
     for (ScriptedMember member : members.values()) {
-      witness.observe(member);
+      invariantChecker.observe(member);
       member.sent.forEach(network::send);
       member.sent.clear();
     }

@@ -2,8 +2,8 @@
 /// tests, then drives the members with one command per line and asserts on their state. Nothing
 /// runs implicitly. The `README.md` next to the files describes the grammar.
 ///
-/// Start at [io.kvorum.raft.scenario.ScenarioTest], then `World` (commands) and `Facts` (`expect`
-/// assertions). `Witness` checks the invariants after every line.
+/// Start at [io.kvorum.raft.scenario.ScenarioTest], then `World` (commands) and `Expectations`
+/// (`expect` assertions). `InvariantChecker` checks the invariants after every line.
 @NullMarked
 package io.kvorum.raft.scenario;
 

@@ -7,27 +7,27 @@ import java.util.function.LongFunction;
 
 /// Runs scenarios sequentially and aggregates their results.
 final class Campaign {
-  private static final int MOST_FAILURES = 20;
+  private static final int MAX_FAILURES = 20;
 
   private final Coverage coverage = new Coverage();
   private final List<Outcome> failures = new ArrayList<>();
   private long seeds;
   private long events;
   private long traceHash;
-  private final int mostFailures;
+  private final int maxFailures;
 
   Campaign() {
-    this(MOST_FAILURES);
+    this(MAX_FAILURES);
   }
 
-  /// @param mostFailures the number of failures after which to stop
-  Campaign(int mostFailures) {
-    this.mostFailures = mostFailures;
+  /// @param maxFailures the number of failures after which to stop
+  Campaign(int maxFailures) {
+    this.maxFailures = maxFailures;
   }
 
-  /// Runs new seeds, which are derived from `base`, as long as `goesOn` returns true.
-  void run(long base, LongFunction<Scenario> scenarios, BooleanSupplier goesOn) {
-    while (goesOn.getAsBoolean() && failures.size() < mostFailures) {
+  /// Runs new seeds, which are derived from `base`, as long as `shouldContinue` returns true.
+  void run(long base, LongFunction<Scenario> scenarios, BooleanSupplier shouldContinue) {
+    while (shouldContinue.getAsBoolean() && failures.size() < maxFailures) {
       add(Simulation.run(scenarios.apply(LogImage.mix(base, seeds + 1))));
     }
   }

@@ -3,9 +3,9 @@ package io.kvorum.raft.simulation;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Input;
-import io.kvorum.raft.ProposalRefusal;
-import io.kvorum.raft.Ready.ReadVerdict;
-import io.kvorum.raft.Ready.RefusedProposal;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.Ready.ReadIndexResult;
+import io.kvorum.raft.Ready.RejectedProposal;
 import io.kvorum.raft.RoleKind;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -20,11 +20,11 @@ final class Clients {
   /// A put: rejected, applied at an index, or unknown.
   private static final class Put {
     final RoleKind roleThen;
-    boolean isRefused;
+    boolean isRejected;
     long appliedIndex;
 
     Put(MemberProcess at) {
-      this.roleThen = at.core.roleNow().role();
+      this.roleThen = at.core.currentRole().role();
     }
   }
 
@@ -79,11 +79,11 @@ final class Clients {
   }
 
   private ByteString payload(long token) {
-    int ballast = random.nextInt(8) == 0 ? random.nextInt(400) : random.nextInt(24);
+    int padding = random.nextInt(8) == 0 ? random.nextInt(400) : random.nextInt(24);
     if (world.isFaulty(Fault.HUGE_ENTRY, random, 200)) {
-      ballast = HUGE_BYTES;
+      padding = HUGE_BYTES;
     }
-    ByteBuffer bytes = ByteBuffer.allocate(KvState.PUT_BYTES + ballast);
+    ByteBuffer bytes = ByteBuffer.allocate(KvState.PUT_BYTES + padding);
     bytes.putLong(token).put((byte) random.nextInt(16)).rewind();
     return ByteString.copyFrom(bytes);
   }
@@ -93,9 +93,9 @@ final class Clients {
     return put != null && put.appliedIndex > 0;
   }
 
-  boolean isRefused(long token) {
+  boolean isRejected(long token) {
     Put put = puts.get(token);
-    return put != null && put.isRefused;
+    return put != null && put.isRejected;
   }
 
   boolean isUndecided(long readToken) {
@@ -109,49 +109,49 @@ final class Clients {
       return;
     }
     Put put = puts.get(KvState.tokenOf(entry.payload()));
-    Violation.unless(
+    SimulationFailureException.check(
         put != null, "raft-I19", "%s applies %s, which nobody proposed", process, entry);
     if (put == null) {
       return;
     }
-    Violation.unless(
-        !put.isRefused, "raft-I19", "%s was refused, %s applies it", entry.id(), process);
-    Violation.unless(
+    SimulationFailureException.check(
+        !put.isRejected, "raft-I19", "%s was refused, %s applies it", entry.id(), process);
+    SimulationFailureException.check(
         put.appliedIndex == 0 || put.appliedIndex == entry.index(),
         "raft-I19",
         "the put at %d is there again at %d",
         put.appliedIndex,
         entry.index());
     if (put.appliedIndex == 0 && put.roleThen != RoleKind.LEADER) {
-      world.coverage().saw(Sometimes.FORWARDED_PROPOSAL_APPLIED);
+      world.coverage().hit(CoveragePoint.FORWARDED_PROPOSAL_APPLIED);
     }
     put.appliedIndex = entry.index();
   }
 
-  void refused(RefusedProposal refused) {
-    Put put = puts.get(refused.token());
+  void onRejected(RejectedProposal rejected) {
+    Put put = puts.get(rejected.token());
     if (put != null) {
-      Violation.unless(
-          put.appliedIndex == 0, "raft-I19", "%s came after the put was applied", refused);
-      put.isRefused = true;
+      SimulationFailureException.check(
+          put.appliedIndex == 0, "raft-I19", "%s came after the put was applied", rejected);
+      put.isRejected = true;
     }
-    cover(refused.refusal());
+    cover(rejected.rejection());
   }
 
-  private void cover(ProposalRefusal refusal) {
-    switch (refusal) {
-      case UNCOMMITTED_LIMIT -> world.coverage().saw(Sometimes.UNCOMMITTED_LIMIT_HIT);
-      case CHANGE_PENDING -> world.coverage().saw(Sometimes.CHANGE_REFUSED_AS_PENDING);
-      case CHANGE_ILLEGAL -> world.coverage().saw(Sometimes.CHANGE_REFUSED_AS_ILLEGAL);
-      case TRANSFERRING -> world.coverage().saw(Sometimes.REFUSED_WHILE_TRANSFERRING);
-      case TRANSFER_TARGET -> world.coverage().saw(Sometimes.TRANSFER_REFUSED);
+  private void cover(ProposalRejection rejection) {
+    switch (rejection) {
+      case UNCOMMITTED_LIMIT -> world.coverage().hit(CoveragePoint.UNCOMMITTED_LIMIT_HIT);
+      case CHANGE_PENDING -> world.coverage().hit(CoveragePoint.CHANGE_REFUSED_AS_PENDING);
+      case CHANGE_ILLEGAL -> world.coverage().hit(CoveragePoint.CHANGE_REFUSED_AS_ILLEGAL);
+      case TRANSFERRING -> world.coverage().hit(CoveragePoint.REFUSED_WHILE_TRANSFERRING);
+      case TRANSFER_TARGET -> world.coverage().hit(CoveragePoint.TRANSFER_REFUSED);
       case NO_LEADER, NOT_LEADER, STOPPED -> {}
     }
   }
 
-  void readDecided(MemberProcess process, ReadVerdict verdict) {
+  void readDecided(MemberProcess process, ReadIndexResult verdict) {
     Read read = reads.remove(verdict.token());
-    Violation.unless(
+    SimulationFailureException.check(
         read != null && read.at().equals(process),
         "raft-I18",
         "%s reports %s, but has no such read",
@@ -161,9 +161,9 @@ final class Clients {
       return;
     }
     switch (verdict) {
-      case ReadVerdict.Aborted _ -> world.coverage().saw(Sometimes.READ_ABORTED);
-      case ReadVerdict.Confirmed(var token, var index) -> {
-        Violation.unless(
+      case ReadIndexResult.Aborted _ -> world.coverage().hit(CoveragePoint.READ_ABORTED);
+      case ReadIndexResult.Confirmed(var token, var index) -> {
+        SimulationFailureException.check(
             index >= read.requiredIndex(),
             "raft-I18",
             "read %d at %s may see only %d, but a client knew of %d before",
@@ -178,15 +178,18 @@ final class Clients {
   }
 
   private void coverConfirmed(MemberProcess process) {
-    boolean isLeader = process.core.roleNow().role() == RoleKind.LEADER;
+    boolean isLeader = process.core.currentRole().role() == RoleKind.LEADER;
     if (isLeader) {
-      world.witnesses().situations().readConfirmed();
+      world.checkers().situations().readConfirmed();
     }
     world
         .coverage()
-        .saw(isLeader ? Sometimes.READ_CONFIRMED_AT_LEADER : Sometimes.READ_CONFIRMED_AT_FOLLOWER);
+        .hit(
+            isLeader
+                ? CoveragePoint.READ_CONFIRMED_AT_LEADER
+                : CoveragePoint.READ_CONFIRMED_AT_FOLLOWER);
     if (process.state().configuration().isJoint()) {
-      world.coverage().saw(Sometimes.READ_CONFIRMED_IN_JOINT);
+      world.coverage().hit(CoveragePoint.READ_CONFIRMED_IN_JOINT);
     }
   }
 }

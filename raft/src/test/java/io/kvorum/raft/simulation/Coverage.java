@@ -7,13 +7,13 @@ import java.util.Map;
 
 /// Counts how often each coverage point was hit.
 final class Coverage {
-  private final Map<Sometimes, Long> counts = new EnumMap<>(Sometimes.class);
+  private final Map<CoveragePoint, Long> counts = new EnumMap<>(CoveragePoint.class);
 
-  void saw(Sometimes situation) {
+  void hit(CoveragePoint situation) {
     counts.merge(situation, 1L, Long::sum);
   }
 
-  long of(Sometimes situation) {
+  long of(CoveragePoint situation) {
     return counts.getOrDefault(situation, 0L);
   }
 
@@ -21,9 +21,9 @@ final class Coverage {
     other.counts.forEach((situation, count) -> counts.merge(situation, count, Long::sum));
   }
 
-  List<Sometimes> neverSeen() {
-    List<Sometimes> missing = new ArrayList<>();
-    for (Sometimes situation : Sometimes.values()) {
+  List<CoveragePoint> neverSeen() {
+    List<CoveragePoint> missing = new ArrayList<>();
+    for (CoveragePoint situation : CoveragePoint.values()) {
       if (of(situation) == 0) {
         missing.add(situation);
       }

@@ -2,35 +2,35 @@ package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Ready.LogRead;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.membership.MemberId;
 
 /// A simulation event. Events for a process that has exited are ignored.
 sealed interface Event {
   /// An event for a running process, deferred while the process is paused.
-  sealed interface OfProcess extends Event {
+  sealed interface ProcessEvent extends Event {
     MemberProcess process();
   }
 
-  record Tick(MemberProcess process) implements OfProcess {}
+  record Tick(MemberProcess process) implements ProcessEvent {}
 
   /// The in-flight disk write has completed.
-  record DiskDone(MemberProcess process) implements OfProcess {}
+  record DiskDone(MemberProcess process) implements ProcessEvent {}
 
-  record Apply(MemberProcess process) implements OfProcess {}
+  record Apply(MemberProcess process) implements ProcessEvent {}
 
   /// The state machine flushes its memory to its files.
-  record Flush(MemberProcess process) implements OfProcess {}
+  record Flush(MemberProcess process) implements ProcessEvent {}
 
-  record ReadLog(MemberProcess process, LogRead read) implements OfProcess {}
+  record ReadLog(MemberProcess process, LogRead read) implements ProcessEvent {}
 
-  record TakeCheckpoint(MemberProcess process, SnapshotWanted wanted) implements OfProcess {}
+  record TakeCheckpoint(MemberProcess process, SnapshotRequest wanted) implements ProcessEvent {}
 
   /// Nothing is listening at the address of `peer` anymore.
-  record PeerGone(MemberProcess process, MemberId peer) implements OfProcess {}
+  record PeerDown(MemberProcess process, MemberId peer) implements ProcessEvent {}
 
   /// The process is connected to `peer` in both directions.
-  record PeerReached(MemberProcess process, MemberId peer) implements OfProcess {}
+  record PeerConnected(MemberProcess process, MemberId peer) implements ProcessEvent {}
 
   record Deliver(Envelope envelope, long sentMicros) implements Event {}
 
@@ -41,9 +41,9 @@ sealed interface Event {
   /// Ends a pause and delivers the deferred events.
   record Resume(Host host) implements Event {}
 
-  record ClientTurn() implements Event {}
+  record ClientAction() implements Event {}
 
-  record FaultTurn(Fault fault) implements Event {}
+  record InjectFault(Fault fault) implements Event {}
 
   /// Heals partition number `cut`.
   record Heal(long cut) implements Event {}

@@ -16,14 +16,14 @@ final class FaultInjector {
   private final World world;
   private final RandomGenerator random;
   private final Operator operator;
-  private final Damage damage;
+  private final DataLossInjector dataLossInjector;
   private long cuts;
 
   FaultInjector(World world, RandomGenerator random) {
     this.world = world;
     this.random = random;
     this.operator = new Operator(world, random);
-    this.damage = new Damage(world, random);
+    this.dataLossInjector = new DataLossInjector(world, random);
   }
 
   /// Schedules the first fault of each type.
@@ -35,11 +35,11 @@ final class FaultInjector {
 
   private void scheduleNext(Fault fault) {
     long gap = world.profile().faultGapMicros().getOrDefault(fault, Long.MAX_VALUE / 1_000);
-    world.after(1 + World.exponential(random, gap), new Event.FaultTurn(fault));
+    world.after(1 + World.exponential(random, gap), new Event.InjectFault(fault));
   }
 
-  void strike(Fault fault) {
-    if (world.isCalm()) {
+  void inject(Fault fault) {
+    if (world.isLivenessPhase()) {
       return;
     }
     scheduleNext(fault);
@@ -52,10 +52,10 @@ final class FaultInjector {
       case CLOG ->
           world.network().clog(anyHost().id, anyHost().id, world.nowMicros() + timeouts(3));
       case PARTITION -> partition();
-      case UNREACHABLE -> running().ifPresent(one -> loseTouch(one, anyHost().id));
+      case UNREACHABLE -> running().ifPresent(one -> reportUnreachable(one, anyHost().id));
       case KILL -> running().ifPresent(this::kill);
-      case POWER_LOSS -> running().ifPresent(one -> world.power().lose(one.host));
-      case BLACKOUT -> world.running().forEach(one -> world.power().lose(one.host));
+      case POWER_LOSS -> running().ifPresent(one -> world.processes().powerOff(one.host));
+      case BLACKOUT -> world.running().forEach(one -> world.processes().powerOff(one.host));
       case EFFECT_CRASH -> running().ifPresent(one -> one.crashAfterEffects(random.nextInt(1, 20)));
       case IO_CRASH -> running().ifPresent(one -> one.crashAfterFileSteps(random.nextInt(1, 8)));
       case DISK_STALL -> stallDisk();
@@ -65,12 +65,12 @@ final class FaultInjector {
       case DISK_FULL -> running().ifPresent(this::fill);
       case BIT_ROT -> {
         if (world.profile().preset() == Profile.Preset.LOST_SECTORS) {
-          damage.loseSector();
+          dataLossInjector.loseSector();
         } else {
-          damage.flipBit();
+          dataLossInjector.flipBit();
         }
       }
-      case WIPE -> damage.wipe();
+      case WIPE -> dataLossInjector.wipe();
       case MEMBERSHIP -> operator.act();
       case COMPACTION -> running().ifPresent(MemberProcess::flush);
       case TRANSFER -> running().ifPresent(this::transfer);
@@ -98,7 +98,7 @@ final class FaultInjector {
     List<MemberProcess> running = world.running();
     if (random.nextBoolean()) {
       List<MemberProcess> leading =
-          running.stream().filter(one -> one.core.roleNow().role() == RoleKind.LEADER).toList();
+          running.stream().filter(one -> one.core.currentRole().role() == RoleKind.LEADER).toList();
       running = leading.isEmpty() ? running : leading;
     }
     return running.isEmpty()
@@ -113,7 +113,7 @@ final class FaultInjector {
 
   private void stallDisk() {
     if (world.profile().preset() == Profile.Preset.HUNG_DISK) {
-      world.witnesses().hangs().strike(random);
+      world.checkers().hangs().inject(random);
     } else if (random.nextInt(4) == 0) {
       anyHost().stateBlockedUntilMicros = world.nowMicros() + timeouts(2);
     } else {
@@ -121,10 +121,10 @@ final class FaultInjector {
     }
   }
 
-  private void loseTouch(MemberProcess process, MemberId peer) {
+  private void reportUnreachable(MemberProcess process, MemberId peer) {
     process.step(new Input.PeerUnreachable(peer));
     if (random.nextInt(4) == 0) {
-      world.after(0, new Event.PeerGone(process, peer));
+      world.after(0, new Event.PeerDown(process, peer));
     }
   }
 
@@ -132,16 +132,16 @@ final class FaultInjector {
     long micros = Math.min(timeouts(random.nextInt(8) == 0 ? 20 : 2), timeouts(100));
     process.host.pausedUntilMicros = world.nowMicros() + micros;
     long timeout = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
-    if (process.core.roleNow().role() == RoleKind.LEADER && micros > timeout) {
-      world.coverage().saw(Sometimes.LEADER_PAUSED_BEYOND_TIMEOUT);
+    if (process.core.currentRole().role() == RoleKind.LEADER && micros > timeout) {
+      world.coverage().hit(CoveragePoint.LEADER_PAUSED_BEYOND_TIMEOUT);
     }
   }
 
   private void kill(MemberProcess process) {
     if (random.nextInt(4) == 0) {
-      world.power().stopCleanly(process.host);
+      world.processes().stopCleanly(process.host);
     } else {
-      world.power().kill(process.host);
+      world.processes().kill(process.host);
     }
   }
 
@@ -169,7 +169,7 @@ final class FaultInjector {
   }
 
   private void fill(MemberProcess process) {
-    process.host.files.leaveRoom(0);
+    process.host.files.setUsableBytes(0);
     if (random.nextBoolean()) {
       failNext(process, Operation.CREATE);
     }
@@ -200,7 +200,7 @@ final class FaultInjector {
   }
 
   void heal(long cut) {
-    if (cut == cuts && !world.isCalm()) {
+    if (cut == cuts && !world.isLivenessPhase()) {
       world.network().healCuts();
     }
   }

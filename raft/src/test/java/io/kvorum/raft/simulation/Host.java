@@ -69,15 +69,15 @@ final class Host {
   // Null while the machine or the process is down.
   private @Nullable MemberProcess process;
 
-  Host(MemberId id, SnapshotMarker founding, int segmentBytes) {
+  Host(MemberId id, SnapshotMarker bootstrapMarker, int segmentBytes) {
     this.id = id;
     this.identity = new LogIdentity(CLUSTER, id, new UUID(id.value(), 1));
     this.logOptions =
         LogOptions.defaults(() -> 0).withSegmentBytes(segmentBytes).withBackground(Runnable::run);
-    this.durable = new LogImage(founding.id());
-    this.flushed = new KvState(founding.id(), founding.configuration());
+    this.durable = new LogImage(bootstrapMarker.id());
+    this.flushed = new KvState(bootstrapMarker.id(), bootstrapMarker.configuration());
     try {
-      SegmentedLog.create(files, identity, logOptions, founding);
+      SegmentedLog.create(files, identity, logOptions, bootstrapMarker);
     } catch (IOException e) {
       throw new IllegalStateException("a healthy disk refuses a log", e);
     }
@@ -87,13 +87,13 @@ final class Host {
     return Optional.ofNullable(process);
   }
 
-  void runs(MemberProcess started) {
+  void setProcess(MemberProcess started) {
     process = started;
   }
 
-  void goesDown() {
+  void clearProcess() {
     if (process != null) {
-      abandoned = List.copyOf(process.undurable);
+      abandoned = List.copyOf(process.unsynced);
     }
     process = null;
   }

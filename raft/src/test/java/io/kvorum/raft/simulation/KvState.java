@@ -26,7 +26,7 @@ final class KvState {
   KvState(EntryId applied, Configuration configuration) {
     this.applied = applied;
     this.configuration = configuration;
-    this.prefixHash = LogImage.foundingHash(applied);
+    this.prefixHash = LogImage.bootstrapHash(applied);
   }
 
   KvState copy() {

@@ -23,12 +23,12 @@ final class LogImage {
   private long commitIndex;
 
   /// Creates a log that contains only the bootstrap marker.
-  LogImage(EntryId founding) {
-    baseIndex = founding.index();
-    terms[0] = founding.term();
-    hashes[0] = foundingHash(founding);
-    ballot = new Ballot(founding.term(), Optional.empty());
-    commitIndex = founding.index();
+  LogImage(EntryId bootstrapId) {
+    baseIndex = bootstrapId.index();
+    terms[0] = bootstrapId.term();
+    hashes[0] = bootstrapHash(bootstrapId);
+    ballot = new Ballot(bootstrapId.term(), Optional.empty());
+    commitIndex = bootstrapId.index();
   }
 
   LogImage(LogImage other) {
@@ -41,8 +41,8 @@ final class LogImage {
     commitIndex = other.commitIndex;
   }
 
-  static long foundingHash(EntryId founding) {
-    return founding.index();
+  static long bootstrapHash(EntryId bootstrapId) {
+    return bootstrapId.index();
   }
 
   static long hashAfter(long prefixHash, Entry entry) {
@@ -109,7 +109,7 @@ final class LogImage {
   }
 
   /// @param prefixHash returns the hash of everything up to a marker that replaces the log
-  void take(Persist command, LongUnaryOperator prefixHash) {
+  void apply(Persist command, LongUnaryOperator prefixHash) {
     if (command.snapshot().isPresent()) {
       SnapshotMarker marker = command.snapshot().get();
       EntryId id = marker.id();
@@ -123,7 +123,7 @@ final class LogImage {
       }
     }
     for (Entry entry : command.entries()) {
-      Violation.unless(
+      SimulationFailureException.check(
           entry.index() > baseIndex && entry.index() <= lastIndex() + 1,
           "raft-I7",
           "entry %s does not fit a log of (%d, %d]",

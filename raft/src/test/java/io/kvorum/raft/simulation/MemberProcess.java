@@ -1,7 +1,6 @@
 package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.CoreProbe;
-import io.kvorum.raft.Departure;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
@@ -10,6 +9,7 @@ import io.kvorum.raft.Persist;
 import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready;
+import io.kvorum.raft.RemovalTracker;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.membership.Configuration;
@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// on virtual time instead of threads.
 final class MemberProcess {
   /// Unwinds to the event loop when the process dies mid-step.
-  static final class Died extends RuntimeException {
+  static final class ProcessDiedException extends RuntimeException {
     final transient MemberProcess process;
 
-    Died(MemberProcess process) {
+    ProcessDiedException(MemberProcess process) {
       super("process died", null, false, false);
       this.process = process;
     }
@@ -44,7 +44,7 @@ final class MemberProcess {
 
   /// A task of the `apply` thread.
   private sealed interface ApplyTask {
-    record Take(Entry entry) implements ApplyTask {}
+    record ApplyEntry(Entry entry) implements ApplyTask {}
 
     record Install(SnapshotMarker marker) implements ApplyTask {}
   }
@@ -56,10 +56,10 @@ final class MemberProcess {
   /// Everything submitted to storage, durable or not.
   final LogImage issued;
 
-  final Deque<Persist> undurable = new ArrayDeque<>();
+  final Deque<Persist> unsynced = new ArrayDeque<>();
 
   /// The state last observed by the checkers.
-  final Seen seen;
+  final ObservedState observedState;
 
   long lastTickMicros;
 
@@ -71,7 +71,7 @@ final class MemberProcess {
   private final Deque<LogTask> logQueue = new ArrayDeque<>();
   private final List<Persist> writing = new ArrayList<>();
   private final Deque<ApplyTask> applyQueue = new ArrayDeque<>();
-  private final Departure departure;
+  private final RemovalTracker removalTracker;
   private KvState state;
   private Configuration configuration;
   private boolean isApplying;
@@ -84,11 +84,11 @@ final class MemberProcess {
     this.boot = host.boots;
     this.core = core;
     this.log = log;
-    this.departure = new Departure();
+    this.removalTracker = new RemovalTracker();
     this.state = state;
     this.configuration = state.configuration();
     this.issued = new LogImage(host.durable);
-    this.seen = new Seen(core);
+    this.observedState = new ObservedState(core);
     this.lastTickMicros = world.nowMicros();
   }
 
@@ -131,18 +131,18 @@ final class MemberProcess {
   /// Steps the core and processes its output, unless more inputs are to be batched.
   void step(Input input) {
     core.step(input);
-    world.witnesses().commits().stepped(this, input); // before a crash can hide it
+    world.checkers().commits().stepped(this, input); // before a crash can hide it
     if (world.joinsBatch()) {
-      world.witnesses().stepped(this, input);
+      world.checkers().stepped(this, input);
       return;
     }
-    carryOut();
-    world.witnesses().stepped(this, input);
+    processReady();
+    world.checkers().stepped(this, input);
   }
 
-  void carryOut() {
+  void processReady() {
     for (Ready ready = core.drain(); !ready.isEmpty(); ready = core.drain()) {
-      world.witnesses().drained(this, ready);
+      world.checkers().drained(this, ready);
       for (Envelope envelope : ready.messages()) {
         effect();
         send(envelope);
@@ -153,16 +153,16 @@ final class MemberProcess {
       }
       ready.install().ifPresent(marker -> applyQueue.addLast(new ApplyTask.Install(marker)));
       for (Entry entry : ready.committed()) {
-        applyQueue.addLast(new ApplyTask.Take(entry));
+        applyQueue.addLast(new ApplyTask.ApplyEntry(entry));
       }
       scheduleApply();
-      for (Ready.ReadVerdict verdict : ready.reads()) {
+      for (Ready.ReadIndexResult verdict : ready.reads()) {
         world.clients().readDecided(this, verdict);
       }
-      for (Ready.RefusedProposal refused : ready.refusals()) {
-        world.clients().refused(refused);
+      for (Ready.RejectedProposal refused : ready.rejections()) {
+        world.clients().onRejected(refused);
       }
-      for (Ready.SnapshotWanted wanted : ready.snapshotsWanted()) {
+      for (Ready.SnapshotRequest wanted : ready.snapshotRequests()) {
         world.after(world.checkpointMicros(), new Event.TakeCheckpoint(this, wanted));
       }
       for (Ready.LogRead read : ready.logReads()) {
@@ -178,13 +178,13 @@ final class MemberProcess {
 
   private void effect() {
     if (--effectsUntilCrash <= 0) {
-      world.coverage().saw(Sometimes.CRASH_BETWEEN_EFFECTS);
-      throw new Died(this);
+      world.coverage().hit(CoveragePoint.CRASH_BETWEEN_EFFECTS);
+      throw new ProcessDiedException(this);
     }
   }
 
   private void send(Envelope envelope) {
-    world.witnesses().sent(this, envelope);
+    world.checkers().sent(this, envelope);
     if (state.hasRemoved(envelope.to())) {
       return; // members keep no connections to a removed member
     }
@@ -196,8 +196,8 @@ final class MemberProcess {
   }
 
   private void write(Persist command) {
-    world.witnesses().issued(this, command);
-    undurable.addLast(command);
+    world.checkers().issued(this, command);
+    unsynced.addLast(command);
     logQueue.addLast(new LogTask.Write(command));
     scheduleWrite();
   }
@@ -214,7 +214,7 @@ final class MemberProcess {
     if (writing.isEmpty() && logQueue.peekFirst() instanceof LogTask.Drop(var index)) {
       logQueue.removeFirst();
       onDisk(() -> log.dropPrefix(index));
-      world.coverage().saw(Sometimes.PREFIX_DROPPED);
+      world.coverage().hit(CoveragePoint.PREFIX_DROPPED);
       scheduleWrite();
     } else if (!writing.isEmpty()) {
       world.after(world.diskMicros(host), new Event.DiskDone(this));
@@ -230,7 +230,7 @@ final class MemberProcess {
     onDisk(() -> log.append(writing));
     long sequence = writing.getLast().sequence();
     writing.clear();
-    world.witnesses().persisted(this, sequence);
+    world.checkers().persisted(this, sequence);
     effect();
     step(new Input.Persisted(sequence));
     scheduleWrite();
@@ -250,12 +250,12 @@ final class MemberProcess {
       hasFailed = true;
     }
     if (host.files.hasCrashed()) {
-      world.coverage().saw(Sometimes.CRASH_BETWEEN_FILE_STEPS);
-      throw new Died(this);
+      world.coverage().hit(CoveragePoint.CRASH_BETWEEN_FILE_STEPS);
+      throw new ProcessDiedException(this);
     }
     if (hasFailed) {
-      world.coverage().saw(Sometimes.POISONED_EXIT);
-      throw new Died(this);
+      world.coverage().hit(CoveragePoint.POISONED_EXIT);
+      throw new ProcessDiedException(this);
     }
   }
 
@@ -270,36 +270,36 @@ final class MemberProcess {
       try {
         log.append(writing);
       } catch (IOException _) {
-        world.coverage().saw(Sometimes.WRITE_TORN);
+        world.coverage().hit(CoveragePoint.WRITE_TORN);
       }
     }
   }
 
   /// Tries to connect to the other members. Returns whether enough of them reject this member as
   /// removed (raft-M10).
-  boolean mayLeave() {
+  boolean canExit() {
     if (state.hasRemoved(id())) {
-      departure.removalApplied();
+      removalTracker.onRemovalApplied();
     }
     for (MemberProcess other : world.running()) {
       if (other.state.hasRemoved(id())
           && other.host.pausedUntilMicros <= world.nowMicros()
           && !world.network().isCut(id(), other.id())
           && !world.network().isCut(other.id(), id())) {
-        departure.refusedBy(other.id(), other.state.configuration().voters());
+        removalTracker.onRejectedBy(other.id(), other.state.configuration().voters());
       }
     }
-    return departure.isComplete();
+    return removalTracker.canExit();
   }
 
   /// Stops the process cleanly if no work is in progress.
   boolean stopCleanly() {
-    carryOut();
+    processReady();
     if (!core.isStorageIdle() || !writing.isEmpty() || !logQueue.isEmpty()) {
       return false;
     }
     step(new Input.Stop());
-    carryOut();
+    processReady();
     onDisk(log::close);
     return true;
   }
@@ -311,11 +311,11 @@ final class MemberProcess {
     } catch (IOException _) {
       entries = List.of();
     }
-    world.coverage().saw(Sometimes.LOG_READ);
+    world.coverage().hit(CoveragePoint.LOG_READ);
     step(new Input.LogReadDone(read, entries));
   }
 
-  void takeCheckpoint(Ready.SnapshotWanted wanted) {
+  void takeCheckpoint(Ready.SnapshotRequest wanted) {
     if (state.appliedIndex() >= wanted.minIndex()) {
       Snapshot snapshot = Snapshot.of(state());
       world.streams().keep(this, snapshot);
@@ -358,7 +358,7 @@ final class MemberProcess {
     for (int i = 0; i < limit && !applyQueue.isEmpty(); i++) {
       switch (applyQueue.removeFirst()) {
         case ApplyTask.Install(var marker) -> install(marker);
-        case ApplyTask.Take(var entry) -> take(entry);
+        case ApplyTask.ApplyEntry(var entry) -> applyEntry(entry);
       }
     }
     effect();
@@ -368,16 +368,17 @@ final class MemberProcess {
 
   private void install(SnapshotMarker marker) {
     @Nullable Snapshot snapshot = host.snapshots.get(marker.id().index());
-    Violation.unless(snapshot != null, "raft-S4", "%s installs %s without files", id(), marker);
+    SimulationFailureException.check(
+        snapshot != null, "raft-S4", "%s installs %s without files", id(), marker);
     state = Objects.requireNonNull(snapshot).state().copy();
-    world.coverage().saw(Sometimes.SNAPSHOT_INSTALLED);
+    world.coverage().hit(CoveragePoint.SNAPSHOT_INSTALLED);
     configuration = state.configuration();
-    world.witnesses().installed(this);
+    world.checkers().installed(this);
   }
 
-  private void take(Entry entry) {
+  private void applyEntry(Entry entry) {
     state.apply(entry);
-    world.witnesses().applied(this, entry);
+    world.checkers().applied(this, entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       effect();
       configuration = state.configuration();

@@ -13,17 +13,17 @@ import java.util.random.RandomGenerator;
 /// (raft-B2).
 final class Network {
   private static final int OLD_MESSAGES = 64;
-  private static final long CALM_DELAY_MICROS = 20;
+  private static final long RELIABLE_DELAY_MICROS = 20;
 
   /// An upper bound on the hosts in any run.
-  static final int MOST_HOSTS = 64;
+  static final int MAX_HOSTS = 64;
 
   private final World world;
   private final RandomGenerator random;
-  private final boolean[][] isCut = new boolean[MOST_HOSTS][MOST_HOSTS];
-  private final long[][] cloggedUntil = new long[MOST_HOSTS][MOST_HOSTS];
-  private final long[][] wholeSince = new long[MOST_HOSTS][MOST_HOSTS];
-  private final int[][] underWay = new int[MOST_HOSTS][MOST_HOSTS];
+  private final boolean[][] isCut = new boolean[MAX_HOSTS][MAX_HOSTS];
+  private final long[][] cloggedUntil = new long[MAX_HOSTS][MAX_HOSTS];
+  private final long[][] connectedSince = new long[MAX_HOSTS][MAX_HOSTS];
+  private final int[][] inFlight = new int[MAX_HOSTS][MAX_HOSTS];
   private final Envelope[] old = new Envelope[OLD_MESSAGES];
   private int oldCount;
   private int lossPercent;
@@ -49,7 +49,7 @@ final class Network {
     }
     int from = slot(envelope.from());
     int to = slot(envelope.to());
-    if (underWay[from][to] >= capacity) {
+    if (inFlight[from][to] >= capacity) {
       lost(envelope);
       world.connectionBroke(envelope.from(), envelope.to());
       return;
@@ -68,7 +68,7 @@ final class Network {
   private void schedule(Envelope envelope) {
     int from = slot(envelope.from());
     int to = slot(envelope.to());
-    underWay[from][to]++;
+    inFlight[from][to]++;
     long heldUp = Math.max(0, cloggedUntil[from][to] - world.nowMicros());
     world.after(heldUp + delayMicros(), new Event.Deliver(envelope, world.nowMicros()));
   }
@@ -78,10 +78,10 @@ final class Network {
   }
 
   private long delayMicros() {
-    if (world.isCalm()) {
-      return CALM_DELAY_MICROS;
+    if (world.isLivenessPhase()) {
+      return RELIABLE_DELAY_MICROS;
     }
-    long mean = world.profile().pace().networkMicros();
+    long mean = world.profile().timings().networkMicros();
     if (isHeavyTailed && random.nextInt(20) == 0) {
       return World.exponential(random, mean * 40);
     }
@@ -93,7 +93,7 @@ final class Network {
   boolean arrives(Envelope envelope, long sentMicros) {
     int from = slot(envelope.from());
     int to = slot(envelope.to());
-    underWay[from][to]--;
+    inFlight[from][to]--;
     if (isCut[from][to] || sentMicros < reliableSinceMicros) {
       lost(envelope);
       return false;
@@ -102,7 +102,7 @@ final class Network {
   }
 
   private void lost(Envelope envelope) {
-    world.witnesses().situations().lost(envelope);
+    world.checkers().situations().lost(envelope);
   }
 
   boolean isCut(MemberId from, MemberId to) {
@@ -115,10 +115,10 @@ final class Network {
 
   /// Returns since when the two members have been continuously connected in both directions, or
   /// `Long.MAX_VALUE` if they are not.
-  long wholeSinceMicros(MemberId one, MemberId other) {
+  long connectedSinceMicros(MemberId one, MemberId other) {
     return isCut(one, other) || isCut(other, one)
         ? Long.MAX_VALUE
-        : Math.max(wholeSince[slot(one)][slot(other)], wholeSince[slot(other)][slot(one)]);
+        : Math.max(connectedSince[slot(one)][slot(other)], connectedSince[slot(other)][slot(one)]);
   }
 
   void clog(MemberId from, MemberId to, long untilMicros) {
@@ -133,11 +133,11 @@ final class Network {
   }
 
   void healCuts() {
-    for (int from = 0; from < MOST_HOSTS; from++) {
-      for (int to = 0; to < MOST_HOSTS; to++) {
+    for (int from = 0; from < MAX_HOSTS; from++) {
+      for (int to = 0; to < MAX_HOSTS; to++) {
         if (isCut[from][to]) {
           isCut[from][to] = false;
-          wholeSince[from][to] = world.nowMicros();
+          connectedSince[from][to] = world.nowMicros();
         }
       }
     }

@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
 /// Periodically changes the membership while keeping a live quorum (raft-M15). Also submits illegal
 /// changes, which must be rejected.
 final class Operator {
-  private static final int MOST_MEMBERS = 9;
+  private static final int MAX_MEMBERS = 9;
 
   private final World world;
   private final RandomGenerator random;
@@ -32,31 +32,31 @@ final class Operator {
   void act() {
     Optional<MemberProcess> leader =
         world.running().stream()
-            .filter(one -> one.core.roleNow().role() == RoleKind.LEADER)
+            .filter(one -> one.core.currentRole().role() == RoleKind.LEADER)
             .findFirst();
     if (leader.isEmpty()) {
       return;
     }
     Configuration now = leader.get().configuration();
-    ConfigChange change = random.nextInt(10) == 0 ? nonsense(now) : sensible(now);
+    ConfigChange change = random.nextInt(10) == 0 ? illegalChange(now) : legalChange(now);
     Configuration next =
         switch (ConfigChanger.apply(now, change)) {
           case ConfigChanger.Outcome.Changed(var changed) -> changed;
           case ConfigChanger.Outcome.Illegal _ -> now;
         };
     if (isAlive(next)) {
-      world.witnesses().memberships().proposed(leader.get().core.lastIndex() + 1, change);
+      world.checkers().memberships().proposed(leader.get().core.lastIndex() + 1, change);
       leader
           .get()
           .step(
               new Input.ProposeChange(
                   world.clients().nextToken(), change, ChangeEncoding.encode(change)));
-      transferToOneThatLeaves(leader.get(), now, next);
+      transferToDepartingMember(leader.get(), now, next);
     }
   }
 
   /// Starts a transfer to a member that stops being a voter before it is told to campaign.
-  private void transferToOneThatLeaves(
+  private void transferToDepartingMember(
       MemberProcess leader, Configuration now, Configuration next) {
     for (MemberId voter : now.voters()) {
       if (!next.voters().contains(voter) && world.isFaulty(Fault.TRANSFER, random, 1)) {
@@ -66,10 +66,10 @@ final class Operator {
   }
 
   private boolean isAlive(Configuration configuration) {
-    return Quorum.of(configuration).isReachedBy(member -> !world.host(member).isDamaged);
+    return Quorum.of(configuration).hasQuorum(member -> !world.host(member).isDamaged);
   }
 
-  private ConfigChange nonsense(Configuration now) {
+  private ConfigChange illegalChange(Configuration now) {
     if (now.isJoint() || random.nextBoolean()) {
       MemberId twice = now.voters().first();
       return new Alter(
@@ -78,7 +78,7 @@ final class Operator {
     return new LeaveJoint();
   }
 
-  private ConfigChange sensible(Configuration now) {
+  private ConfigChange legalChange(Configuration now) {
     if (now.isJoint()) {
       return new LeaveJoint();
     }
@@ -103,14 +103,14 @@ final class Operator {
   /// Removes voters until one is left, occasionally adding one so that removals can continue.
   private Step shrinkingStep(Configuration now) {
     List<MemberId> voters = List.copyOf(now.voters());
-    boolean mayGrow = voters.size() < 3 && world.mayAddHost();
+    boolean mayGrow = voters.size() < 3 && world.canAddHost();
     return voters.size() > 1 && !(mayGrow && random.nextInt(3) == 0)
         ? new Step.Remove(voters.get(random.nextInt(voters.size())))
         : new Step.AddVoter(mayGrow ? world.addBlankHost().id : voters.getFirst());
   }
 
   private Step step(Configuration now, List<MemberId> members) {
-    if (random.nextInt(3) == 0 && now.members().size() < MOST_MEMBERS && world.mayAddHost()) {
+    if (random.nextInt(3) == 0 && now.members().size() < MAX_MEMBERS && world.canAddHost()) {
       MemberId added = world.addBlankHost().id;
       return random.nextInt(3) == 0 ? new Step.AddVoter(added) : new Step.AddLearner(added);
     }

@@ -18,7 +18,7 @@ record Profile(
     int learners,
     RaftOptions options,
     Map<Fault, Long> faultGapMicros,
-    Pace pace,
+    Timings timings,
     int segmentBytes) {
   static final long TICK_MICROS = 1_000;
 
@@ -51,12 +51,12 @@ record Profile(
   }
 
   /// Mean durations, in microseconds of virtual time.
-  record Pace(
+  record Timings(
       long networkMicros, long diskMicros, long applyMicros, long flushMicros, long clientMicros) {
     /// Lowers the put rate so that an isolated member's log stays current enough to win an
     /// election.
-    Pace withQuietClients() {
-      return new Pace(networkMicros, diskMicros, applyMicros, flushMicros, clientMicros * 100);
+    Timings withQuietClients() {
+      return new Timings(networkMicros, diskMicros, applyMicros, flushMicros, clientMicros * 100);
     }
   }
 
@@ -79,9 +79,9 @@ record Profile(
     }
     int voters = Math.min(maxVoters, random.nextInt(1, preset == Preset.SHRINKING ? 4 : 8));
     int learners = random.nextInt(3) == 0 ? random.nextInt(1, 4) : 0;
-    Pace pace = pace(preset, random);
+    Timings timings = pace(preset, random);
     if (preset == Preset.SHRINKING || EnumSet.of(Fault.PARTITION).containsAll(on)) {
-      pace = pace.withQuietClients();
+      timings = timings.withQuietClients();
     }
     return new Profile(
         preset,
@@ -89,7 +89,7 @@ record Profile(
         maxVoters < 7 ? 0 : learners,
         options(preset, random),
         gaps,
-        pace,
+        timings,
         random.nextInt(8, 33) * 512);
   }
 
@@ -98,7 +98,7 @@ record Profile(
   }
 
   /// Whether a leader that can reach a quorum must keep its term (spec/raft.md §4.2).
-  boolean sparesLeaders() {
+  boolean requiresStableLeader() {
     return EnumSet.of(Fault.PARTITION).containsAll(faultGapMicros.keySet())
         && options.election().preVote()
         && options.election().checkQuorum();
@@ -142,12 +142,12 @@ record Profile(
     };
   }
 
-  private static Pace pace(Preset preset, RandomGenerator random) {
+  private static Timings pace(Preset preset, RandomGenerator random) {
     if (preset == Preset.HUNG_DISK) {
-      return new Pace(logUniform(random, 20, 200), logUniform(random, 10, 200), 50, 20_000, 500);
+      return new Timings(logUniform(random, 20, 200), logUniform(random, 10, 200), 50, 20_000, 500);
     }
     long disk = logUniform(random, 10, 2_000);
-    return new Pace(
+    return new Timings(
         logUniform(random, 20, 600),
         preset == Preset.SLOW_DISK ? disk * 4 : disk,
         logUniform(random, 5, 1_000),

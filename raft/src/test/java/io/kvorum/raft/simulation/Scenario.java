@@ -17,9 +17,9 @@ record Scenario(
     Profile.Preset preset,
     Set<Fault> off,
     int maxVoters,
-    Judgement judgement,
+    CheckMode checkMode,
     long steps) {
-  static final int MOST_VOTERS = 7;
+  static final int MAX_VOTERS = 7;
 
   Scenario {
     off = off.isEmpty() ? EnumSet.noneOf(Fault.class) : EnumSet.copyOf(off);
@@ -27,7 +27,7 @@ record Scenario(
 
   static Scenario swarm(long seed, long steps) {
     return new Scenario(
-        seed, 0, Profile.Preset.SWARM, Set.of(), MOST_VOTERS, Judgement.EVERYTHING, steps);
+        seed, 0, Profile.Preset.SWARM, Set.of(), MAX_VOTERS, CheckMode.EVERYTHING, steps);
   }
 
   Profile profile() {
@@ -37,19 +37,19 @@ record Scenario(
   Scenario without(Fault fault) {
     Set<Fault> more = EnumSet.copyOf(off);
     more.add(fault);
-    return new Scenario(seed, variation, preset, more, maxVoters, judgement, steps);
+    return new Scenario(seed, variation, preset, more, maxVoters, checkMode, steps);
   }
 
   Scenario withVoters(int voters) {
-    return new Scenario(seed, variation, preset, off, voters, judgement, steps);
+    return new Scenario(seed, variation, preset, off, voters, checkMode, steps);
   }
 
   Scenario withSteps(long fewer) {
-    return new Scenario(seed, variation, preset, off, maxVoters, judgement, fewer);
+    return new Scenario(seed, variation, preset, off, maxVoters, checkMode, fewer);
   }
 
   Scenario varied(int other) {
-    return new Scenario(seed, other, preset, off, maxVoters, judgement, steps);
+    return new Scenario(seed, other, preset, off, maxVoters, checkMode, steps);
   }
 
   /// The seed from which all events are drawn.
@@ -65,11 +65,11 @@ record Scenario(
     if (variation != 0) {
       line.append(" --variation ").append(variation);
     }
-    if (maxVoters < MOST_VOTERS) {
+    if (maxVoters < MAX_VOTERS) {
       line.append(" --voters ").append(maxVoters);
     }
-    if (judgement != Judgement.EVERYTHING) {
-      line.append(" --judge ").append(judgement.name().toLowerCase(Locale.ROOT));
+    if (checkMode != CheckMode.EVERYTHING) {
+      line.append(" --judge ").append(checkMode.name().toLowerCase(Locale.ROOT));
     }
     if (!off.isEmpty()) {
       line.append(" --off ").append(off.stream().map(Fault::name).collect(Collectors.joining(",")));

@@ -22,17 +22,17 @@ class ShrinkerTest {
   }
 
   @Test
-  void failureThatOnlyOtherCoursesOfEventsReach_isFoundThere() {
-    Shrinker shrinker = new Shrinker(ShrinkerTest::onlyInSomeCourses, _ -> {});
+  void failureOnlyInOtherVariations_isFoundThere() {
+    Shrinker shrinker = new Shrinker(ShrinkerTest::onlyInSomeVariations, _ -> {});
 
-    Scenario smallest = shrinker.shrink(onlyInSomeCourses(LARGE));
+    Scenario smallest = shrinker.shrink(onlyInSomeVariations(LARGE));
 
     assertThat(smallest.variation()).isEqualTo(7);
     assertThat(smallest.profile().faultGapMicros()).isEmpty();
   }
 
   @Test
-  void failureInTheCalm_keepsTheChaosThatLedToIt() {
+  void failureInLivenessPhase_keepsPrecedingFaults() {
     Scenario kept = LARGE.withSteps(50);
     Outcome failed = outcome(kept, 90, Optional.of("raft-I24")); // includes the liveness phase
 
@@ -47,7 +47,7 @@ class ShrinkerTest {
     return outcome(scenario, 700, fails ? Optional.of("raft-I1") : Optional.empty());
   }
 
-  private static Outcome onlyInSomeCourses(Scenario scenario) {
+  private static Outcome onlyInSomeVariations(Scenario scenario) {
     boolean fails = scenario.equals(LARGE) || scenario.variation() == 7;
     return outcome(scenario, scenario.steps(), fails ? Optional.of("raft-I1") : Optional.empty());
   }
@@ -58,7 +58,9 @@ class ShrinkerTest {
         events,
         0,
         new Coverage(),
-        broken.map(invariant -> new Outcome.Failure(invariant, new Violation(invariant, "found"))),
+        broken.map(
+            invariant ->
+                new Outcome.Failure(invariant, new SimulationFailureException(invariant, "found"))),
         "");
   }
 

@@ -9,7 +9,7 @@ import java.util.Optional;
 /// The command `raft/sim`.
 final class Sim {
   private static final int FAILED = 1;
-  private static final int MISUSED = 2;
+  private static final int USAGE_ERROR = 2;
   private static final int REPORT_EVENTS = 200;
 
   private final SimArguments arguments;
@@ -27,16 +27,16 @@ final class Sim {
       arguments = SimArguments.parse(words);
     } catch (IllegalArgumentException misuse) {
       System.err.println("sim: " + misuse.getMessage());
-      System.exit(MISUSED);
+      System.exit(USAGE_ERROR);
       return;
     }
     Sim sim = new Sim(arguments, System.out);
-    boolean isClean = arguments.seed().isPresent() ? sim.one() : sim.many();
+    boolean isClean = arguments.seed().isPresent() ? sim.runOne() : sim.runMany();
     System.exit(isClean ? 0 : FAILED);
   }
 
   /// Runs one seed, and shrinks a failure if the arguments ask for it.
-  private boolean one() {
+  private boolean runOne() {
     int traceLength = arguments.traceEvents().orElse(REPORT_EVENTS);
     Scenario scenario = arguments.scenario(arguments.seed().orElseThrow());
     Outcome outcome = Simulation.run(scenario, traceLength);
@@ -53,7 +53,7 @@ final class Sim {
   }
 
   /// Runs new seeds and reports failures and coverage.
-  private boolean many() throws IOException {
+  private boolean runMany() throws IOException {
     long startNanos = System.nanoTime();
     long startCpuNanos = cpuNanos();
     long endNanos = startNanos + arguments.seconds() * 1_000_000_000L;

@@ -21,7 +21,7 @@ record SimArguments(
     Profile.Preset preset,
     Set<Fault> off,
     int maxVoters,
-    Judgement judgement,
+    CheckMode checkMode,
     long steps,
     long seconds,
     long seeds,
@@ -36,7 +36,7 @@ record SimArguments(
   private static final int DEFAULT_FINDINGS = 20;
 
   Scenario scenario(long oneSeed) {
-    return new Scenario(oneSeed, variation, preset, off, maxVoters, judgement, steps);
+    return new Scenario(oneSeed, variation, preset, off, maxVoters, checkMode, steps);
   }
 
   /// @throws IllegalArgumentException with a message that says what is wrong
@@ -45,13 +45,13 @@ record SimArguments(
     int variation = 0;
     Profile.Preset preset = Profile.Preset.SWARM;
     Set<Fault> off = EnumSet.noneOf(Fault.class);
-    int maxVoters = Scenario.MOST_VOTERS;
+    int maxVoters = Scenario.MAX_VOTERS;
     long steps = DEFAULT_STEPS;
     OptionalLong seconds = OptionalLong.empty();
     OptionalLong seeds = OptionalLong.empty();
     long base = 1;
     int findings = DEFAULT_FINDINGS;
-    Judgement judgement = Judgement.EVERYTHING;
+    CheckMode checkMode = CheckMode.EVERYTHING;
     OptionalInt trace = OptionalInt.empty();
     boolean isShrinking = false;
     Optional<Path> ledger = Optional.empty();
@@ -80,7 +80,7 @@ record SimArguments(
         case "--seconds" -> seconds = OptionalLong.of(number(value));
         case "--seeds" -> seeds = OptionalLong.of(number(value));
         case "--findings" -> findings = (int) number(value);
-        case "--judge" -> judgement = Judgement.valueOf(name(value));
+        case "--judge" -> checkMode = CheckMode.valueOf(name(value));
         case "--base" -> base = number(value);
         case "--trace" -> trace = OptionalInt.of((int) number(value));
         case "--ledger" -> ledger = Optional.of(Path.of(value));
@@ -95,7 +95,7 @@ record SimArguments(
         preset,
         off,
         maxVoters,
-        judgement,
+        checkMode,
         steps,
         seconds.orElse(defaultSeconds),
         seeds.orElse(Long.MAX_VALUE),

@@ -1,9 +1,9 @@
 package io.kvorum.raft.simulation;
 
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.raft.Input;
-import io.kvorum.raft.LogRolledBack;
-import io.kvorum.raft.StartRefused;
+import io.kvorum.raft.LogRolledBackException;
+import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -22,7 +22,7 @@ final class Simulation {
 
   private Simulation(Scenario scenario, int traceLength) {
     this.scenario = scenario;
-    this.world = new World(scenario.worldSeed(), scenario.profile(), scenario.judgement());
+    this.world = new World(scenario.worldSeed(), scenario.profile(), scenario.checkMode());
     this.trace = new Trace(traceLength);
     SplittableRandom root = new SplittableRandom(~scenario.worldSeed());
     this.faults = new FaultInjector(world, root.split());
@@ -41,13 +41,13 @@ final class Simulation {
   private Outcome run() {
     Optional<Outcome.Failure> failure = Optional.empty();
     try {
-      chaos();
-      calm();
-    } catch (Violation broken) {
+      runFaultPhase();
+      runLivenessPhase();
+    } catch (SimulationFailureException broken) {
       failure = Optional.of(new Outcome.Failure(broken.invariant(), broken));
-    } catch (InvariantViolation | LogRolledBack broken) {
+    } catch (InvariantViolationException | LogRolledBackException broken) {
       failure = Optional.of(new Outcome.Failure("P", broken));
-    } catch (StartRefused refused) {
+    } catch (RaftRecoveryException refused) {
       failure = Optional.of(new Outcome.Failure("RC", refused));
     } catch (RuntimeException broken) {
       failure = Optional.of(new Outcome.Failure("exception", broken));
@@ -56,64 +56,64 @@ final class Simulation {
         scenario, trace.events(), trace.hash(), world.coverage(), failure, lastState());
   }
 
-  private void chaos() {
+  private void runFaultPhase() {
     faults.begin();
-    world.after(Profile.TICK_MICROS, new Event.ClientTurn());
+    world.after(Profile.TICK_MICROS, new Event.ClientAction());
     while (trace.events() < scenario.steps()) {
       next();
     }
   }
 
-  private void calm() {
-    Calm calm = new Calm(world, random);
-    if (!calm.begin()) {
+  private void runLivenessPhase() {
+    LivenessPhase livenessPhase = new LivenessPhase(world, random);
+    if (!livenessPhase.begin()) {
       return;
     }
-    while (!calm.isOver()) {
+    while (!livenessPhase.isOver()) {
       next();
     }
   }
 
   private void next() {
-    Event event = world.agenda().next();
+    Event event = world.eventQueue().next();
     trace.event(world.nowMicros(), event);
     try {
       execute(event);
-    } catch (MemberProcess.Died died) {
-      world.power().died(died.process);
+    } catch (MemberProcess.ProcessDiedException died) {
+      world.processes().died(died.process);
     }
   }
 
   private void execute(Event event) {
     switch (event) {
-      case Event.OfProcess ofProcess -> {
-        MemberProcess process = ofProcess.process();
-        if (world.isRunning(process) && !waits(process.host, event)) {
-          execute(process, ofProcess);
+      case Event.ProcessEvent processEvent -> {
+        MemberProcess process = processEvent.process();
+        if (world.isRunning(process) && !deferIfPaused(process.host, event)) {
+          execute(process, processEvent);
           trace.outcome(process);
         }
       }
       case Event.Deliver deliver -> deliver(deliver);
       case Event.StreamEnd(var stream) -> {
-        if (!waits(world.host(stream.offer().to()), event)) {
+        if (!deferIfPaused(world.host(stream.offer().to()), event)) {
           world.streams().end(stream);
         }
       }
-      case Event.Restart(var host) -> world.power().start(host);
+      case Event.Restart(var host) -> world.processes().start(host);
       case Event.Resume(var host) -> resume(host);
-      case Event.ClientTurn _ -> {
-        if (!world.isCalm()) {
-          world.after(World.exponential(random, world.profile().pace().clientMicros()), event);
+      case Event.ClientAction _ -> {
+        if (!world.isLivenessPhase()) {
+          world.after(World.exponential(random, world.profile().timings().clientMicros()), event);
           world.clients().act();
         }
       }
-      case Event.FaultTurn(var fault) -> faults.strike(fault);
+      case Event.InjectFault(var fault) -> faults.inject(fault);
       case Event.Heal(var cut) -> faults.heal(cut);
     }
   }
 
   /// Defers the events of a paused member until it resumes.
-  private boolean waits(Host host, Event event) {
+  private boolean deferIfPaused(Host host, Event event) {
     long left = host.pausedUntilMicros - world.nowMicros();
     if (left <= 0) {
       return false;
@@ -135,7 +135,7 @@ final class Simulation {
     host.waiting.clear();
   }
 
-  private void execute(MemberProcess process, Event.OfProcess event) {
+  private void execute(MemberProcess process, Event.ProcessEvent event) {
     switch (event) {
       case Event.Tick _ -> tick(process);
       case Event.DiskDone _ -> process.diskDone();
@@ -145,22 +145,22 @@ final class Simulation {
         process.flush();
       }
       case Event.ReadLog(_, var read) -> process.readLog(read);
-      case Event.PeerGone(_, var peer) -> peerGone(process, peer);
-      case Event.PeerReached(_, var peer) -> process.step(new Input.PeerReached(peer));
+      case Event.PeerDown(_, var peer) -> peerGone(process, peer);
+      case Event.PeerConnected(_, var peer) -> process.step(new Input.PeerConnected(peer));
       case Event.TakeCheckpoint(_, var wanted) -> process.takeCheckpoint(wanted);
     }
   }
 
   private void peerGone(MemberProcess process, MemberId peer) {
-    if (process.core.roleNow().leader().filter(peer::equals).isPresent()) {
+    if (process.core.currentRole().leader().filter(peer::equals).isPresent()) {
       world
           .coverage()
-          .saw(
+          .hit(
               world.host(peer).process().isPresent()
-                  ? Sometimes.LEADER_THOUGHT_GONE_BY_MISTAKE
-                  : Sometimes.LEADER_SEEN_TO_BE_GONE);
+                  ? CoveragePoint.LEADER_THOUGHT_GONE_BY_MISTAKE
+                  : CoveragePoint.LEADER_SEEN_TO_BE_GONE);
     }
-    process.step(new Input.PeerGone(peer));
+    process.step(new Input.PeerDown(peer));
   }
 
   private void tick(MemberProcess process) {
@@ -168,20 +168,20 @@ final class Simulation {
     world.after(host.tickMicros, new Event.Tick(process));
     long missed = (world.nowMicros() - process.lastTickMicros) / host.tickMicros;
     process.lastTickMicros = world.nowMicros();
-    if (missed > 2 && !world.isCalm() && world.profile().has(Fault.TICK_BURST)) {
+    if (missed > 2 && !world.isLivenessPhase() && world.profile().has(Fault.TICK_BURST)) {
       for (long i = 0; i < Math.min(missed, 100); i++) {
         process.step(new Input.Tick());
       }
     }
     process.step(new Input.Tick());
-    if (process.mayLeave()) {
-      world.power().leave(host);
+    if (process.canExit()) {
+      world.processes().leave(host);
     }
   }
 
   private void deliver(Event.Deliver event) {
     Host host = world.host(event.envelope().to());
-    if (host.process().isPresent() && waits(host, event)) {
+    if (host.process().isPresent() && deferIfPaused(host, event)) {
       return;
     }
     if (world.network().arrives(event.envelope(), event.sentMicros())
@@ -196,7 +196,7 @@ final class Simulation {
   private String lastState() {
     StringBuilder text = new StringBuilder("world: ");
     Profile profile = world.profile();
-    text.append(profile.options()).append('\n').append(profile.pace());
+    text.append(profile.options()).append('\n').append(profile.timings());
     text.append(" segments of ").append(profile.segmentBytes()).append(" bytes, faults ");
     text.append(profile.faultGapMicros().keySet()).append('\n');
     trace.appendTo(text);
@@ -220,7 +220,7 @@ final class Simulation {
                 "%s %s last %d commit %d applied %d in %s; %s"
                     .formatted(
                         process,
-                        process.core.roleNow(),
+                        process.core.currentRole(),
                         process.core.lastIndex(),
                         process.core.commitIndex(),
                         process.state().appliedIndex(),

@@ -44,7 +44,7 @@ class SimulationIT {
 
   @Test
   @Tag("slow")
-  void worldsOfOneKind_someSeeds_breakNoInvariant() {
+  void eachPreset_someSeeds_holdInvariants() {
     Campaign campaign = new Campaign();
 
     campaign.run(BASE, seed -> of(Preset.SLOW_DISK, seed), () -> campaign.seeds() < 20);
@@ -80,7 +80,7 @@ class SimulationIT {
 
   private static Scenario of(Preset preset, long seed) {
     return new Scenario(
-        seed, 0, preset, Set.of(), Scenario.MOST_VOTERS, Judgement.EVERYTHING, STEPS);
+        seed, 0, preset, Set.of(), Scenario.MAX_VOTERS, CheckMode.EVERYTHING, STEPS);
   }
 
   private static void assertNothingFound(Campaign campaign) {

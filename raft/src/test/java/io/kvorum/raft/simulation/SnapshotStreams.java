@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 final class SnapshotStreams {
   private record Checkpoint(MemberProcess owner, Snapshot snapshot) {}
 
-  private static final int CHECKPOINTS_KEPT = 64;
+  private static final int MAX_CHECKPOINTS = 64;
 
   private final World world;
   private final RandomGenerator random;
@@ -29,7 +29,7 @@ final class SnapshotStreams {
   /// Keeps a checkpoint until its stream begins.
   void keep(MemberProcess owner, Snapshot snapshot) {
     checkpoints.add(new Checkpoint(owner, snapshot));
-    if (checkpoints.size() > CHECKPOINTS_KEPT) {
+    if (checkpoints.size() > MAX_CHECKPOINTS) {
       checkpoints.removeFirst();
     }
   }
@@ -40,11 +40,14 @@ final class SnapshotStreams {
             .filter(kept -> kept.owner().equals(sender) && kept.snapshot().marker().equals(marker))
             .map(Checkpoint::snapshot)
             .findFirst()
-            .orElseThrow(() -> new Violation("raft-S2", sender + " offers an unknown " + marker));
+            .orElseThrow(
+                () ->
+                    new SimulationFailureException(
+                        "raft-S2", sender + " offers an unknown " + marker));
     Optional<MemberProcess> receiver = world.host(offer.to()).process();
     SnapshotStream stream = new SnapshotStream(sender, receiver, offer, snapshot);
     open.add(stream);
-    world.coverage().saw(Sometimes.SNAPSHOT_SENT);
+    world.coverage().hit(CoveragePoint.SNAPSHOT_SENT);
     long mean = world.profile().has(Fault.SLOW_STREAM) ? 40 : 2;
     world.after(World.exponential(random, mean * Profile.TICK_MICROS), new Event.StreamEnd(stream));
   }
@@ -82,11 +85,11 @@ final class SnapshotStreams {
       return false;
     }
     if (world.isFaulty(Fault.STREAM_ABORT, random, 4)) {
-      world.coverage().saw(Sometimes.SNAPSHOT_ABORTED);
+      world.coverage().hit(CoveragePoint.SNAPSHOT_ABORTED);
       return false;
     }
     if (world.isFaulty(Fault.STREAM_CORRUPTION, random, 3)) {
-      world.coverage().saw(Sometimes.SNAPSHOT_CORRUPT);
+      world.coverage().hit(CoveragePoint.SNAPSHOT_CORRUPT);
       return false;
     }
     return true;
@@ -98,15 +101,15 @@ final class SnapshotStreams {
     host.snapshots.put(stream.snapshot().index(), stream.snapshot());
     long index = stream.snapshot().index();
     if (index <= receiver.core.commitIndex()) {
-      world.coverage().saw(Sometimes.SNAPSHOT_IGNORED_AS_OLD);
+      world.coverage().hit(CoveragePoint.SNAPSHOT_IGNORED_AS_OLD);
     } else if (receiver.issued.covers(index)
         && receiver.issued.termAt(index) == stream.snapshot().marker().id().term()) {
-      world.coverage().saw(Sometimes.SNAPSHOT_FAST_FORWARDED);
+      world.coverage().hit(CoveragePoint.SNAPSHOT_FAST_FORWARDED);
     }
     try {
       receiver.step(new Input.Received(stream.offer()));
-    } catch (MemberProcess.Died died) {
-      world.power().died(died.process);
+    } catch (MemberProcess.ProcessDiedException died) {
+      world.processes().died(died.process);
       return false;
     }
     return true;

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 ///
 /// @param cpuSeconds CPU time of the simulation thread; less than `seconds` on a shared machine
 record Totals(Campaign campaign, double seconds, double cpuSeconds) {
-  private static final String HEAD =
+  private static final String HEADER =
       """
       # Simulation ledger
 
@@ -26,7 +26,7 @@ record Totals(Campaign campaign, double seconds, double cpuSeconds) {
 
   String summary() {
     StringBuilder text = new StringBuilder();
-    for (Sometimes situation : Sometimes.values()) {
+    for (CoveragePoint situation : CoveragePoint.values()) {
       text.append(
           String.format(Locale.ROOT, "%,14d  %s%n", campaign.coverage().of(situation), situation));
     }
@@ -47,7 +47,7 @@ record Totals(Campaign campaign, double seconds, double cpuSeconds) {
   /// Adds a row to the Markdown file, which is created if it is missing.
   void appendTo(Path ledger, String commit) throws IOException {
     if (!Files.exists(ledger)) {
-      Files.writeString(ledger, HEAD);
+      Files.writeString(ledger, HEADER);
     }
     String row =
         String.format(

@@ -37,7 +37,7 @@ final class Trace {
     hash = LogImage.mix(hash, process.core.lastIndex());
     hash = LogImage.mix(hash, process.core.commitIndex());
     hash = LogImage.mix(hash, process.core.appliedIndex());
-    hash = LogImage.mix(hash, process.seen.role.term());
+    hash = LogImage.mix(hash, process.observedState.role.term());
   }
 
   long events() {

@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
 /// component has its own random generator, so disabling one does not perturb the others.
 final class World {
   private final Profile profile;
-  private final Agenda agenda = new Agenda();
+  private final EventQueue eventQueue = new EventQueue();
   private final Coverage coverage = new Coverage();
   private final List<Host> hosts = new ArrayList<>();
   private final RandomGenerator timing;
@@ -26,13 +26,13 @@ final class World {
   private final Network network;
   private final SnapshotStreams streams;
   private final Clients clients;
-  private final Power power;
-  private final Witnesses witnesses;
-  private final Configuration founders;
-  private boolean isCalm;
-  private long lastTermBeforeCalm = Long.MAX_VALUE;
+  private final ProcessController processes;
+  private final Checkers checkers;
+  private final Configuration initialConfiguration;
+  private boolean isLivenessPhase;
+  private long lastFaultPhaseTerm = Long.MAX_VALUE;
 
-  World(long seed, Profile profile, Judgement judgement) {
+  World(long seed, Profile profile, CheckMode checkMode) {
     this.profile = profile;
     SplittableRandom root = new SplittableRandom(LogImage.mix(seed, 17));
     this.timing = root.split();
@@ -40,15 +40,15 @@ final class World {
     this.network = new Network(this, root.split());
     this.streams = new SnapshotStreams(this, root.split());
     this.clients = new Clients(this, root.split());
-    this.power = new Power(this, root.split());
-    this.founders = founders(profile);
-    this.witnesses = new Witnesses(this, judgement);
-    for (MemberId ignored : founders.members()) {
-      addHost(new SnapshotMarker(new EntryId(1, 1), founders));
+    this.processes = new ProcessController(this, root.split());
+    this.initialConfiguration = initialConfiguration(profile);
+    this.checkers = new Checkers(this, checkMode);
+    for (MemberId ignored : initialConfiguration.members()) {
+      addHost(new SnapshotMarker(new EntryId(1, 1), initialConfiguration));
     }
   }
 
-  private static Configuration founders(Profile profile) {
+  private static Configuration initialConfiguration(Profile profile) {
     List<MemberId> voters = new ArrayList<>();
     List<MemberId> learners = new ArrayList<>();
     for (int i = 1; i <= profile.voters() + profile.learners(); i++) {
@@ -57,8 +57,8 @@ final class World {
     return Configuration.of(voters, learners);
   }
 
-  private Host addHost(SnapshotMarker founding) {
-    Host host = new Host(new MemberId(hosts.size() + 1L), founding, profile.segmentBytes());
+  private Host addHost(SnapshotMarker bootstrapMarker) {
+    Host host = new Host(new MemberId(hosts.size() + 1L), bootstrapMarker, profile.segmentBytes());
     hosts.add(host);
     after(0, new Event.Restart(host));
     return host;
@@ -69,20 +69,20 @@ final class World {
     return addHost(new SnapshotMarker(EntryId.NONE, Configuration.EMPTY));
   }
 
-  boolean mayAddHost() {
-    return hosts.size() < Network.MOST_HOSTS - 1;
+  boolean canAddHost() {
+    return hosts.size() < Network.MAX_HOSTS - 1;
   }
 
   Profile profile() {
     return profile;
   }
 
-  Configuration founders() {
-    return founders;
+  Configuration initialConfiguration() {
+    return initialConfiguration;
   }
 
-  Agenda agenda() {
-    return agenda;
+  EventQueue eventQueue() {
+    return eventQueue;
   }
 
   Coverage coverage() {
@@ -101,12 +101,12 @@ final class World {
     return clients;
   }
 
-  Power power() {
-    return power;
+  ProcessController processes() {
+    return processes;
   }
 
-  Witnesses witnesses() {
-    return witnesses;
+  Checkers checkers() {
+    return checkers;
   }
 
   List<Host> hosts() {
@@ -130,7 +130,7 @@ final class World {
   }
 
   /// Whether any member's log contains a change that no member has applied.
-  boolean isChangeUnderWay() {
+  boolean isChangePending() {
     long applied = 0;
     for (MemberProcess process : running()) {
       applied = Math.max(applied, process.state().appliedIndex());
@@ -149,7 +149,7 @@ final class World {
   /// Returns the latest configuration, the active configurations of its members, and all that can
   /// follow it.
   List<Configuration> possibleConfigurations() {
-    Configuration newest = witnesses.memberships().newest();
+    Configuration newest = checkers.memberships().latest();
     Set<Configuration> possible = new LinkedHashSet<>();
     possible.add(newest);
     for (Host host : hosts) {
@@ -158,7 +158,7 @@ final class World {
         host.process().ifPresent(process -> possible.add(process.configuration()));
       }
     }
-    possible.addAll(witnesses.memberships().possible());
+    possible.addAll(checkers.memberships().possible());
     for (Configuration configuration : List.copyOf(possible)) {
       possible.add(ChangeEncoding.applyTo(configuration, new LeaveJoint()));
     }
@@ -166,37 +166,37 @@ final class World {
   }
 
   long nowMicros() {
-    return agenda.nowMicros();
+    return eventQueue.nowMicros();
   }
 
   void after(long delayMicros, Event event) {
-    agenda.after(delayMicros, event);
+    eventQueue.after(delayMicros, event);
   }
 
   /// Whether fault injection has stopped.
-  boolean isCalm() {
-    return isCalm;
+  boolean isLivenessPhase() {
+    return isLivenessPhase;
   }
 
   /// The highest term before the liveness phase. Leaders of later terms were elected during it.
-  long lastTermBeforeCalm() {
-    return lastTermBeforeCalm;
+  long lastFaultPhaseTerm() {
+    return lastFaultPhaseTerm;
   }
 
-  void becomeCalm() {
-    isCalm = true;
-    lastTermBeforeCalm = 0;
+  void stopFaults() {
+    isLivenessPhase = true;
+    lastFaultPhaseTerm = 0;
     for (Host host : hosts) {
-      long term = host.process().map(it -> it.core.roleNow().term()).orElse(0L);
-      lastTermBeforeCalm =
-          Math.max(lastTermBeforeCalm, Math.max(term, host.durable.ballot().term()));
+      long term = host.process().map(it -> it.core.currentRole().term()).orElse(0L);
+      lastFaultPhaseTerm =
+          Math.max(lastFaultPhaseTerm, Math.max(term, host.durable.ballot().term()));
     }
     network.becomeReliable();
   }
 
   /// Returns true with probability 1/`oneIn` if the fault type is enabled.
   boolean isFaulty(Fault fault, RandomGenerator random, int oneIn) {
-    return profile.has(fault) && !isCalm && random.nextInt(oneIn) == 0;
+    return profile.has(fault) && !isLivenessPhase && random.nextInt(oneIn) == 0;
   }
 
   /// Whether the input that was just stepped shares its drain with the next one.
@@ -209,15 +209,15 @@ final class World {
     if (nowMicros() < host.slowUntilMicros) {
       stalled += profile.options().election().timeoutTicks() * Profile.TICK_MICROS * 3 / 2;
     }
-    return stalled + exponential(timing, isCalm ? 20 : profile.pace().diskMicros());
+    return stalled + exponential(timing, isLivenessPhase ? 20 : profile.timings().diskMicros());
   }
 
   long applyMicros() {
-    return exponential(timing, isCalm ? 20 : profile.pace().applyMicros());
+    return exponential(timing, isLivenessPhase ? 20 : profile.timings().applyMicros());
   }
 
   long flushMicros() {
-    return exponential(timing, profile.pace().flushMicros());
+    return exponential(timing, profile.timings().flushMicros());
   }
 
   long checkpointMicros() {

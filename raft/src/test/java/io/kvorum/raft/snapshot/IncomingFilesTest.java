@@ -51,11 +51,11 @@ class IncomingFilesTest {
   private static void receive(IncomingFiles into, int file) throws IOException {
     into.write(chunk(file, 0, 700));
     into.write(chunk(file, 700, 1500));
-    into.end(end(file, 1500));
+    into.finishFile(end(file, 1500));
   }
 
   @Test
-  void powerFailsAfterAFileIsComplete_itsBytesAreThere() throws IOException {
+  void powerFailsAfterAFileIsComplete_itsBytesArePresent() throws IOException {
     receive(0);
     receive(1);
     files.awaitSync();
@@ -65,7 +65,7 @@ class IncomingFilesTest {
       FaultyFiles after = disk.afterPowerLoss(new SplittableRandom(seed));
       for (String name : List.of("a", "b")) {
         ByteBuffer read = ByteBuffer.allocate(1500);
-        try (LogFile file = after.openToRead(name)) {
+        try (LogFile file = after.openForRead(name)) {
           file.readFully(read, 0);
         }
         assertThat(read.array()).isEqualTo(CONTENT);
@@ -116,14 +116,14 @@ class IncomingFilesTest {
 
   private static void endSecond(IncomingFiles files) {
     try {
-      files.end(end(1, 1500));
+      files.finishFile(end(1, 1500));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   @Test
-  void damagedChunk_arrives_isRefusedBeforeItIsWritten() throws IOException {
+  void corruptChunk_arrives_isRejectedBeforeItIsWritten() throws IOException {
     files.write(chunk(0, 0, 700));
     Chunk good = chunk(0, 700, 1500);
 
@@ -132,10 +132,10 @@ class IncomingFilesTest {
   }
 
   @Test
-  void fileEndsEarly_withTheRightChecksum_isRefused() throws IOException {
+  void fileEndsEarly_withTheRightChecksum_isRejected() throws IOException {
     files.write(chunk(0, 0, 700));
 
-    assertThatThrownBy(() -> files.end(end(0, 700))).hasMessage("file 0 ends at byte 700");
+    assertThatThrownBy(() -> files.finishFile(end(0, 700))).hasMessage("file 0 ends at byte 700");
   }
 
   @Test
@@ -143,7 +143,7 @@ class IncomingFilesTest {
     receive(0);
     files.write(chunk(1, 0, 700));
 
-    files.interrupt();
+    files.discardPartialFile();
 
     assertThat(files.progress().complete()).containsExactly(0);
     assertThat(files.missingBytes()).isEqualTo(1500);

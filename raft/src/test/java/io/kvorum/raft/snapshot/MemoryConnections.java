@@ -34,26 +34,26 @@ final class MemoryConnections {
   }
 
   /// Connects to the handler, which runs on a dedicated thread.
-  SnapshotConnection connect(SnapshotInbox inbox) {
-    BlockingQueue<Optional<SnapshotMessage>> there = new ArrayBlockingQueue<>(1000);
+  SnapshotConnection connect(SnapshotConnectionHandler inbox) {
+    BlockingQueue<Optional<SnapshotMessage>> forward = new ArrayBlockingQueue<>(1000);
     BlockingQueue<Optional<SnapshotMessage>> back = new ArrayBlockingQueue<>(1000);
     Thread.ofPlatform()
         .daemon(true)
         .start(
             () -> {
-              inbox.serve(SnapshotFixture.SENDER, new End(there, back, false));
+              inbox.serve(SnapshotFixture.SENDER, new Endpoint(forward, back, false));
               back.add(END);
             });
-    return new End(back, there, true);
+    return new Endpoint(back, forward, true);
   }
 
-  private final class End implements SnapshotConnection {
+  private final class Endpoint implements SnapshotConnection {
     private final BlockingQueue<Optional<SnapshotMessage>> in;
     private final BlockingQueue<Optional<SnapshotMessage>> out;
     private final boolean isSender;
     private volatile boolean isClosed;
 
-    End(
+    Endpoint(
         BlockingQueue<Optional<SnapshotMessage>> in,
         BlockingQueue<Optional<SnapshotMessage>> out,
         boolean isSender) {
@@ -68,11 +68,11 @@ final class MemoryConnections {
         close();
         throw new IOException("broken");
       }
-      put(Optional.of(isSender ? change.apply(kept(message)) : message));
+      put(Optional.of(isSender ? change.apply(copyOf(message)) : message));
     }
 
     /// Copies a chunk, because the sender reuses its buffer.
-    private static SnapshotMessage kept(SnapshotMessage message) {
+    private static SnapshotMessage copyOf(SnapshotMessage message) {
       return message instanceof Chunk(var file, var offset, var bytes, var checksum)
           ? new Chunk(file, offset, ByteString.copyFrom(bytes.asReadOnlyByteBuffer()), checksum)
           : message;

@@ -6,7 +6,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -40,12 +40,12 @@ public final class SnapshotFixture implements AutoCloseable {
           Duration.ofSeconds(60),
           Duration.ofNanos(1));
 
-  public final SnapshotFolder atSender;
-  public final SnapshotFolder atReceiver;
-  public final Machine sending = new Machine();
-  public final Machine receiving = new Machine();
+  public final SnapshotDirectory atSender;
+  public final SnapshotDirectory atReceiver;
+  public final FakeStateMachine sending = new FakeStateMachine();
+  public final FakeStateMachine receiving = new FakeStateMachine();
   public final SnapshotReceiver receiver;
-  final OutgoingSnapshots outgoing;
+  final OutgoingSnapshotRegistry outgoing;
   public final SnapshotSender sender;
 
   /// Offers delivered to the receiver's core.
@@ -54,32 +54,37 @@ public final class SnapshotFixture implements AutoCloseable {
   /// Notifications delivered to the sender's core.
   final BlockingQueue<SnapshotMarker> ready = new LinkedBlockingQueue<>();
 
-  final BlockingQueue<Delivery> ends = new LinkedBlockingQueue<>();
+  final BlockingQueue<Delivery> results = new LinkedBlockingQueue<>();
   volatile boolean isCoreBusy;
 
-  public SnapshotFixture(Path directory, SnapshotNetwork network) throws IOException {
+  public SnapshotFixture(Path directory, SnapshotConnector network) throws IOException {
     this(directory, network, LIMITS);
   }
 
-  SnapshotFixture(Path directory, SnapshotNetwork network, SnapshotLimits limits)
+  SnapshotFixture(Path directory, SnapshotConnector network, SnapshotLimits limits)
       throws IOException {
-    atSender = SnapshotFolder.open(directory.resolve("sender"));
-    atReceiver = SnapshotFolder.open(directory.resolve("receiver"));
+    atSender = SnapshotDirectory.open(directory.resolve("sender"));
+    atReceiver = SnapshotDirectory.open(directory.resolve("receiver"));
     receiver =
         new SnapshotReceiver(
             RECEIVER,
             atReceiver,
             receiving,
             offer -> !isCoreBusy && offered.add(offer),
-            SnapshotMeter.NONE,
+            SnapshotTransferListener.NONE,
             System::nanoTime);
-    outgoing = new OutgoingSnapshots(SENDER, 3, atSender, sending, limits, System::nanoTime);
+    outgoing = new OutgoingSnapshotRegistry(SENDER, 3, atSender, sending, limits, System::nanoTime);
     sender =
         new SnapshotSender(
-            outgoing, network, new Told(), SnapshotMeter.NONE, limits, System::nanoTime);
+            outgoing,
+            network,
+            new RecordingCallbacks(),
+            SnapshotTransferListener.NONE,
+            limits,
+            System::nanoTime);
   }
 
-  private final class Told implements SnapshotSender.Reports {
+  private final class RecordingCallbacks implements SnapshotSender.Callbacks {
     @Override
     public void snapshotReady(MemberId peer, long term, SnapshotMarker marker) {
       ready.add(marker);
@@ -87,12 +92,12 @@ public final class SnapshotFixture implements AutoCloseable {
 
     @Override
     public void snapshotSent(MemberId peer, long index, Delivery delivery) {
-      ends.add(delivery);
+      results.add(delivery);
     }
   }
 
   /// A state machine whose state is a few files.
-  public static final class Machine implements SnapshotStore {
+  public static final class FakeStateMachine implements SnapshotStore {
     final Map<String, byte[]> files = new TreeMap<>();
     volatile SnapshotMarker marker = markerOf(1);
     final AtomicInteger checkpoints = new AtomicInteger();
@@ -101,7 +106,7 @@ public final class SnapshotFixture implements AutoCloseable {
     volatile boolean isFailing;
 
     /// Sets the state as of the given index.
-    public void reach(long index, Map<String, byte[]> state) {
+    public void advanceTo(long index, Map<String, byte[]> state) {
       files.clear();
       files.putAll(state);
       marker = markerOf(index);
@@ -133,7 +138,7 @@ public final class SnapshotFixture implements AutoCloseable {
     }
 
     @Override
-    public void diskFailed(IOException cause) {
+    public void onDiskFailure(IOException cause) {
       diskFailures.add(cause);
     }
 
@@ -154,9 +159,9 @@ public final class SnapshotFixture implements AutoCloseable {
 
   /// Acts as the core for one transfer: requests a snapshot, offers it and awaits the result.
   public Delivery deliver() throws InterruptedException {
-    sender.wanted(new SnapshotWanted(RECEIVER, TERM, 1));
+    sender.requestSnapshot(new SnapshotRequest(RECEIVER, TERM, 1));
     sender.offer(offerOf(next(ready)));
-    return next(ends);
+    return next(results);
   }
 
   static <T> T next(BlockingQueue<T> queue) throws InterruptedException {

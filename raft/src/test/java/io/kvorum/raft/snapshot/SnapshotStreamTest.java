@@ -13,7 +13,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
-import io.kvorum.raft.Ready.SnapshotWanted;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -54,7 +54,7 @@ class SnapshotStreamTest {
   @BeforeEach
   void open() throws IOException {
     members = new SnapshotFixture(directory, _ -> network.connect(members.receiver));
-    members.sending.reach(9, STATE);
+    members.sending.advanceTo(9, STATE);
   }
 
   @AfterEach
@@ -63,7 +63,7 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void snapshot_streamed_isThereWholeBeforeTheCoreHearsOfIt() throws Exception {
+  void snapshot_streamed_isCompleteBeforeCoreIsNotified() throws Exception {
     assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
 
     members.assertDelivered();
@@ -74,9 +74,9 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void connectionBreaks_afterEachMessage_theNextOneGoesOnWhereFilesAreMissing() throws Exception {
+  void connectionBreaks_afterEachMessage_nextAttemptResumesAtMissingFiles() throws Exception {
     for (int broken = 0; broken < MESSAGES; broken++) {
-      members.sending.reach(10 + broken, STATE);
+      members.sending.advanceTo(10 + broken, STATE);
       network.breakAfter(broken);
       assertThat(members.deliver()).as("broken after %d", broken).isEqualTo(Delivery.FAILED);
       assertThat(members.offered).isEmpty();
@@ -97,7 +97,7 @@ class SnapshotStreamTest {
     assertThat(members.sending.checkpoints.get()).as("each is used again").isEqualTo(MESSAGES);
   }
 
-  private static Stream<UnaryOperator<SnapshotMessage>> damages() {
+  private static Stream<UnaryOperator<SnapshotMessage>> corruptions() {
     return Stream.of(
         message ->
             message instanceof Chunk chunk && chunk.file() == 2
@@ -129,9 +129,8 @@ class SnapshotStreamTest {
   }
 
   @ParameterizedTest
-  @MethodSource("damages")
-  void whatComesIsWrong_streamed_reachesNoCore(UnaryOperator<SnapshotMessage> damage)
-      throws Exception {
+  @MethodSource("corruptions")
+  void corruptStream_neverReachesCore(UnaryOperator<SnapshotMessage> damage) throws Exception {
     network.change(damage);
     assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
     assertThat(members.offered).isEmpty();
@@ -144,7 +143,7 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void filesComplete_areNotTheStatePromised_startOverWithTheNextAttempt() throws Exception {
+  void filesComplete_stateMismatch_nextAttemptStartsOver() throws Exception {
     members.receiving.isFailing = true;
     assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
     assertThat(members.offered).isEmpty();
@@ -158,7 +157,7 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void coreIsBusy_offerRefused_comesAgainWithoutItsFiles() throws Exception {
+  void coreIsBusy_offerRejected_comesAgainWithoutItsFiles() throws Exception {
     members.isCoreBusy = true;
     assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
 
@@ -171,7 +170,7 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void receiverIsFurther_streamed_getsTheOfferWithoutFiles() throws Exception {
+  void receiverIsAhead_streamed_getsOfferWithoutFiles() throws Exception {
     members.receiving.marker = markerOf(9);
 
     assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
@@ -188,13 +187,14 @@ class SnapshotStreamTest {
         || !names(members.atReceiver.incoming()).equals(List.of("CURRENT"))) {
       Thread.onSpinWait();
     }
-    members.sending.reach(20, Map.of("CURRENT", bytes(3)));
+    members.sending.advanceTo(20, Map.of("CURRENT", bytes(3)));
     network.breakAfter(Integer.MAX_VALUE);
 
-    members.sender.wanted(new SnapshotWanted(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 20));
+    members.sender.requestSnapshot(
+        new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 20));
     members.sender.offer(offerOf(next(members.ready)));
 
-    assertThat(next(members.ends)).isEqualTo(Delivery.DELIVERED);
+    assertThat(next(members.results)).isEqualTo(Delivery.DELIVERED);
     members.assertDelivered();
   }
 
@@ -202,13 +202,14 @@ class SnapshotStreamTest {
   void offerWithoutACheckpoint_made_isReportedAsFailed() throws Exception {
     members.sender.offer(offerOf(markerOf(4)));
 
-    assertThat(next(members.ends)).isEqualTo(Delivery.FAILED);
+    assertThat(next(members.results)).isEqualTo(Delivery.FAILED);
   }
 
   @Test
-  void checkpointFails_wanted_isTakenWhenItIsWantedAgain() throws Exception {
+  void checkpointFails_isRetriedOnNextRequest() throws Exception {
     members.sending.isFailing = true;
-    members.sender.wanted(new SnapshotWanted(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
+    members.sender.requestSnapshot(
+        new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
     while (members.sending.checkpoints.get() == 0) {
       Thread.onSpinWait();
     }
@@ -216,7 +217,8 @@ class SnapshotStreamTest {
 
     SnapshotMarker marker = null;
     while (marker == null) {
-      members.sender.wanted(new SnapshotWanted(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
+      members.sender.requestSnapshot(
+          new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
       marker = members.ready.poll(10, TimeUnit.MILLISECONDS);
     }
 
@@ -224,14 +226,15 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void senderCloses_streamUnderWay_isReportedAsFailed() throws Exception {
-    members.sender.wanted(new SnapshotWanted(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
+  void senderCloses_streamInProgress_isReportedAsFailed() throws Exception {
+    members.sender.requestSnapshot(
+        new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
     SnapshotMarker marker = next(members.ready);
     network.change(message -> message instanceof FileEnd ? stop(message) : message);
 
     members.sender.offer(offerOf(marker));
 
-    assertThat(next(members.ends)).isEqualTo(Delivery.FAILED);
+    assertThat(next(members.results)).isEqualTo(Delivery.FAILED);
     assertThat(members.offered).isEmpty();
   }
 
@@ -246,27 +249,27 @@ class SnapshotStreamTest {
 
   // raft-S2: the recipient would be left outside of its own group.
   @Test
-  void configurationWithoutTheReceiver_streamed_isRefused() throws Exception {
+  void configurationWithoutTheReceiver_streamed_isRejected() throws Exception {
     SnapshotMarker marker =
         new SnapshotMarker(
             new EntryId(5, 9), Configuration.ofVoters(List.of(SnapshotFixture.SENDER)));
 
-    assertRefused(offerOf(marker));
+    assertRejected(offerOf(marker));
   }
 
   @Test
-  void offerOfSomebodyElse_streamed_isRefused() throws Exception {
-    assertRefused(
+  void offerFromOtherMember_streamed_isRejected() throws Exception {
+    assertRejected(
         new Envelope(new MemberId(3), SnapshotFixture.RECEIVER, 7, new SnapshotOffer(markerOf(9))));
   }
 
-  private void assertRefused(Envelope offer) throws IOException {
+  private void assertRejected(Envelope offer) throws IOException {
     try (SnapshotConnection connection = network.connect(members.receiver)) {
       connection.send(new Begin(offer, new SnapshotId(offer.from(), 1, 1), List.of()));
 
       assertThat(connection.receive())
           .isInstanceOfSatisfying(
-              Verdict.class, verdict -> assertThat(verdict.outcome()).isEqualTo(Outcome.REFUSED));
+              Verdict.class, verdict -> assertThat(verdict.outcome()).isEqualTo(Outcome.REJECTED));
     }
     assertThat(members.offered).isEmpty();
   }
@@ -296,7 +299,7 @@ class SnapshotStreamTest {
   }
 
   @Test
-  void processEnds_leftoversOfBothSides_goWithTheNextStart() throws Exception {
+  void processExits_leftoverFiles_areDeletedOnNextStart() throws Exception {
     network.breakAfter(5);
     assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
     while (!names(directory.resolve("receiver")).equals(List.of("incoming"))) {
@@ -304,23 +307,23 @@ class SnapshotStreamTest {
     }
     assertThat(names(directory.resolve("sender"))).hasSize(1);
 
-    SnapshotFolder.open(directory.resolve("receiver"));
-    SnapshotFolder.open(directory.resolve("sender"));
+    SnapshotDirectory.open(directory.resolve("receiver"));
+    SnapshotDirectory.open(directory.resolve("sender"));
 
     assertThat(names(directory.resolve("receiver"))).isEmpty();
     assertThat(names(directory.resolve("sender"))).isEmpty();
   }
 
   @Test
-  void pace_ofManyChunks_neverExceedsItsRate() {
+  void rateLimiter_manyChunks_neverExceedsRate() {
     long[] now = {0};
-    Pace pace = new Pace(1000, () -> now[0]);
+    SnapshotRateLimiter snapshotRateLimiter = new SnapshotRateLimiter(1000, () -> now[0]);
 
-    assertThat(pace.reserve(500)).isZero();
-    assertThat(pace.reserve(500)).isEqualTo(Duration.ofMillis(500).toNanos());
+    assertThat(snapshotRateLimiter.reserve(500)).isZero();
+    assertThat(snapshotRateLimiter.reserve(500)).isEqualTo(Duration.ofMillis(500).toNanos());
     now[0] = Duration.ofSeconds(5).toNanos();
-    assertThat(pace.reserve(100)).isEqualTo(now[0]);
-    assertThat(pace.reserve(1)).isEqualTo(now[0] + Duration.ofMillis(100).toNanos());
+    assertThat(snapshotRateLimiter.reserve(100)).isEqualTo(now[0]);
+    assertThat(snapshotRateLimiter.reserve(1)).isEqualTo(now[0] + Duration.ofMillis(100).toNanos());
   }
 
   @Test

@@ -5,14 +5,14 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.apply.ApplyInbox.Work;
-import io.kvorum.replica.auth.SimpleTokens;
-import io.kvorum.replica.lease.CommittedAhead;
-import io.kvorum.replica.lease.LeaseKeeper;
+import io.kvorum.replica.auth.SimpleTokenProvider;
+import io.kvorum.replica.lease.CommitLookahead;
+import io.kvorum.replica.lease.LeaseRequestHandler;
 import io.kvorum.replica.lease.LeaseTaskQueue;
 import io.kvorum.replica.lease.LocalLessor;
 import io.kvorum.replica.proposal.ApplyBacklog;
-import io.kvorum.replica.proposal.LoopTasks;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.CallbackBatch;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 public final class Applier implements AutoCloseable {
   /// How long the thread applies entries before yielding to keep-alives. A keep-alive needs up to
   /// three yields.
-  private static final long SLICE_NANOS = 250_000;
+  private static final long TIME_SLICE_NANOS = 250_000;
 
   private final ApplyListener listener;
   private final ApplyLimits limits;
@@ -40,36 +40,37 @@ public final class Applier implements AutoCloseable {
   private final long startNanos;
   private final ApplyBacklog backlog;
   private final ApplyInbox inbox;
-  private final SimpleTokens tokens;
-  private final AppliedBatches batches;
-  private final LeaseKeeper leases;
+  private final SimpleTokenProvider tokens;
+  private final BatchApplier batches;
+  private final LeaseRequestHandler leases;
   private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
   private final Queue<LeaseTaskQueue.Task> tasks = new ArrayDeque<>();
-  private CommittedAhead ahead; // this and the following fields are thread-confined
+  private CommitLookahead lookahead; // this and the following fields are thread-confined
   private long sliceEndNanos;
   private long nextTickNanos;
 
   /// Resumes from the store's last applied entry. Nothing is applied before [#start].
   ///
-  /// @param proposals receives the results of commands proposed by this member
+  /// @param proposalTracker receives the results of commands proposed by this member
   public Applier(
       MvccStore store,
-      Proposals proposals,
+      ProposalTracker proposalTracker,
       ApplyListener listener,
-      ApplyMeter meter,
+      ApplyRecorder meter,
       ApplyLimits limits,
       LongSupplier nanoClock) {
     this.listener = listener;
     this.limits = limits;
     this.nanoClock = nanoClock;
     this.startNanos = nanoClock.getAsLong();
-    this.backlog = proposals.backlog();
+    this.backlog = proposalTracker.backlog();
     this.inbox = new ApplyInbox(limits.lessor().maxRequests(), backlog);
-    this.tokens = new SimpleTokens(limits.tokenTtl(), nanoClock);
-    this.batches = new AppliedBatches(store, proposals, listener, meter, tokens);
-    this.leases = new LeaseKeeper(batches.leases(), proposals, inbox, limits.lessor());
-    this.ahead = new CommittedAhead(batches.leases().all());
-    store.onPurgeWaiting(() -> inbox.execute(batches::commitEmpty));
+    this.tokens = new SimpleTokenProvider(limits.tokenTtl(), nanoClock);
+    this.batches = new BatchApplier(store, proposalTracker, listener, meter, tokens);
+    this.leases =
+        new LeaseRequestHandler(batches.leases(), proposalTracker, inbox, limits.lessor());
+    this.lookahead = new CommitLookahead(batches.leases().all());
+    store.onPurgePending(() -> inbox.execute(batches::commitEmpty));
   }
 
   /// Starts the thread.
@@ -80,7 +81,7 @@ public final class Applier implements AutoCloseable {
   /// Enqueues committed entries, in index order. Called on the `raft` thread, possibly before
   /// [#start]. Never blocks.
   public void committed(List<Entry> entries) {
-    inbox.committed(entries, nanoClock.getAsLong());
+    inbox.addCommitted(entries, nanoClock.getAsLong());
   }
 
   /// Enqueues a snapshot, to be installed after the entries already queued. Called on the `raft`
@@ -91,7 +92,7 @@ public final class Applier implements AutoCloseable {
 
   /// Enqueues a Raft status change. Called on the `raft` thread. Never blocks.
   public void statusChanged(RaftStatus status) {
-    inbox.put(nowNanos -> leases.statusChanged(status, batches.applied().term(), nowNanos));
+    inbox.put(nowNanos -> leases.onStatusChanged(status, batches.applied().term(), nowNanos));
   }
 
   /// Returns a lessor backed by this member's local state. Thread-safe.
@@ -102,7 +103,7 @@ public final class Applier implements AutoCloseable {
   }
 
   /// Returns the tokens issued through the log. Thread-safe.
-  public SimpleTokens tokens() {
+  public SimpleTokenProvider tokens() {
     return tokens;
   }
 
@@ -145,13 +146,13 @@ public final class Applier implements AutoCloseable {
         if (!work.entries().isEmpty()) {
           applyAll(work);
         }
-        work.snapshot().ifPresent(this::installNow);
+        work.snapshot().ifPresent(this::installSnapshot);
         serveLeases();
       }
       leases.close();
-    } catch (Throwable broken) {
+    } catch (Throwable failure) {
       inbox.close();
-      listener.failed(broken);
+      listener.onFailure(failure);
     }
   }
 
@@ -159,54 +160,54 @@ public final class Applier implements AutoCloseable {
   /// responses.
   private void applyAll(Work work) {
     List<Entry> entries = work.entries();
-    backlog.begun(work.arrivedNanos());
-    sliceEndNanos = leaseClock() + SLICE_NANOS;
+    backlog.onBatchStarted(work.arrivedNanos());
+    sliceEndNanos = leaseClock() + TIME_SLICE_NANOS;
     int from = 0;
     long bytes = 0;
     for (int to = 1; to <= entries.size(); to++) {
       bytes += entries.get(to - 1).payloadBytes();
       boolean isFull = to - from >= limits.batchEntries() || bytes >= limits.batchBytes();
       if (isFull || to == entries.size()) {
-        batches.apply(entries.subList(from, to), this::leaseClock, () -> pause(entries));
-        listener.applied(batches.applied().index());
-        backlog.applied(bytes);
+        batches.apply(entries.subList(from, to), this::leaseClock, () -> maybeYield(entries));
+        listener.onApplied(batches.applied().index());
+        backlog.onApplied(bytes);
         from = to;
         bytes = 0;
       }
     }
-    backlog.idle();
+    backlog.onIdle();
   }
 
   /// If the time slice has expired, serves the requests that do not depend on unpublished entries.
   ///
-  /// @param taken the entries dequeued in this iteration
-  private void pause(List<Entry> taken) {
+  /// @param dequeued the entries dequeued in this iteration
+  private void maybeYield(List<Entry> dequeued) {
     long pausedNanos = leaseClock();
     if (pausedNanos < sliceEndNanos) {
       return;
     }
-    if (!isAnyoneWaiting(pausedNanos)) {
-      sliceEndNanos = pausedNanos + SLICE_NANOS;
+    if (!hasPendingWork(pausedNanos)) {
+      sliceEndNanos = pausedNanos + TIME_SLICE_NANOS;
       return;
     }
-    ahead.advanceTo(appliedIndex().get());
-    ahead.look(taken);
-    ahead.look(inbox.entriesAfter(ahead.index()));
-    LoopTasks answers = new LoopTasks();
-    appliedIndex().advanceLookaheadTo(ahead.index(), answers);
-    answers.dispatch();
-    leases.servesWithin(ahead);
+    lookahead.advanceTo(appliedIndex().get());
+    lookahead.scan(dequeued);
+    lookahead.scan(inbox.entriesAfter(lookahead.index()));
+    CallbackBatch responses = new CallbackBatch();
+    appliedIndex().advanceLookaheadTo(lookahead.index(), responses);
+    responses.dispatch();
+    leases.setLookahead(lookahead);
     tasks.addAll(inbox.takeTasks());
     serveLeases();
     // Applying gets at least half of the time, so that a flood of tasks cannot starve it.
     long resumedNanos = leaseClock();
-    sliceEndNanos = resumedNanos + Math.max(SLICE_NANOS, resumedNanos - pausedNanos);
+    sliceEndNanos = resumedNanos + Math.max(TIME_SLICE_NANOS, resumedNanos - pausedNanos);
   }
 
-  private boolean isAnyoneWaiting(long nowNanos) {
+  private boolean hasPendingWork(long nowNanos) {
     return nowNanos >= nextTickNanos
         || !tasks.isEmpty()
-        || leases.hasPostponedRequests()
+        || leases.hasDeferredRequests()
         || inbox.hasTasks()
         || appliedIndex().hasWaitingReads();
   }
@@ -214,9 +215,9 @@ public final class Applier implements AutoCloseable {
   /// Runs the queued tasks and checks lease deadlines.
   private void serveLeases() {
     long nowNanos = leaseClock();
-    ahead.advanceTo(appliedIndex().get());
-    leases.settled(appliedIndex().get(), nowNanos);
-    leases.beginIfDue(batches.applied().term(), nowNanos);
+    lookahead.advanceTo(appliedIndex().get());
+    leases.onPublished(appliedIndex().get(), nowNanos);
+    leases.maybePromote(batches.applied().term(), nowNanos);
     while (!tasks.isEmpty()) {
       tasks.remove().run(nowNanos);
     }
@@ -224,14 +225,14 @@ public final class Applier implements AutoCloseable {
       leases.tick(nowNanos);
       nextTickNanos = nowNanos + limits.lessor().tickInterval().toNanos();
     }
-    leases.finishRound();
+    leases.flush();
   }
 
-  private void installNow(SnapshotMarker snapshot) {
+  private void installSnapshot(SnapshotMarker snapshot) {
     batches.install(snapshot);
-    leases.takeOver(batches.leases());
-    ahead = new CommittedAhead(batches.leases().all());
-    listener.applied(batches.applied().index());
+    leases.onSnapshotInstalled(batches.leases());
+    lookahead = new CommitLookahead(batches.leases().all());
+    listener.onApplied(batches.applied().index());
   }
 
   /// Returns the lease clock, which starts at 0 at member startup and so is never negative.

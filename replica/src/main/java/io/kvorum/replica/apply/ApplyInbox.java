@@ -22,7 +22,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   private final int maxRequests;
   private final ApplyBacklog backlog;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition filled = lock.newCondition();
+  private final Condition notEmpty = lock.newCondition();
 
   @GuardedBy("lock")
   private List<Entry> entries = new ArrayList<>();
@@ -59,19 +59,19 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
       List<Task> tasks,
       boolean closed) {}
 
-  void committed(List<Entry> more, long nowNanos) {
+  void addCommitted(List<Entry> newEntries, long nowNanos) {
     long bytes = 0;
-    for (Entry entry : more) {
+    for (Entry entry : newEntries) {
       bytes += entry.payloadBytes();
     }
-    backlog.committed(bytes);
+    backlog.onCommitted(bytes);
     lock.lock();
     try {
       if (entries.isEmpty()) {
         oldestEntryNanos = nowNanos;
       }
-      entries.addAll(more);
-      filled.signal();
+      entries.addAll(newEntries);
+      notEmpty.signal();
     } finally {
       lock.unlock();
     }
@@ -79,30 +79,30 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
 
   /// Enqueues a snapshot, replacing any pending one. Raft delivers no entries until the snapshot is
   /// installed.
-  void install(SnapshotMarker newest) {
+  void install(SnapshotMarker marker) {
     lock.lock();
     try {
-      snapshot = Optional.of(newest);
-      filled.signal();
+      snapshot = Optional.of(marker);
+      notEmpty.signal();
     } finally {
       lock.unlock();
     }
   }
 
   @Override
-  public Offer offer(Task request) {
+  public OfferResult offer(Task request) {
     lock.lock();
     try {
       if (closed) {
-        return Offer.CLOSED;
+        return OfferResult.CLOSED;
       }
       if (requests >= maxRequests) {
-        return Offer.FULL;
+        return OfferResult.FULL;
       }
       requests++;
       tasks.add(request);
-      filled.signal();
-      return Offer.ACCEPTED;
+      notEmpty.signal();
+      return OfferResult.ACCEPTED;
     } finally {
       lock.unlock();
     }
@@ -113,7 +113,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     lock.lock();
     try {
       tasks.add(task);
-      filled.signal();
+      notEmpty.signal();
     } finally {
       lock.unlock();
     }
@@ -128,9 +128,9 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   Work take(long waitNanos) throws InterruptedException {
     lock.lock();
     try {
-      long left = waitNanos;
-      while (isEmpty() && !closed && left > 0) {
-        left = filled.awaitNanos(left);
+      long remainingNanos = waitNanos;
+      while (isEmpty() && !closed && remainingNanos > 0) {
+        remainingNanos = notEmpty.awaitNanos(remainingNanos);
       }
       Work work = new Work(entries, oldestEntryNanos, snapshot, tasks, closed);
       entries = new ArrayList<>();
@@ -150,9 +150,9 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
       if (entries.isEmpty()) {
         return List.of();
       }
-      long known = Math.max(0, index + 1 - entries.getFirst().index());
+      long skipped = Math.max(0, index + 1 - entries.getFirst().index());
       return List.copyOf(
-          entries.subList(Math.toIntExact(Math.min(known, entries.size())), entries.size()));
+          entries.subList(Math.toIntExact(Math.min(skipped, entries.size())), entries.size()));
     } finally {
       lock.unlock();
     }
@@ -193,7 +193,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
     lock.lock();
     try {
       closed = true;
-      filled.signal();
+      notEmpty.signal();
     } finally {
       lock.unlock();
     }

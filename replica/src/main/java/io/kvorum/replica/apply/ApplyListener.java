@@ -9,22 +9,23 @@ import java.util.List;
 /// Receives events from the `apply` thread. The methods run on that thread and must not block,
 /// except for [#install].
 ///
-/// After each batch, the order of calls is [#changed], [#configured], [#membershipChanged],
-/// [#applied]. Responses are sent to clients after [#membershipChanged].
+/// After each batch, the order of calls is [#onChanges], [#onConfigurationApplied],
+/// [#onMembershipChanged], [#onApplied]. Responses are sent to clients after
+/// [#onMembershipChanged].
 public interface ApplyListener {
-  /// Called after a batch is committed to the store. `changes` are in revision order, and `head` is
-  /// the current revision.
-  void changed(List<ChangeSet> changes, long head, long compacted);
+  /// Called after a batch is committed to the store. `changes` are in revision order, and
+  /// `currentRevision` is the current revision.
+  void onChanges(List<ChangeSet> changes, long currentRevision, long compactedRevision);
 
   /// Called when the configuration entry at `index` has been applied or rejected, with the
-  /// `configuration` now in effect. Precedes the [#applied] call for that index (raft-M2).
-  void configured(long index, Configuration configuration);
+  /// `configuration` now in effect. Precedes the [#onApplied] call for that index (raft-M2).
+  void onConfigurationApplied(long index, Configuration configuration);
 
   /// Called when the cluster's members or their attributes have changed.
-  void membershipChanged(ClusterState state);
+  void onMembershipChanged(ClusterState state);
 
   /// Called when all entries up to `index` have been applied.
-  void applied(long index);
+  void onApplied(long index);
 
   /// Replaces the store's contents with a received snapshot. Returns once the state at the
   /// snapshot's index is durable.
@@ -32,5 +33,5 @@ public interface ApplyListener {
 
   /// Called at most once, when the thread has failed and stopped applying entries. The member's
   /// state may be inconsistent, so it must halt.
-  void failed(Throwable cause);
+  void onFailure(Throwable cause);
 }

@@ -3,10 +3,10 @@ package io.kvorum.replica.apply;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.auth.SimpleTokens;
+import io.kvorum.replica.auth.SimpleTokenProvider;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Execution;
-import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.kv.KvCommands;
 import io.kvorum.replica.kv.TxnCommand;
@@ -27,7 +27,7 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 final class StateMachine {
-  private final KvCommands keys;
+  private final KvCommands kv;
   private final TxnCommand transactions;
   private final LeaseCommands leases;
   private final AlarmCommands alarms;
@@ -37,11 +37,11 @@ final class StateMachine {
   /// Loads the state from the store.
   ///
   /// @param tokens receives the tokens issued by Authenticate commands
-  StateMachine(MvccStore store, SimpleTokens tokens) {
-    ClusterState state = ClusterState.stored(store::meta);
+  StateMachine(MvccStore store, SimpleTokenProvider tokens) {
+    ClusterState state = ClusterState.load(store::meta);
     this.leases = new LeaseCommands(store);
-    this.keys = new KvCommands(leases.all());
-    this.transactions = new TxnCommand(keys);
+    this.kv = new KvCommands(leases.all());
+    this.transactions = new TxnCommand(kv);
     this.alarms = new AlarmCommands(state.alarms());
     this.members = new MembershipCommands(state);
     this.auth = new AuthCommands(store.auth(AuthState::of), tokens);
@@ -56,33 +56,35 @@ final class StateMachine {
     return new ClusterState(alarms.alarms(), members.membership(), members.version());
   }
 
-  ApplyResult execute(LogCommand command, Execution execution) {
-    Optional<Rejection> forbidden = alarms.forbids(command);
-    if (forbidden.isEmpty()) {
-      forbidden = auth.forbids(command, execution.batch());
+  ApplyResult execute(LogCommand command, ApplyContext applyContext) {
+    Optional<Rejection> rejection = alarms.check(command);
+    if (rejection.isEmpty()) {
+      rejection = auth.authorize(command, applyContext.batch());
     }
-    if (forbidden.isPresent()) {
-      return new ApplyResult.Rejected(forbidden.get());
+    if (rejection.isPresent()) {
+      return new ApplyResult.Rejected(rejection.get());
     }
     return switch (command.getCommandCase()) {
-      case PUT -> keys.put(command.getPut(), execution);
-      case DELETE_RANGE -> keys.deleteRange(command.getDeleteRange(), execution);
-      case TXN -> transactions.execute(command.getTxn(), execution);
-      case COMPACTION -> KvCommands.compact(command.getCompaction(), execution);
-      case LEASE_GRANT -> leases.grant(command.getLeaseGrant(), execution);
-      case LEASE_REVOKE -> leases.revoke(command.getLeaseRevoke(), execution);
-      case LEASE_EXPIRY -> leases.expire(command.getLeaseExpiry(), execution);
-      case LEASE_CHECKPOINTS -> leases.checkpoint(command.getLeaseCheckpoints(), execution);
-      case ALARM -> alarms.execute(command.getAlarm(), execution);
-      case MEMBER_ATTRIBUTES -> members.execute(command.getMemberAttributes(), execution);
-      case MEMBER_CHANGE -> members.execute(command.getMemberChange(), execution);
-      case MEMBER_ADDRESSES -> members.execute(command.getMemberAddresses(), execution);
-      case CLUSTER_VERSION -> members.execute(command.getClusterVersion(), execution);
-      case AUTH_CHANGE -> auth.execute(command.getAuthChange(), execution);
-      case LOGIN -> auth.execute(command.getLogin(), execution);
+      case PUT -> kv.put(command.getPut(), applyContext);
+      case DELETE_RANGE -> kv.deleteRange(command.getDeleteRange(), applyContext);
+      case TXN -> transactions.execute(command.getTxn(), applyContext);
+      case COMPACTION -> KvCommands.compact(command.getCompaction(), applyContext);
+      case LEASE_GRANT -> leases.grant(command.getLeaseGrant(), applyContext);
+      case LEASE_REVOKE -> leases.revoke(command.getLeaseRevoke(), applyContext);
+      case LEASE_EXPIRY -> leases.expire(command.getLeaseExpiry(), applyContext);
+      case LEASE_CHECKPOINTS -> leases.checkpoint(command.getLeaseCheckpoints(), applyContext);
+      case ALARM -> alarms.execute(command.getAlarm(), applyContext);
+      case MEMBER_ATTRIBUTES -> members.execute(command.getMemberAttributes(), applyContext);
+      case MEMBER_CHANGE -> members.execute(command.getMemberChange(), applyContext);
+      case MEMBER_ADDRESSES -> members.execute(command.getMemberAddresses(), applyContext);
+      case CLUSTER_VERSION -> members.execute(command.getClusterVersion(), applyContext);
+      case AUTH_CHANGE -> auth.execute(command.getAuthChange(), applyContext);
+      case LOGIN -> auth.execute(command.getLogin(), applyContext);
       case COMMAND_NOT_SET ->
-          throw new ProgramOutdated(
-              "entry " + execution.entry() + " contains a command that this build does not know");
+          throw new IncompatibleVersionException(
+              "entry "
+                  + applyContext.entry()
+                  + " contains a command that this build does not know");
     };
   }
 }

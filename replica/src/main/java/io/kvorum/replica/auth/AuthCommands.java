@@ -19,13 +19,13 @@ import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.replica.auth.AuthState.LeasedKeys;
-import io.kvorum.replica.auth.RequiredAccess.KeyUse;
+import io.kvorum.replica.auth.RequiredAccess.KeyAccess;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.AuthRefusal;
-import io.kvorum.replica.command.Execution;
-import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.IncompatibleVersionException;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.Login;
@@ -40,11 +40,11 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 public final class AuthCommands {
-  private final SimpleTokens tokens;
-  private final LeaseWriters leaseWriters = new LeaseWriters();
+  private final SimpleTokenProvider tokens;
+  private final LeaseWriterCache leaseWriterCache = new LeaseWriterCache();
   private AuthState state; // as of the last command; may be ahead of what readers see
 
-  public AuthCommands(AuthState state, SimpleTokens tokens) {
+  public AuthCommands(AuthState state, SimpleTokenProvider tokens) {
     this.state = state;
     this.tokens = tokens;
   }
@@ -55,67 +55,67 @@ public final class AuthCommands {
   }
 
   /// Returns a rejection if the command's principal is not authorized to run it.
-  public Optional<Rejection> forbids(LogCommand command, ApplyBatch batch) {
+  public Optional<Rejection> authorize(LogCommand command, ApplyBatch batch) {
     if (!state.isEnabled()) {
       return Optional.empty();
     }
-    Requester requester = Requester.of(command);
+    Principal principal = Principal.of(command);
     RequiredAccess access = RequiredAccess.of(command);
-    LeasedKeys leased = (lease, condition) -> batch.allAttached(lease.value(), condition);
-    Optional<AuthRefusal> refusal =
+    LeasedKeys leased = (lease, condition) -> batch.allAttachedKeysMatch(lease.value(), condition);
+    Optional<AuthError> rejection =
         access instanceof RequiredAccess.Keys keys
-            ? refusal(requester, keys, leased)
-            : state.refusal(requester, access, leased);
-    return refusal.map(Rejection.Auth::new);
+            ? checkAccess(principal, keys, leased)
+            : state.authorize(principal, access, leased);
+    return rejection.map(Rejection.Auth::new);
   }
 
   /// Authorizes a key-value command. Leases are only consulted when attaching keys to them, and
-  /// [LeaseWriters] caches most of those checks.
-  private Optional<AuthRefusal> refusal(
-      Requester requester, RequiredAccess.Keys access, LeasedKeys leased) {
-    String user = requester instanceof Requester.User(var name, var authRevision) ? name : "";
-    Optional<AuthRefusal> refusal =
-        state.refusal(
-            requester,
+  /// [LeaseWriterCache] caches most of those checks.
+  private Optional<AuthError> checkAccess(
+      Principal principal, RequiredAccess.Keys access, LeasedKeys leased) {
+    String user = principal instanceof Principal.User(var name, var authRevision) ? name : "";
+    Optional<AuthError> rejection =
+        state.authorize(
+            principal,
             access,
             (lease, isWritable) ->
-                leaseWriters.contains(lease, user, () -> leased.all(lease, isWritable)));
-    if (refusal.isEmpty()) {
-      for (KeyUse use : access.uses()) {
-        if (use instanceof KeyUse.Attaching(var key, var lease)) {
-          leaseWriters.attaching(key, lease, state);
+                leaseWriterCache.canWriteAll(lease, user, () -> leased.all(lease, isWritable)));
+    if (rejection.isEmpty()) {
+      for (KeyAccess use : access.accesses()) {
+        if (use instanceof KeyAccess.AttachToLease(var key, var lease)) {
+          leaseWriterCache.onAttach(key, lease, state);
         }
       }
     }
-    return refusal;
+    return rejection;
   }
 
   /// Issues a token to an authenticated user. The response contains only the replicated portion of
   /// the token; the proposer adds the secret.
-  public ApplyResult execute(Login login, Execution execution) {
-    Optional<AuthRefusal> refusal = refusal(login);
-    if (refusal.isPresent()) {
-      return new ApplyResult.Rejected(new Rejection.Auth(refusal.get()));
+  public ApplyResult execute(Login login, ApplyContext applyContext) {
+    Optional<AuthError> rejection = checkAccess(login);
+    if (rejection.isPresent()) {
+      return new ApplyResult.Rejected(new Rejection.Auth(rejection.get()));
     }
-    long index = execution.entry().index();
-    tokens.issued(login.getName(), login.getSecretHash(), index);
+    long index = applyContext.entry().index();
+    tokens.register(login.getName(), login.getSecretHash(), index);
     return new ApplyResult.Applied(
-        AuthenticateResponse.newBuilder().setToken(SimpleTokens.token("", index)).build(),
-        execution.batch().head());
+        AuthenticateResponse.newBuilder().setToken(SimpleTokenProvider.token("", index)).build(),
+        applyContext.batch().currentRevision());
   }
 
-  private Optional<AuthRefusal> refusal(Login login) {
+  private Optional<AuthError> checkAccess(Login login) {
     if (!state.isEnabled()) {
-      return Optional.of(AuthRefusal.NOT_ENABLED);
+      return Optional.of(AuthError.NOT_ENABLED);
     }
     return login.getAuthRevision() == state.revision()
         ? Optional.empty()
-        : Optional.of(AuthRefusal.OLD_REVISION);
+        : Optional.of(AuthError.OLD_REVISION);
   }
 
-  public ApplyResult execute(AuthChange change, Execution execution) {
-    ApplyBatch batch = execution.batch();
-    Optional<AuthRefusal> refusal =
+  public ApplyResult execute(AuthChange change, ApplyContext applyContext) {
+    ApplyBatch batch = applyContext.batch();
+    Optional<AuthError> rejection =
         switch (change.getChangeCase()) {
           case ENABLE -> enable(batch);
           case DISABLE -> disable(batch);
@@ -129,57 +129,57 @@ public final class AuthCommands {
           case ROLE_GRANT_PERMISSION -> grantPermission(change.getRoleGrantPermission(), batch);
           case ROLE_REVOKE_PERMISSION -> revokePermission(change.getRoleRevokePermission(), batch);
           case CHANGE_NOT_SET ->
-              throw new ProgramOutdated(
-                  "entry " + execution.entry() + " contains an unknown auth change");
+              throw new IncompatibleVersionException(
+                  "entry " + applyContext.entry() + " contains an unknown auth change");
         };
-    return refusal.isPresent()
-        ? new ApplyResult.Rejected(new Rejection.Auth(refusal.get()))
-        : new ApplyResult.Applied(AuthChange.getDefaultInstance(), batch.head());
+    return rejection.isPresent()
+        ? new ApplyResult.Rejected(new Rejection.Auth(rejection.get()))
+        : new ApplyResult.Applied(AuthChange.getDefaultInstance(), batch.currentRevision());
   }
 
-  private Optional<AuthRefusal> enable(ApplyBatch batch) {
+  private Optional<AuthError> enable(ApplyBatch batch) {
     if (state.isEnabled()) {
       return Optional.empty();
     }
     Optional<User> root = state.user(AuthState.ROOT);
     if (root.isEmpty()) {
-      return Optional.of(AuthRefusal.ROOT_USER_MISSING);
+      return Optional.of(AuthError.ROOT_USER_MISSING);
     }
     if (!root.get().getRolesList().contains(AuthState.ROOT)) {
-      return Optional.of(AuthRefusal.ROOT_ROLE_MISSING);
+      return Optional.of(AuthError.ROOT_ROLE_MISSING);
     }
-    return changed(state.status().toBuilder().setEnabled(true).build(), batch);
+    return commitChange(state.status().toBuilder().setEnabled(true).build(), batch);
   }
 
-  private Optional<AuthRefusal> disable(ApplyBatch batch) {
+  private Optional<AuthError> disable(ApplyBatch batch) {
     if (!state.isEnabled()) {
       return Optional.empty();
     }
-    tokens.endAll();
-    return changed(nextRevision().toBuilder().setEnabled(false).build(), batch);
+    tokens.invalidateAll();
+    return commitChange(nextRevision().toBuilder().setEnabled(false).build(), batch);
   }
 
-  private Optional<AuthRefusal> addUser(AuthUserAddRequest request, ApplyBatch batch) {
+  private Optional<AuthError> addUser(AuthUserAddRequest request, ApplyBatch batch) {
     if (request.getName().isEmpty()) {
-      return Optional.of(AuthRefusal.USER_EMPTY);
+      return Optional.of(AuthError.USER_EMPTY);
     }
     if (state.user(request.getName()).isPresent()) {
-      return Optional.of(AuthRefusal.USER_EXISTS);
+      return Optional.of(AuthError.USER_EXISTS);
     }
     boolean hasPassword = !request.getOptions().getNoPassword();
     User user =
         User.newBuilder()
             .setName(request.getNameBytes())
-            .setPassword(hasPassword ? hashIn(request.getHashedPassword()) : ByteString.EMPTY)
+            .setPassword(hasPassword ? decodeHash(request.getHashedPassword()) : ByteString.EMPTY)
             .setOptions(request.getOptions())
             .build();
     store(List.of(user), batch);
-    return changed(nextRevision(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
   /// Decodes the password hash encoded by the proposer. Invalid input yields a hash that matches no
   /// password.
-  private static ByteString hashIn(String base64) {
+  private static ByteString decodeHash(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {
@@ -187,41 +187,41 @@ public final class AuthCommands {
     }
   }
 
-  private Optional<AuthRefusal> deleteUser(AuthUserDeleteRequest request, ApplyBatch batch) {
+  private Optional<AuthError> deleteUser(AuthUserDeleteRequest request, ApplyBatch batch) {
     if (state.isEnabled() && request.getName().equals(AuthState.ROOT)) {
-      return Optional.of(AuthRefusal.INVALID_MANAGEMENT);
+      return Optional.of(AuthError.INVALID_MANAGEMENT);
     }
     if (state.user(request.getName()).isEmpty()) {
-      return Optional.of(AuthRefusal.USER_NOT_FOUND);
+      return Optional.of(AuthError.USER_NOT_FOUND);
     }
-    batch.removeAuth(AuthState.keyOfUser(request.getName()));
+    batch.removeAuth(AuthState.userKey(request.getName()));
     state = state.withoutUser(request.getName());
-    tokens.endAllOf(request.getName());
-    return changed(nextRevision(), batch);
+    tokens.invalidateUser(request.getName());
+    return commitChange(nextRevision(), batch);
   }
 
-  private Optional<AuthRefusal> changePassword(
+  private Optional<AuthError> changePassword(
       AuthUserChangePasswordRequest request, ApplyBatch batch) {
     Optional<User> user = state.user(request.getName());
     if (user.isEmpty()) {
-      return Optional.of(AuthRefusal.USER_NOT_FOUND);
+      return Optional.of(AuthError.USER_NOT_FOUND);
     }
     if (!user.get().getOptions().getNoPassword()) {
-      ByteString hash = hashIn(request.getHashedPassword());
+      ByteString hash = decodeHash(request.getHashedPassword());
       store(List.of(user.get().toBuilder().setPassword(hash).build()), batch);
     }
-    tokens.endAllOf(request.getName());
-    return changed(nextRevision(), batch);
+    tokens.invalidateUser(request.getName());
+    return commitChange(nextRevision(), batch);
   }
 
-  private Optional<AuthRefusal> grantRole(AuthUserGrantRoleRequest request, ApplyBatch batch) {
+  private Optional<AuthError> grantRole(AuthUserGrantRoleRequest request, ApplyBatch batch) {
     Optional<User> user = state.user(request.getUser());
     if (user.isEmpty()) {
-      return Optional.of(AuthRefusal.USER_NOT_FOUND);
+      return Optional.of(AuthError.USER_NOT_FOUND);
     }
     String role = request.getRole();
     if (!role.equals(AuthState.ROOT) && state.role(role).isEmpty()) {
-      return Optional.of(AuthRefusal.ROLE_NOT_FOUND);
+      return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
     if (user.get().getRolesList().contains(role)) {
       return Optional.empty();
@@ -230,25 +230,25 @@ public final class AuthCommands {
     roles.add(role);
     roles.sort(AuthState.BY_NAME);
     store(List.of(user.get().toBuilder().clearRoles().addAllRoles(roles).build()), batch);
-    return changed(nextRevision(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
-  private Optional<AuthRefusal> revokeRole(AuthUserRevokeRoleRequest request, ApplyBatch batch) {
+  private Optional<AuthError> revokeRole(AuthUserRevokeRoleRequest request, ApplyBatch batch) {
     String role = request.getRole();
     if (state.isEnabled()
         && request.getName().equals(AuthState.ROOT)
         && role.equals(AuthState.ROOT)) {
-      return Optional.of(AuthRefusal.INVALID_MANAGEMENT);
+      return Optional.of(AuthError.INVALID_MANAGEMENT);
     }
     Optional<User> user = state.user(request.getName());
     if (user.isEmpty()) {
-      return Optional.of(AuthRefusal.USER_NOT_FOUND);
+      return Optional.of(AuthError.USER_NOT_FOUND);
     }
     if (!user.get().getRolesList().contains(role)) {
-      return Optional.of(AuthRefusal.ROLE_NOT_GRANTED);
+      return Optional.of(AuthError.ROLE_NOT_GRANTED);
     }
     store(List.of(without(role, user.get())), batch);
-    return changed(nextRevision(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
   private static User without(String role, User user) {
@@ -258,26 +258,26 @@ public final class AuthCommands {
         .build();
   }
 
-  private Optional<AuthRefusal> addRole(AuthRoleAddRequest request, ApplyBatch batch) {
+  private Optional<AuthError> addRole(AuthRoleAddRequest request, ApplyBatch batch) {
     if (request.getName().isEmpty()) {
-      return Optional.of(AuthRefusal.ROLE_EMPTY);
+      return Optional.of(AuthError.ROLE_EMPTY);
     }
     if (state.role(request.getName()).isPresent()) {
-      return Optional.of(AuthRefusal.ROLE_EXISTS);
+      return Optional.of(AuthError.ROLE_EXISTS);
     }
     store(Role.newBuilder().setName(request.getNameBytes()).build(), batch);
-    return changed(nextRevision(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
-  private Optional<AuthRefusal> deleteRole(AuthRoleDeleteRequest request, ApplyBatch batch) {
+  private Optional<AuthError> deleteRole(AuthRoleDeleteRequest request, ApplyBatch batch) {
     String name = request.getRole();
     if (state.isEnabled() && name.equals(AuthState.ROOT)) {
-      return Optional.of(AuthRefusal.INVALID_MANAGEMENT);
+      return Optional.of(AuthError.INVALID_MANAGEMENT);
     }
     if (state.role(name).isEmpty()) {
-      return Optional.of(AuthRefusal.ROLE_NOT_FOUND);
+      return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
-    batch.removeAuth(AuthState.keyOfRole(name));
+    batch.removeAuth(AuthState.roleKey(name));
     state = state.withoutRole(name);
     store(
         state.users().stream()
@@ -285,70 +285,72 @@ public final class AuthCommands {
             .map(user -> without(name, user))
             .toList(),
         batch);
-    return changed(nextRevision(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
-  private Optional<AuthRefusal> grantPermission(
+  private Optional<AuthError> grantPermission(
       AuthRoleGrantPermissionRequest request, ApplyBatch batch) {
     if (!request.hasPerm()) {
-      return Optional.of(AuthRefusal.PERMISSION_NOT_GIVEN);
+      return Optional.of(AuthError.PERMISSION_NOT_GIVEN);
     }
     Permission granted = request.getPerm();
     if (granted.getKey().isEmpty()
         || KeyRange.of(granted.getKey(), granted.getRangeEnd()).isEmpty()) {
-      return Optional.of(AuthRefusal.INVALID_MANAGEMENT);
+      return Optional.of(AuthError.INVALID_MANAGEMENT);
     }
     Optional<Role> role = state.role(request.getName());
     if (role.isEmpty()) {
-      return Optional.of(AuthRefusal.ROLE_NOT_FOUND);
+      return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
     store(with(granted, role.get()), batch);
-    return changed(nextRevision(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
   /// Returns a copy of the role with the permission added. It replaces an existing permission for
   /// the same range, or is otherwise inserted after those with an equal or smaller key.
   private static Role with(Permission granted, Role role) {
-    List<Permission> all = new ArrayList<>(role.getKeyPermissionList());
-    int at = 0;
-    while (at < all.size() && KEY_ORDER.compare(all.get(at).getKey(), granted.getKey()) <= 0) {
-      if (isFor(granted.getKey(), granted.getRangeEnd(), all.get(at))) {
-        all.remove(at);
+    List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
+    int position = 0;
+    while (position < permissions.size()
+        && KEY_ORDER.compare(permissions.get(position).getKey(), granted.getKey()) <= 0) {
+      if (matchesRange(granted.getKey(), granted.getRangeEnd(), permissions.get(position))) {
+        permissions.remove(position);
         break;
       }
-      at++;
+      position++;
     }
-    all.add(at, granted);
-    return role.toBuilder().clearKeyPermission().addAllKeyPermission(all).build();
+    permissions.add(position, granted);
+    return role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build();
   }
 
-  private Optional<AuthRefusal> revokePermission(
+  private Optional<AuthError> revokePermission(
       AuthRoleRevokePermissionRequest request, ApplyBatch batch) {
     Optional<Role> role = state.role(request.getRole());
     if (role.isEmpty()) {
-      return Optional.of(AuthRefusal.ROLE_NOT_FOUND);
+      return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
-    List<Permission> rest = new ArrayList<>(role.get().getKeyPermissionList());
-    if (!rest.removeIf(each -> isFor(request.getKey(), request.getRangeEnd(), each))) {
-      return Optional.of(AuthRefusal.PERMISSION_NOT_GRANTED);
+    List<Permission> remaining = new ArrayList<>(role.get().getKeyPermissionList());
+    if (!remaining.removeIf(each -> matchesRange(request.getKey(), request.getRangeEnd(), each))) {
+      return Optional.of(AuthError.PERMISSION_NOT_GRANTED);
     }
-    store(role.get().toBuilder().clearKeyPermission().addAllKeyPermission(rest).build(), batch);
-    return changed(nextRevision(), batch);
+    store(
+        role.get().toBuilder().clearKeyPermission().addAllKeyPermission(remaining).build(), batch);
+    return commitChange(nextRevision(), batch);
   }
 
-  private static boolean isFor(ByteString key, ByteString rangeEnd, Permission permission) {
+  private static boolean matchesRange(ByteString key, ByteString rangeEnd, Permission permission) {
     return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
   }
 
   private void store(List<User> users, ApplyBatch batch) {
     for (User user : users) {
-      batch.putAuth(AuthState.keyOfUser(user.getName().toStringUtf8()), user.toByteString());
+      batch.putAuth(AuthState.userKey(user.getName().toStringUtf8()), user.toByteString());
     }
     state = state.with(users);
   }
 
   private void store(Role role, ApplyBatch batch) {
-    batch.putAuth(AuthState.keyOfRole(role.getName().toStringUtf8()), role.toByteString());
+    batch.putAuth(AuthState.roleKey(role.getName().toStringUtf8()), role.toByteString());
     state = state.with(role);
   }
 
@@ -357,11 +359,11 @@ public final class AuthCommands {
   }
 
   /// Completes a change. Readers see the new state atomically with this batch's keys.
-  private Optional<AuthRefusal> changed(AuthStatus status, ApplyBatch batch) {
+  private Optional<AuthError> commitChange(AuthStatus status, ApplyBatch batch) {
     state = state.with(status);
-    batch.putAuth(AuthState.keyOfStatus(), status.toByteString());
-    batch.decodedAuth(state);
-    leaseWriters.forgetAll();
+    batch.putAuth(AuthState.statusKey(), status.toByteString());
+    batch.cacheDecodedAuth(state);
+    leaseWriterCache.invalidateAll();
     return Optional.empty();
   }
 }

@@ -3,17 +3,17 @@ package io.kvorum.replica.auth;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.auth.Role;
 import io.kvorum.proto.auth.User;
-import io.kvorum.replica.auth.RequiredAccess.KeyUse;
-import io.kvorum.replica.auth.RequiredAccess.Right;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.auth.RequiredAccess.AccessType;
+import io.kvorum.replica.auth.RequiredAccess.KeyAccess;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.KeySpans;
-import io.kvorum.replica.command.ProgramOutdated;
-import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.proto.storage.AuthStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 
 /// An immutable snapshot of the users, roles and permissions, and of whether auth is enabled.
 ///
-/// [#refusal] is the single place where requests are authorized. It uses each user's permissions,
+/// [#authorize] is the single place where requests are authorized. It uses each user's permissions,
 /// merged in advance across roles.
 ///
 /// Storage layout (spec/mvcc.md §2):
@@ -38,23 +38,23 @@ public final class AuthState {
   /// The name of the superuser and of its role.
   public static final String ROOT = "root";
 
-  private static final int FORMAT = 1;
+  private static final int FORMAT_VERSION = 1;
   private static final AuthStatus INITIAL =
-      AuthStatus.newBuilder().setVersion(FORMAT).setRevision(1).build();
-  private static final ByteString STATUS = ByteString.copyFromUtf8("s");
-  private static final ByteString USERS = ByteString.copyFromUtf8("u");
-  private static final ByteString ROLES = ByteString.copyFromUtf8("r");
+      AuthStatus.newBuilder().setVersion(FORMAT_VERSION).setRevision(1).build();
+  private static final ByteString STATUS_KEY = ByteString.copyFromUtf8("s");
+  private static final ByteString USER_PREFIX = ByteString.copyFromUtf8("u");
+  private static final ByteString ROLE_PREFIX = ByteString.copyFromUtf8("r");
 
   /// Orders names by their UTF-8 bytes. Java's natural string order differs for some rare
   /// characters.
   public static final Comparator<String> BY_NAME =
       (a, b) -> {
-        int at = 0;
-        while (at < a.length() && at < b.length() && a.charAt(at) == b.charAt(at)) {
-          at++;
+        int i = 0;
+        while (i < a.length() && i < b.length() && a.charAt(i) == b.charAt(i)) {
+          i++;
         }
-        return at < a.length() && at < b.length()
-            ? Integer.compare(a.codePointAt(at), b.codePointAt(at))
+        return i < a.length() && i < b.length()
+            ? Integer.compare(a.codePointAt(i), b.codePointAt(i))
             : Integer.compare(a.length(), b.length());
       };
 
@@ -64,12 +64,12 @@ public final class AuthState {
 
   /// A user with the merged permissions of all granted roles.
   private record Account(User user, boolean isRoot, KeySpans readable, KeySpans writable) {
-    boolean has(Right right, ByteString key) {
-      return (right == Right.READ ? readable : writable).contains(key);
+    boolean has(AccessType accessType, ByteString key) {
+      return (accessType == AccessType.READ ? readable : writable).contains(key);
     }
   }
 
-  private static final Account WITHOUT_RIGHTS =
+  private static final Account NO_PERMISSIONS =
       new Account(User.getDefaultInstance(), false, new KeySpans(), new KeySpans());
 
   /// Provides access to lease keys in the state that a request applies to.
@@ -89,22 +89,23 @@ public final class AuthState {
   /// Decodes the store's auth records. All store readers use this function
   /// ([io.kvorum.mvcc.ReadTxn#auth]).
   public static AuthState of(NavigableMap<ByteString, ByteString> records) {
-    ByteString stored = records.get(STATUS);
+    ByteString stored = records.get(STATUS_KEY);
     AuthStatus status = stored == null ? INITIAL : parse(stored, AuthStatus.parser());
-    if (status.getVersion() != FORMAT) {
-      throw new ProgramOutdated("the stored auth status has format " + status.getVersion());
+    if (status.getVersion() != FORMAT_VERSION) {
+      throw new IncompatibleVersionException(
+          "the stored auth status has format " + status.getVersion());
     }
     NavigableMap<String, Role> roles = new TreeMap<>(BY_NAME);
     records.forEach(
         (key, bytes) -> {
-          if (key.startsWith(ROLES)) {
+          if (key.startsWith(ROLE_PREFIX)) {
             roles.put(key.substring(1).toStringUtf8(), parse(bytes, Role.parser()));
           }
         });
     NavigableMap<String, Account> accounts = new TreeMap<>(BY_NAME);
     records.forEach(
         (key, bytes) -> {
-          if (key.startsWith(USERS)) {
+          if (key.startsWith(USER_PREFIX)) {
             User user = parse(bytes, User.parser());
             accounts.put(key.substring(1).toStringUtf8(), account(user, roles));
           }
@@ -116,7 +117,7 @@ public final class AuthState {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new InvariantViolation("a stored user or role is corrupt", e);
+      throw new InvariantViolationException("a stored user or role is corrupt", e);
     }
   }
 
@@ -169,121 +170,123 @@ public final class AuthState {
   }
 
   /// Authorizes a request. Returns the reason if it is denied, or empty if it is allowed.
-  public Optional<AuthRefusal> refusal(
-      Requester requester, RequiredAccess access, LeasedKeys leased) {
-    if (!isEnabled() || requester instanceof Requester.ProposingMember) {
+  public Optional<AuthError> authorize(
+      Principal principal, RequiredAccess access, LeasedKeys leased) {
+    if (!isEnabled() || principal instanceof Principal.ProposingMember) {
       return Optional.empty();
     }
     return switch (access) {
       case RequiredAccess.Nothing() -> Optional.empty();
       case RequiredAccess.AnyUser() ->
-          requester instanceof Requester.User
+          principal instanceof Principal.User
               ? Optional.empty()
-              : Optional.of(AuthRefusal.USER_EMPTY);
-      case RequiredAccess.Root() -> unlessRoot(requester);
-      case RequiredAccess.MembersOnly() -> Optional.of(AuthRefusal.PERMISSION_DENIED);
-      case RequiredAccess.ShowUser(var shown) ->
-          nameOf(requester).equals(shown) ? Optional.empty() : unlessRoot(requester);
-      case RequiredAccess.ShowRole(var shown) ->
-          user(nameOf(requester)).filter(user -> user.getRolesList().contains(shown)).isPresent()
+              : Optional.of(AuthError.USER_EMPTY);
+      case RequiredAccess.Root() -> checkRoot(principal);
+      case RequiredAccess.MembersOnly() -> Optional.of(AuthError.PERMISSION_DENIED);
+      case RequiredAccess.ReadUser(var target) ->
+          nameOf(principal).equals(target) ? Optional.empty() : checkRoot(principal);
+      case RequiredAccess.ReadRole(var target) ->
+          user(nameOf(principal)).filter(user -> user.getRolesList().contains(target)).isPresent()
               ? Optional.empty()
-              : unlessRoot(requester);
-      case RequiredAccess.Keys(var uses) -> unlessAllowed(requester, uses, leased);
-      case RequiredAccess.Leases(var right, var leases) ->
-          unlessAllowed(requester, right, leases, leased);
+              : checkRoot(principal);
+      case RequiredAccess.Keys(var accesses) -> checkPermissions(principal, accesses, leased);
+      case RequiredAccess.Leases(var accessType, var leases) ->
+          checkPermissions(principal, accessType, leases, leased);
     };
   }
 
   /// Returns the principal's name, which is empty for anonymous clients and for some certificates.
-  private static String nameOf(Requester requester) {
-    return requester instanceof Requester.User(var name, var authRevision) ? name : "";
+  private static String nameOf(Principal principal) {
+    return principal instanceof Principal.User(var name, var authRevision) ? name : "";
   }
 
-  private Optional<AuthRefusal> unlessRoot(Requester requester) {
-    String name = nameOf(requester);
+  private Optional<AuthError> checkRoot(Principal principal) {
+    String name = nameOf(principal);
     if (name.isEmpty()) {
-      return Optional.of(AuthRefusal.USER_EMPTY);
+      return Optional.of(AuthError.USER_EMPTY);
     }
     Account account = accounts.get(name);
     if (account == null) {
-      return Optional.of(AuthRefusal.USER_NOT_FOUND);
+      return Optional.of(AuthError.USER_NOT_FOUND);
     }
-    return account.isRoot() ? Optional.empty() : Optional.of(AuthRefusal.PERMISSION_DENIED);
+    return account.isRoot() ? Optional.empty() : Optional.of(AuthError.PERMISSION_DENIED);
   }
 
-  private Optional<AuthRefusal> unlessAllowed(
-      Requester requester, List<KeyUse> uses, LeasedKeys leased) {
-    if (!(requester instanceof Requester.User(var name, var authRevision))) {
-      return uses.isEmpty() ? Optional.empty() : Optional.of(AuthRefusal.USER_EMPTY);
+  private Optional<AuthError> checkPermissions(
+      Principal principal, List<KeyAccess> accesses, LeasedKeys leased) {
+    if (!(principal instanceof Principal.User(var name, var authRevision))) {
+      return accesses.isEmpty() ? Optional.empty() : Optional.of(AuthError.USER_EMPTY);
     }
     if (authRevision < revision()) {
-      return Optional.of(AuthRefusal.OLD_REVISION);
+      return Optional.of(AuthError.OLD_REVISION);
     }
     Account account = accountOf(name);
-    return account.isRoot() || allowsAll(account, uses, leased)
+    return account.isRoot() || allowsAll(account, accesses, leased)
         ? Optional.empty()
-        : Optional.of(AuthRefusal.PERMISSION_DENIED);
+        : Optional.of(AuthError.PERMISSION_DENIED);
   }
 
   /// Returns a user's permissions. An unknown name comes from a certificate or from a deleted
   /// user's token.
   private Account accountOf(String name) {
-    return accounts.getOrDefault(name, WITHOUT_RIGHTS);
+    return accounts.getOrDefault(name, NO_PERMISSIONS);
   }
 
   /// As in etcd, the auth revision is only checked if the leases have keys, and never for root.
-  private Optional<AuthRefusal> unlessAllowed(
-      Requester requester, Right right, List<LeaseId> leases, LeasedKeys leased) {
-    if (!(requester instanceof Requester.User(var name, var authRevision))) {
-      return Optional.of(AuthRefusal.USER_EMPTY);
+  private Optional<AuthError> checkPermissions(
+      Principal principal, AccessType accessType, List<LeaseId> leases, LeasedKeys leased) {
+    if (!(principal instanceof Principal.User(var name, var authRevision))) {
+      return Optional.of(AuthError.USER_EMPTY);
     }
     Account account = accountOf(name);
     boolean isCurrent = authRevision >= revision();
     if (account.isRoot()
         || leases.stream()
-            .allMatch(lease -> leased.all(lease, key -> isCurrent && account.has(right, key)))) {
+            .allMatch(
+                lease -> leased.all(lease, key -> isCurrent && account.has(accessType, key)))) {
       return Optional.empty();
     }
-    return Optional.of(isCurrent ? AuthRefusal.PERMISSION_DENIED : AuthRefusal.OLD_REVISION);
+    return Optional.of(isCurrent ? AuthError.PERMISSION_DENIED : AuthError.OLD_REVISION);
   }
 
-  private static boolean allowsAll(Account account, List<KeyUse> uses, LeasedKeys leased) {
-    for (KeyUse use : uses) { // hot path: avoid streams
-      if (!allows(account, use, leased)) {
+  private static boolean allowsAll(Account account, List<KeyAccess> accesses, LeasedKeys leased) {
+    for (KeyAccess keyAccess : accesses) { // hot path: avoid streams
+      if (!allows(account, keyAccess, leased)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean allows(Account account, KeyUse use, LeasedKeys leased) {
-    return switch (use) {
-      case KeyUse.InRange(var right, var range) ->
-          (right == Right.READ ? account.readable() : account.writable()).containsAll(range);
-      case KeyUse.Attaching(var attached, var lease) ->
-          leased.all(lease, key -> account.has(Right.WRITE, key));
+  private static boolean allows(Account account, KeyAccess keyAccess, LeasedKeys leased) {
+    return switch (keyAccess) {
+      case KeyAccess.InRange(var accessType, var range) ->
+          (accessType == AccessType.READ ? account.readable() : account.writable())
+              .containsAll(range);
+      case KeyAccess.AttachToLease(var attached, var lease) ->
+          leased.all(lease, key -> account.has(AccessType.WRITE, key));
     };
   }
 
   /// Returns whether a user's roles permit writing a key.
-  public boolean mayWrite(String user, ByteString key) {
+  public boolean canWrite(String user, ByteString key) {
     Account account = accountOf(user);
-    return account.isRoot() || account.has(Right.WRITE, key);
+    return account.isRoot() || account.has(AccessType.WRITE, key);
   }
 
   /// Returns the storage key of a user.
-  public static ByteString keyOfUser(String name) {
-    return USERS.concat(ByteString.copyFromUtf8(name));
+  public static ByteString userKey(String name) {
+    return USER_PREFIX.concat(ByteString.copyFromUtf8(name));
   }
 
   /// Returns the storage key of a role.
-  public static ByteString keyOfRole(String name) {
-    return ROLES.concat(ByteString.copyFromUtf8(name));
+  public static ByteString roleKey(String name) {
+    return ROLE_PREFIX.concat(ByteString.copyFromUtf8(name));
   }
 
   /// Returns the storage key of [#status()].
-  public static ByteString keyOfStatus() {
-    return STATUS;
+  public static ByteString statusKey() {
+    return STATUS_KEY;
   }
 
   public AuthStatus status() {

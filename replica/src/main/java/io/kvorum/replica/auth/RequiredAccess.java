@@ -49,46 +49,46 @@ public sealed interface RequiredAccess {
   record MembersOnly() implements RequiredAccess {}
 
   /// Reads a user. Users can read their own record; anyone else needs the `root` role.
-  record ShowUser(String name) implements RequiredAccess {}
+  record ReadUser(String name) implements RequiredAccess {}
 
   /// Reads a role. Users that have the role can read it; anyone else needs the `root` role.
-  record ShowRole(String name) implements RequiredAccess {}
+  record ReadRole(String name) implements RequiredAccess {}
 
   /// Requires all of these key permissions. If the list is empty, any client is allowed unless its
   /// token is stale.
-  record Keys(List<KeyUse> uses) implements RequiredAccess {
+  record Keys(List<KeyAccess> accesses) implements RequiredAccess {
     public Keys {
-      uses = List.copyOf(uses);
+      accesses = List.copyOf(accesses);
     }
   }
 
   /// Requires the permission on every key attached to the leases. If there are no such keys, any
   /// user is allowed.
-  record Leases(Right right, List<LeaseId> leases) implements RequiredAccess {
+  record Leases(AccessType accessType, List<LeaseId> leases) implements RequiredAccess {
     public Leases {
       leases = List.copyOf(leases);
     }
   }
 
   /// The type of access to a key.
-  enum Right {
+  enum AccessType {
     READ,
     WRITE
   }
 
   /// A single key permission that a request requires.
-  sealed interface KeyUse {
+  sealed interface KeyAccess {
     /// Permission on every key in a range.
-    record InRange(Right right, KeyRange range) implements KeyUse {}
+    record InRange(AccessType accessType, KeyRange range) implements KeyAccess {}
 
     /// Permission to attach a key to a lease. Revoking a lease deletes all its keys, so attaching
     /// one requires write permission on all of them.
-    record Attaching(ByteString key, LeaseId lease) implements KeyUse {}
+    record AttachToLease(ByteString key, LeaseId lease) implements KeyAccess {}
   }
 
   /// Returns the access required to read or watch a range.
-  static RequiredAccess reading(KeyRange range) {
-    return new Keys(List.of(new KeyUse.InRange(Right.READ, range)));
+  static RequiredAccess forRange(KeyRange range) {
+    return new Keys(List.of(new KeyAccess.InRange(AccessType.READ, range)));
   }
 
   /// Returns the access required by a read request.
@@ -96,79 +96,79 @@ public sealed interface RequiredAccess {
   /// @throws IllegalArgumentException if the request is not a read
   static RequiredAccess ofRead(MessageLite request) {
     return switch (request) {
-      case RangeRequest range -> reading(KeyRange.of(range.getKey(), range.getRangeEnd()));
+      case RangeRequest range -> forRange(KeyRange.of(range.getKey(), range.getRangeEnd()));
       case TxnRequest txn -> of(txn);
       default -> throw new IllegalArgumentException("not a read: " + request.getClass());
     };
   }
 
   private static RequiredAccess of(TxnRequest request) {
-    List<KeyUse> uses = new ArrayList<>();
-    Deque<TxnRequest> open = new ArrayDeque<>();
-    open.push(request);
-    while (!open.isEmpty()) {
-      TxnRequest txn = open.pop();
-      for (Compare guard : txn.getCompareList()) {
-        uses.add(in(Right.READ, guard.getKey(), guard.getRangeEnd()));
+    List<KeyAccess> accesses = new ArrayList<>();
+    Deque<TxnRequest> stack = new ArrayDeque<>();
+    stack.push(request);
+    while (!stack.isEmpty()) {
+      TxnRequest txn = stack.pop();
+      for (Compare compare : txn.getCompareList()) {
+        accesses.add(rangeAccess(AccessType.READ, compare.getKey(), compare.getRangeEnd()));
       }
       Stream.of(txn.getSuccessList(), txn.getFailureList())
           .flatMap(List::stream)
-          .forEach(operation -> add(operation, uses, open));
+          .forEach(operation -> add(operation, accesses, stack));
     }
-    return new Keys(uses);
+    return new Keys(accesses);
   }
 
-  private static void add(RequestOp operation, List<KeyUse> uses, Deque<TxnRequest> open) {
+  private static void add(RequestOp operation, List<KeyAccess> accesses, Deque<TxnRequest> stack) {
     switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> {
         RangeRequest range = operation.getRequestRange();
-        uses.add(in(Right.READ, range.getKey(), range.getRangeEnd()));
+        accesses.add(rangeAccess(AccessType.READ, range.getKey(), range.getRangeEnd()));
       }
-      case REQUEST_PUT -> add(operation.getRequestPut(), uses);
-      case REQUEST_DELETE_RANGE -> add(operation.getRequestDeleteRange(), uses);
-      case REQUEST_TXN -> open.push(operation.getRequestTxn());
+      case REQUEST_PUT -> add(operation.getRequestPut(), accesses);
+      case REQUEST_DELETE_RANGE -> add(operation.getRequestDeleteRange(), accesses);
+      case REQUEST_TXN -> stack.push(operation.getRequestTxn());
       case REQUEST_NOT_SET -> {} // no-op
     }
   }
 
-  private static void add(PutRequest put, List<KeyUse> uses) {
-    uses.add(in(Right.WRITE, put.getKey(), ByteString.EMPTY));
+  private static void add(PutRequest put, List<KeyAccess> accesses) {
+    accesses.add(rangeAccess(AccessType.WRITE, put.getKey(), ByteString.EMPTY));
     if (put.getPrevKv()) {
-      uses.add(in(Right.READ, put.getKey(), ByteString.EMPTY));
+      accesses.add(rangeAccess(AccessType.READ, put.getKey(), ByteString.EMPTY));
     }
     if (put.getLease() != 0) {
-      uses.add(new KeyUse.Attaching(put.getKey(), new LeaseId(put.getLease())));
+      accesses.add(new KeyAccess.AttachToLease(put.getKey(), new LeaseId(put.getLease())));
     }
   }
 
-  private static void add(DeleteRangeRequest delete, List<KeyUse> uses) {
-    uses.add(in(Right.WRITE, delete.getKey(), delete.getRangeEnd()));
+  private static void add(DeleteRangeRequest delete, List<KeyAccess> accesses) {
+    accesses.add(rangeAccess(AccessType.WRITE, delete.getKey(), delete.getRangeEnd()));
     if (delete.getPrevKv()) {
-      uses.add(in(Right.READ, delete.getKey(), delete.getRangeEnd()));
+      accesses.add(rangeAccess(AccessType.READ, delete.getKey(), delete.getRangeEnd()));
     }
   }
 
-  private static KeyUse in(Right right, ByteString key, ByteString rangeEnd) {
-    return new KeyUse.InRange(right, KeyRange.of(key, rangeEnd));
+  private static KeyAccess rangeAccess(AccessType accessType, ByteString key, ByteString rangeEnd) {
+    return new KeyAccess.InRange(accessType, KeyRange.of(key, rangeEnd));
   }
 
   /// Returns the access required by a log command.
   static RequiredAccess of(LogCommand command) {
     return switch (command.getCommandCase()) {
       case PUT -> {
-        List<KeyUse> uses = new ArrayList<>();
-        add(command.getPut(), uses);
-        yield new Keys(uses);
+        List<KeyAccess> accesses = new ArrayList<>();
+        add(command.getPut(), accesses);
+        yield new Keys(accesses);
       }
       case DELETE_RANGE -> {
-        List<KeyUse> uses = new ArrayList<>();
-        add(command.getDeleteRange(), uses);
-        yield new Keys(uses);
+        List<KeyAccess> accesses = new ArrayList<>();
+        add(command.getDeleteRange(), accesses);
+        yield new Keys(accesses);
       }
       case TXN -> of(command.getTxn());
       case LEASE_GRANT -> ANY_USER;
       case LEASE_REVOKE ->
-          new Leases(Right.WRITE, List.of(new LeaseId(command.getLeaseRevoke().getID())));
+          new Leases(AccessType.WRITE, List.of(new LeaseId(command.getLeaseRevoke().getID())));
       case ALARM ->
           command.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? ANY_USER : ROOT;
       case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE -> ROOT;

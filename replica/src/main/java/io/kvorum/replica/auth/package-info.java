@@ -2,8 +2,8 @@
 ///
 /// [RequiredAccess] derives the permissions that a request needs, and [AuthState], an immutable
 /// snapshot of users and roles, authorizes them. Writes are authorized on the apply thread by
-/// [AuthCommands], which also applies changes to users and roles. [Passwords] runs bcrypt on its
-/// own thread pool.
+/// [AuthCommands], which also applies changes to users and roles. [PasswordHasher] runs bcrypt on
+/// its own thread pool.
 @NullMarked
 package io.kvorum.replica.auth;
 

@@ -7,16 +7,16 @@ import java.util.regex.Pattern;
 
 /// An API version, as major and minor. Patch releases share the same API version.
 public record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
-  private static final Pattern TEXT = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
+  private static final Pattern PATTERN = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
   private static final Comparator<ApiVersion> ORDER =
       Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
   /// Parses `major.minor.patch`. Returns empty if the string is malformed.
   public static Optional<ApiVersion> of(String text) {
-    Matcher parts = TEXT.matcher(text);
-    return parts.matches()
+    Matcher matcher = PATTERN.matcher(text);
+    return matcher.matches()
         ? Optional.of(
-            new ApiVersion(Integer.parseInt(parts.group(1)), Integer.parseInt(parts.group(2))))
+            new ApiVersion(Integer.parseInt(matcher.group(1)), Integer.parseInt(matcher.group(2))))
         : Optional.empty();
   }
 

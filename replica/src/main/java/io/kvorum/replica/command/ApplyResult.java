@@ -13,10 +13,11 @@ public sealed interface ApplyResult {
   ///   transaction response are set
   /// @param revision the revision for the header: the new revision if the command modified the
   ///   store, otherwise the current one
-  /// @param late deferred reads whose results are not yet in the response
-  record Applied(MessageLite response, long revision, List<LateRead> late) implements ApplyResult {
+  /// @param deferredReads deferred reads whose results are not yet in the response
+  record Applied(MessageLite response, long revision, List<DeferredRead> deferredReads)
+      implements ApplyResult {
     public Applied {
-      late = List.copyOf(late);
+      deferredReads = List.copyOf(deferredReads);
     }
 
     public Applied(MessageLite response, long revision) {
@@ -31,7 +32,7 @@ public sealed interface ApplyResult {
   /// @param operation the zero-based index of the transaction operation, in response order and
   ///   including nested transactions; 0 if the command is not a transaction
   /// @param end the first change that is not visible to the read
-  record LateRead(int operation, RangeQuery query, Revision end) {}
+  record DeferredRead(int operation, RangeQuery query, Revision end) {}
 
   /// The command was rejected and had no effect.
   record Rejected(Rejection rejection) implements ApplyResult {}

@@ -6,7 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.replica.proto.command.CheckedUser;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.LogCommand.CommandCase;
@@ -28,12 +28,12 @@ public final class CommandCodec {
   private CommandCodec() {}
 
   /// Stamps the command with the format version, proposal ID and principal, and encodes it.
-  public static ByteString encode(Requester requester, LogCommand.Builder command, ProposalId id) {
+  public static ByteString encode(Principal principal, LogCommand.Builder command, ProposalId id) {
     Invariant.check(command.getCommandCase() != CommandCase.COMMAND_NOT_SET, "command is not set");
-    switch (requester) {
-      case Requester.Nobody nobody -> command.clearRequester();
-      case Requester.ProposingMember member -> command.setMember(true);
-      case Requester.User(var name, var authRevision) ->
+    switch (principal) {
+      case Principal.Anonymous anonymous -> command.clearRequester();
+      case Principal.ProposingMember member -> command.setMember(true);
+      case Principal.User(var name, var authRevision) ->
           command.setUser(CheckedUser.newBuilder().setName(name).setAuthRevision(authRevision));
     }
     return command
@@ -46,7 +46,7 @@ public final class CommandCodec {
   }
 
   /// Returns the encoded size of the format version and proposal ID.
-  public static int stampBytes(ProposalId id) {
+  public static int headerSize(ProposalId id) {
     return CodedOutputStream.computeUInt32Size(LogCommand.VERSION_FIELD_NUMBER, VERSION)
         + CodedOutputStream.computeUInt64Size(
             LogCommand.MEMBER_ID_FIELD_NUMBER, id.proposer().member().value())
@@ -57,12 +57,12 @@ public final class CommandCodec {
 
   /// Decodes an entry payload.
   ///
-  /// @throws ProgramOutdated if it was written by a newer build
-  /// @throws InvariantViolation if it is corrupt
+  /// @throws IncompatibleVersionException if it was written by a newer build
+  /// @throws InvariantViolationException if it is corrupt
   public static LogCommand decode(ByteString payload) {
     LogCommand command = parse(payload);
     if (command.getVersion() > VERSION) {
-      throw new ProgramOutdated(
+      throw new IncompatibleVersionException(
           "log command has format %d, but this build supports %d"
               .formatted(command.getVersion(), VERSION));
     }
@@ -71,19 +71,20 @@ public final class CommandCodec {
   }
 
   /// Returns the type of an encoded command without decoding it, in constant time.
-  public static CommandCase kindOf(ByteString payload) {
+  public static CommandCase peekType(ByteString payload) {
     CodedInputStream input = payload.newCodedInput();
     try {
       for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
-        CommandCase kind = CommandCase.forNumber(WireFormat.getTagFieldNumber(tag));
-        if (kind != null) {
-          return kind;
+        CommandCase type = CommandCase.forNumber(WireFormat.getTagFieldNumber(tag));
+        if (type != null) {
+          return type;
         }
         input.skipField(tag);
       }
       return CommandCase.COMMAND_NOT_SET;
     } catch (IOException e) {
-      throw new InvariantViolation("log command of " + payload.size() + " bytes is corrupt", e);
+      throw new InvariantViolationException(
+          "log command of " + payload.size() + " bytes is corrupt", e);
     }
   }
 
@@ -96,9 +97,10 @@ public final class CommandCodec {
       input.checkLastTagWas(0);
       return command;
     } catch (InvalidProtocolBufferException e) {
-      throw new InvariantViolation("log command of " + payload.size() + " bytes is corrupt", e);
+      throw new InvariantViolationException(
+          "log command of " + payload.size() + " bytes is corrupt", e);
     } catch (IOException e) {
-      throw new InvariantViolation("unexpected I/O error reading a ByteString", e);
+      throw new InvariantViolationException("unexpected I/O error reading a ByteString", e);
     }
   }
 }

@@ -1,15 +1,15 @@
 package io.kvorum.replica.command;
 
+import static io.kvorum.replica.command.CommandTraits.BlockedBy.ANY_ALARM;
+import static io.kvorum.replica.command.CommandTraits.BlockedBy.CORRUPT;
+import static io.kvorum.replica.command.CommandTraits.BlockedBy.NO_ALARM;
 import static io.kvorum.replica.command.CommandTraits.Effect.BOUNDED;
-import static io.kvorum.replica.command.CommandTraits.Effect.ENDED_LEASES;
 import static io.kvorum.replica.command.CommandTraits.Effect.RANGES;
-import static io.kvorum.replica.command.CommandTraits.Patience.FAILS;
-import static io.kvorum.replica.command.CommandTraits.Patience.WAITS;
-import static io.kvorum.replica.command.CommandTraits.Priority.ORDINARY;
+import static io.kvorum.replica.command.CommandTraits.Effect.REVOKES_LEASES;
+import static io.kvorum.replica.command.CommandTraits.Priority.NORMAL;
 import static io.kvorum.replica.command.CommandTraits.Priority.RESERVED;
-import static io.kvorum.replica.command.CommandTraits.RefusedUnder.ANY_ALARM;
-import static io.kvorum.replica.command.CommandTraits.RefusedUnder.CORRUPT;
-import static io.kvorum.replica.command.CommandTraits.RefusedUnder.NO_ALARM;
+import static io.kvorum.replica.command.CommandTraits.RetryPolicy.FAIL_FAST;
+import static io.kvorum.replica.command.CommandTraits.RetryPolicy.RETRY;
 
 import io.kvorum.replica.proto.command.LogCommand.CommandCase;
 import java.util.EnumMap;
@@ -27,16 +27,16 @@ import java.util.Optional;
 ///
 /// @param etcdName the name of the command in etcd's metrics; empty if etcd has no such command
 /// @param priority whether the command may use the reserve of an overloaded member
-/// @param patience what happens to the command while no leader can accept it
-/// @param refusedUnder the alarms under which the state machine refuses the command
+/// @param retryPolicy what happens to the command while no leader can accept it
+/// @param blockedBy the alarms under which the state machine refuses the command
 /// @param effect how many keys the command can change
 /// @param level the feature level from which on all members know the command. It is not proposed
 ///   before the cluster has reached this level
 public record CommandTraits(
     Optional<String> etcdName,
     Priority priority,
-    Patience patience,
-    RefusedUnder refusedUnder,
+    RetryPolicy retryPolicy,
+    BlockedBy blockedBy,
     Effect effect,
     int level) {
   private static final Map<CommandCase, CommandTraits> TABLE = new EnumMap<>(CommandCase.class);
@@ -50,22 +50,22 @@ public record CommandTraits(
   /// Whether a command can use reserved capacity on an overloaded member.
   public enum Priority {
     /// Cannot use reserved capacity.
-    ORDINARY,
+    NORMAL,
     /// Can use reserved capacity, because it frees resources or keeps the cluster running.
     RESERVED
   }
 
   /// What happens to a command when no leader can accept it, for example during an election.
-  public enum Patience {
+  public enum RetryPolicy {
     /// The command is held and retried.
-    WAITS,
+    RETRY,
     /// The command fails immediately. Lease decisions are based on the leader's clock, so a later
     /// retry could undo a renewal that happened in the meantime.
-    FAILS
+    FAIL_FAST
   }
 
   /// The alarms that cause a command to be rejected (spec/api.md §3.6).
-  public enum RefusedUnder {
+  public enum BlockedBy {
     /// Not affected by alarms.
     NO_ALARM,
     /// Rejected under CORRUPT, because it modifies data that may already have diverged.
@@ -82,7 +82,7 @@ public record CommandTraits(
     /// Any number of keys in the ranges that it names.
     RANGES,
     /// All keys attached to the leases that it revokes.
-    ENDED_LEASES
+    REVOKES_LEASES
   }
 
   /// Returns the traits of a command type.
@@ -92,34 +92,34 @@ public record CommandTraits(
 
   private static CommandTraits describe(CommandCase command) {
     return switch (command) {
-      case PUT -> etcd("Put", ORDINARY, WAITS, ANY_ALARM, BOUNDED);
-      case DELETE_RANGE -> etcd("DeleteRange", ORDINARY, WAITS, CORRUPT, RANGES);
-      case TXN -> etcd("Txn", ORDINARY, WAITS, ANY_ALARM, RANGES);
-      case COMPACTION -> etcd("Compaction", RESERVED, WAITS, CORRUPT, BOUNDED);
-      case LEASE_GRANT -> etcd("LeaseGrant", ORDINARY, WAITS, ANY_ALARM, BOUNDED);
-      case LEASE_REVOKE -> etcd("LeaseRevoke", RESERVED, WAITS, CORRUPT, ENDED_LEASES);
-      case LEASE_EXPIRY -> own(RESERVED, FAILS, CORRUPT, ENDED_LEASES);
-      case LEASE_CHECKPOINTS -> etcd("LeaseCheckpoint", RESERVED, FAILS, NO_ALARM, BOUNDED);
-      case ALARM -> etcd("Alarm", RESERVED, WAITS, NO_ALARM, BOUNDED);
-      case MEMBER_ATTRIBUTES -> etcd("ClusterMemberAttrSet", RESERVED, WAITS, NO_ALARM, BOUNDED);
-      case CLUSTER_VERSION -> etcd("ClusterVersionSet", RESERVED, WAITS, NO_ALARM, BOUNDED);
-      case MEMBER_CHANGE, MEMBER_ADDRESSES -> own(RESERVED, WAITS, NO_ALARM, BOUNDED);
-      case AUTH_CHANGE -> own(RESERVED, WAITS, NO_ALARM, BOUNDED);
-      case LOGIN -> etcd("Authenticate", RESERVED, WAITS, NO_ALARM, BOUNDED);
+      case PUT -> etcd("Put", NORMAL, RETRY, ANY_ALARM, BOUNDED);
+      case DELETE_RANGE -> etcd("DeleteRange", NORMAL, RETRY, CORRUPT, RANGES);
+      case TXN -> etcd("Txn", NORMAL, RETRY, ANY_ALARM, RANGES);
+      case COMPACTION -> etcd("Compaction", RESERVED, RETRY, CORRUPT, BOUNDED);
+      case LEASE_GRANT -> etcd("LeaseGrant", NORMAL, RETRY, ANY_ALARM, BOUNDED);
+      case LEASE_REVOKE -> etcd("LeaseRevoke", RESERVED, RETRY, CORRUPT, REVOKES_LEASES);
+      case LEASE_EXPIRY -> internal(RESERVED, FAIL_FAST, CORRUPT, REVOKES_LEASES);
+      case LEASE_CHECKPOINTS -> etcd("LeaseCheckpoint", RESERVED, FAIL_FAST, NO_ALARM, BOUNDED);
+      case ALARM -> etcd("Alarm", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case MEMBER_ATTRIBUTES -> etcd("ClusterMemberAttrSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case CLUSTER_VERSION -> etcd("ClusterVersionSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case MEMBER_CHANGE, MEMBER_ADDRESSES -> internal(RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case AUTH_CHANGE -> internal(RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case LOGIN -> etcd("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
       // Written by a newer build. The state machine stops the member.
-      case COMMAND_NOT_SET -> own(ORDINARY, FAILS, NO_ALARM, BOUNDED);
+      case COMMAND_NOT_SET -> internal(NORMAL, FAIL_FAST, NO_ALARM, BOUNDED);
     };
   }
 
   private static CommandTraits etcd(
-      String name, Priority priority, Patience patience, RefusedUnder refusedUnder, Effect effect) {
+      String name, Priority priority, RetryPolicy retryPolicy, BlockedBy blockedBy, Effect effect) {
     return new CommandTraits(
-        Optional.of(name), priority, patience, refusedUnder, effect, FeatureLevel.FIRST);
+        Optional.of(name), priority, retryPolicy, blockedBy, effect, FeatureLevel.FIRST);
   }
 
-  private static CommandTraits own(
-      Priority priority, Patience patience, RefusedUnder refusedUnder, Effect effect) {
+  private static CommandTraits internal(
+      Priority priority, RetryPolicy retryPolicy, BlockedBy blockedBy, Effect effect) {
     return new CommandTraits(
-        Optional.empty(), priority, patience, refusedUnder, effect, FeatureLevel.FIRST);
+        Optional.empty(), priority, retryPolicy, blockedBy, effect, FeatureLevel.FIRST);
   }
 }

@@ -7,22 +7,22 @@ public final class FeatureLevel {
   /// The initial level, supported by every build.
   public static final int FIRST = 1;
 
-  private static final int NEWEST = FIRST;
+  private static final int LATEST = FIRST;
 
   private FeatureLevel() {}
 
   /// Returns the highest level that this build supports. New clusters are bootstrapped at this
   /// level.
-  public static int newest() {
-    return NEWEST;
+  public static int latest() {
+    return LATEST;
   }
 
-  /// Throws [ProgramOutdated] if this build does not support the level.
-  public static void check(int level) {
-    if (level > NEWEST) {
-      throw new ProgramOutdated(
+  /// Throws [IncompatibleVersionException] if this build does not support the level.
+  public static void checkSupported(int level) {
+    if (level > LATEST) {
+      throw new IncompatibleVersionException(
           "the cluster uses feature level %d, but this build supports up to %d"
-              .formatted(level, NEWEST));
+              .formatted(level, LATEST));
     }
   }
 }

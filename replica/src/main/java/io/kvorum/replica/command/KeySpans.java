@@ -17,13 +17,13 @@ public final class KeySpans {
   private final TreeMap<ByteString, ByteString> endByStart = new TreeMap<>(KEY_ORDER);
 
   /// The start of the unbounded span, if there is one.
-  private Optional<ByteString> openStart = Optional.empty();
+  private Optional<ByteString> unboundedStart = Optional.empty();
 
   /// Adds an API key range: just `key` if `rangeEnd` is empty, all keys >= `key` if `rangeEnd` is a
   /// single zero byte, and `[key, rangeEnd)` otherwise.
   public void add(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.equals(ZERO)) {
-      addOpen(key);
+      addUnbounded(key);
     } else {
       addSpan(key, rangeEnd.isEmpty() ? key.concat(ZERO) : rangeEnd);
     }
@@ -32,15 +32,15 @@ public final class KeySpans {
   /// Adds all keys in `others`, in time proportional to its number of spans.
   public void addAll(KeySpans others) {
     others.endByStart.forEach(this::addSpan);
-    others.openStart.ifPresent(this::addOpen);
+    others.unboundedStart.ifPresent(this::addUnbounded);
   }
 
   public int spanCount() {
-    return endByStart.size() + (openStart.isPresent() ? 1 : 0);
+    return endByStart.size() + (unboundedStart.isPresent() ? 1 : 0);
   }
 
   public boolean contains(ByteString key) {
-    if (isOpenFrom(key)) {
+    if (isUnboundedFrom(key)) {
       return true;
     }
     Map.Entry<ByteString, ByteString> span = endByStart.floorEntry(key);
@@ -50,19 +50,19 @@ public final class KeySpans {
   /// Returns whether the set contains every key in a range. An empty range is contained only if its
   /// start key is.
   public boolean containsAll(KeyRange range) {
-    if (isOpenFrom(range.start())) {
+    if (isUnboundedFrom(range.start())) {
       return true;
     }
     Map.Entry<ByteString, ByteString> span = endByStart.floorEntry(range.start());
     if (span == null || KEY_ORDER.compare(range.start(), span.getValue()) >= 0) {
       return false;
     }
-    return isOpenFrom(span.getValue())
+    return isUnboundedFrom(span.getValue())
         || range.end().filter(end -> KEY_ORDER.compare(end, span.getValue()) <= 0).isPresent();
   }
 
-  private boolean isOpenFrom(ByteString key) {
-    return openStart.isPresent() && KEY_ORDER.compare(key, openStart.get()) >= 0;
+  private boolean isUnboundedFrom(ByteString key) {
+    return unboundedStart.isPresent() && KEY_ORDER.compare(key, unboundedStart.get()) >= 0;
   }
 
   /// Returns whether the set contains any of `keys`. Iterates over the smaller of the two.
@@ -70,7 +70,7 @@ public final class KeySpans {
     if (keys.size() <= spanCount()) {
       return keys.stream().anyMatch(this::contains);
     }
-    if (isOpenFrom(keys.last())) {
+    if (isUnboundedFrom(keys.last())) {
       return true;
     }
     for (Map.Entry<ByteString, ByteString> span : endByStart.entrySet()) {
@@ -82,9 +82,9 @@ public final class KeySpans {
     return false;
   }
 
-  private void addOpen(ByteString start) {
-    if (openStart.isEmpty() || KEY_ORDER.compare(start, openStart.get()) < 0) {
-      openStart = Optional.of(start);
+  private void addUnbounded(ByteString start) {
+    if (unboundedStart.isEmpty() || KEY_ORDER.compare(start, unboundedStart.get()) < 0) {
+      unboundedStart = Optional.of(start);
     }
   }
 
@@ -94,21 +94,21 @@ public final class KeySpans {
     }
     ByteString first = start;
     ByteString last = end;
-    Map.Entry<ByteString, ByteString> touching = endByStart.floorEntry(last);
-    while (touching != null && KEY_ORDER.compare(touching.getValue(), first) >= 0) {
-      first = earlier(first, touching.getKey());
-      last = later(last, touching.getValue());
-      endByStart.remove(touching.getKey());
-      touching = endByStart.floorEntry(last);
+    Map.Entry<ByteString, ByteString> overlapping = endByStart.floorEntry(last);
+    while (overlapping != null && KEY_ORDER.compare(overlapping.getValue(), first) >= 0) {
+      first = min(first, overlapping.getKey());
+      last = max(last, overlapping.getValue());
+      endByStart.remove(overlapping.getKey());
+      overlapping = endByStart.floorEntry(last);
     }
     endByStart.put(first, last);
   }
 
-  private static ByteString earlier(ByteString a, ByteString b) {
+  private static ByteString min(ByteString a, ByteString b) {
     return KEY_ORDER.compare(a, b) <= 0 ? a : b;
   }
 
-  private static ByteString later(ByteString a, ByteString b) {
+  private static ByteString max(ByteString a, ByteString b) {
     return KEY_ORDER.compare(a, b) >= 0 ? a : b;
   }
 }

@@ -34,10 +34,10 @@ public sealed interface Rejection {
   record Corrupt() implements Rejection {}
 
   /// The change is invalid for the current membership.
-  record Membership(MembershipRefusal refusal) implements Rejection {}
+  record Membership(MembershipError rejection) implements Rejection {}
 
   /// The principal lacks permission, or the user or role change is invalid.
-  record Auth(AuthRefusal refusal) implements Rejection {}
+  record Auth(AuthError rejection) implements Rejection {}
 
   /// The requested revision and the bound it violates: the compacted or the current revision.
   record RevisionBounds(long requested, long bound) {}

@@ -2,7 +2,7 @@ package io.kvorum.replica.data;
 
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /// (docs/decisions/0003-data-directory.md).
 ///
 /// Opening it acquires an exclusive lock, held until [#close()] or process exit. If the directory
-/// is new or an earlier bootstrap was interrupted, [#foundation()] is present; the caller must then
-/// create the log and the database from it and call [#founded()].
+/// is new or an earlier bootstrap was interrupted, [#bootstrap()] is present; the caller must then
+/// create the log and the database from it and call [#markBootstrapped()].
 public final class DataDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
 
@@ -42,47 +42,49 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final String WAL = "wal";
   private static final String DATABASE = "db";
-  private static final Pattern INSTALLED = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
+  private static final Pattern SNAPSHOT_DATABASE_NAME = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
 
   private final Path member;
   private final Path wal;
   private final FileChannel lockFile;
   private StoreIdentity identity;
-  private Optional<Foundation> foundation;
+  private Optional<Foundation> bootstrap;
 
   private DataDirectory(
       Path member,
       Path wal,
       FileChannel lockFile,
       StoreIdentity identity,
-      Optional<Foundation> foundation) {
+      Optional<Foundation> bootstrap) {
     this.member = member;
     this.wal = wal;
     this.lockFile = lockFile;
     this.identity = identity;
-    this.foundation = foundation;
+    this.bootstrap = bootstrap;
   }
 
   /// Determines the member and cluster for a new data directory. Not called for an initialized one,
   /// whose IDs come from the identity file.
   @FunctionalInterface
-  public interface Founding {
-    Foundation decide() throws DataFailure;
+  public interface Bootstrapper {
+    Foundation resolve() throws DataDirectoryException;
   }
 
   /// Opens `dataDirectory`, starting its initialization if it is new.
   ///
   /// @param walDirectory the Raft log directory, if it is outside the data directory
-  /// @throws DataFailure if the directory is unusable, in which case nothing has been modified
+  /// @throws DataDirectoryException if the directory is unusable, in which case nothing has been
+  ///   modified
   public static DataDirectory open(
-      Path dataDirectory, Optional<Path> walDirectory, Founding founding) throws DataFailure {
+      Path dataDirectory, Optional<Path> walDirectory, Bootstrapper bootstrapper)
+      throws DataDirectoryException {
     Path member = dataDirectory.resolve(MEMBER);
     Path wal = walDirectory.orElse(member.resolve(WAL));
     try {
       prepare(dataDirectory, member);
       FileChannel lockFile = lock(member.resolve("LOCK"));
       try {
-        return openLocked(member, wal, lockFile, founding);
+        return openLocked(member, wal, lockFile, bootstrapper);
       } catch (Throwable failure) {
         lockFile.close();
         throw failure;
@@ -93,39 +95,39 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Wraps a file system error in a data directory.
-  public static DataFailure unusable(Path dataDirectory, IOException cause) {
-    return new DataFailure("cannot use data directory " + dataDirectory, cause);
+  public static DataDirectoryException unusable(Path dataDirectory, IOException cause) {
+    return new DataDirectoryException("cannot use data directory " + dataDirectory, cause);
   }
 
   private static DataDirectory openLocked(
-      Path member, Path wal, FileChannel lockFile, Founding founding)
-      throws IOException, DataFailure {
+      Path member, Path wal, FileChannel lockFile, Bootstrapper bootstrapper)
+      throws IOException, DataDirectoryException {
     Path file = member.resolve(StoreIdentity.FILE_NAME);
-    Optional<StoreIdentity> known = StoreIdentity.read(file);
+    Optional<StoreIdentity> existing = StoreIdentity.read(file);
     DataDirectory directory;
-    if (known.isEmpty() || known.get().state() == StoreIdentity.State.FOUNDING) {
-      refuseStrayData(known, wal, member);
-      Foundation foundation = founding.decide();
+    if (existing.isEmpty() || existing.get().state() == StoreIdentity.State.BOOTSTRAPPING) {
+      checkNoOrphanedData(existing, wal, member);
+      Foundation bootstrap = bootstrapper.resolve();
       StoreIdentity identity =
           new StoreIdentity(
-              foundation.clusterId(),
-              foundation.self(),
+              bootstrap.clusterId(),
+              bootstrap.self(),
               UUID.randomUUID(),
-              StoreIdentity.State.FOUNDING);
-      directory = new DataDirectory(member, wal, lockFile, identity, Optional.of(foundation));
-      identity.writeInto(member);
+              StoreIdentity.State.BOOTSTRAPPING);
+      directory = new DataDirectory(member, wal, lockFile, identity, Optional.of(bootstrap));
+      identity.writeTo(member);
       clear(wal);
-      SnapshotFolder.deleteTree(directory.database());
+      SnapshotDirectory.deleteTree(directory.database());
     } else {
-      directory = new DataDirectory(member, wal, lockFile, known.get(), Optional.empty());
-      requireFolders(wal, member);
-      requireBoth(directory);
+      directory = new DataDirectory(member, wal, lockFile, existing.get(), Optional.empty());
+      requireDirectories(wal, member);
+      requireLogAndDatabase(directory);
     }
-    SnapshotFolder.deleteTree(directory.temporary());
-    PrivateFiles.createDirectories(directory.temporary());
+    SnapshotDirectory.deleteTree(directory.tempDirectory());
+    PrivateFiles.createDirectories(directory.tempDirectory());
     guardAgainstEtcd(wal);
     guardAgainstEtcd(member.resolve(WAL)); // etcd's default when --wal-dir is not set
-    restrict(wal);
+    restrictPermissions(wal);
     return directory;
   }
 
@@ -135,7 +137,7 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
         for (Path entry : entries.filter(path -> !path.endsWith(LOST_AND_FOUND)).toList()) {
-          SnapshotFolder.deleteTree(entry);
+          SnapshotDirectory.deleteTree(entry);
         }
       }
     }
@@ -152,7 +154,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Restricts an existing log directory to its owner. Its segments could be world-readable, and
   /// with `--wal-dir` they are not protected by the permissions on `member`.
-  private static void restrict(Path wal) {
+  private static void restrictPermissions(Path wal) {
     try {
       PrivateFiles.restrict(wal);
     } catch (IOException e) {
@@ -162,58 +164,61 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Fails if the log or database path is not a directory. A member never creates such a file, and
   /// bootstrapping would delete it.
-  private static void requireFolders(Path wal, Path member) throws DataFailure {
-    for (Path part : List.of(wal, database(member))) {
-      if (Files.exists(part) && !Files.isDirectory(part)) {
-        throw new DataFailure("data directory cannot be used: " + part + " is not a directory");
+  private static void requireDirectories(Path wal, Path member) throws DataDirectoryException {
+    for (Path required : List.of(wal, database(member))) {
+      if (Files.exists(required) && !Files.isDirectory(required)) {
+        throw new DataDirectoryException(
+            "data directory cannot be used: " + required + " is not a directory");
       }
     }
   }
 
   /// Fails if there is a log or database but no identity file, which means that the directory is
   /// corrupt or belongs to another application.
-  private static void refuseStrayData(Optional<StoreIdentity> known, Path wal, Path member)
-      throws IOException, DataFailure {
-    requireFolders(wal, member);
-    if (known.isPresent()) {
+  private static void checkNoOrphanedData(Optional<StoreIdentity> existing, Path wal, Path member)
+      throws IOException, DataDirectoryException {
+    requireDirectories(wal, member);
+    if (existing.isPresent()) {
       log.atWarn().log("the data directory was not created completely; creating it again");
       return;
     }
-    for (Path part : List.of(wal, database(member))) {
-      if (hasEntries(part)) {
-        throw new DataFailure(
+    for (Path required : List.of(wal, database(member))) {
+      if (hasEntries(required)) {
+        throw new DataDirectoryException(
             "data directory has "
-                + part
+                + required
                 + " but no identity file; it is damaged or belongs to another program");
       }
     }
   }
 
-  private static void requireBoth(DataDirectory directory) throws IOException, DataFailure {
-    for (Path part : List.of(directory.wal(), directory.database())) {
-      if (!hasEntries(part)) {
-        throw new DataFailure(
+  private static void requireLogAndDatabase(DataDirectory directory)
+      throws IOException, DataDirectoryException {
+    for (Path required : List.of(directory.wal(), directory.database())) {
+      if (!hasEntries(required)) {
+        throw new DataDirectoryException(
             "data directory is incomplete: "
-                + part
+                + required
                 + " is missing or empty; a member whose log or state is lost must be removed from"
                 + " the cluster and added again");
       }
     }
   }
 
-  private static void prepare(Path dataDirectory, Path member) throws IOException, DataFailure {
+  private static void prepare(Path dataDirectory, Path member)
+      throws IOException, DataDirectoryException {
     if (!Files.exists(dataDirectory)) {
       PrivateFiles.createDirectories(dataDirectory);
     }
     if (!Files.isDirectory(dataDirectory)) {
-      throw new DataFailure("data directory " + dataDirectory + " is not a directory");
+      throw new DataDirectoryException("data directory " + dataDirectory + " is not a directory");
     }
     if (Files.exists(dataDirectory.resolve("proxy"))) {
-      throw new DataFailure(
+      throw new DataDirectoryException(
           "data directory " + dataDirectory + " holds a v2 proxy, which is not supported");
     }
-    if (Files.exists(dataDirectory.resolve(RestoreFolder.NAME)) && !Files.exists(member)) {
-      throw new DataFailure(
+    if (Files.exists(dataDirectory.resolve(RestoreStagingArea.NAME)) && !Files.exists(member)) {
+      throw new DataDirectoryException(
           "data directory "
               + dataDirectory
               + " has only a part of a backup, because a restore was interrupted: run it again");
@@ -235,7 +240,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Opens a file and locks it until the channel is closed or the process exits.
-  static FileChannel lock(Path file) throws IOException, DataFailure {
+  static FileChannel lock(Path file) throws IOException, DataDirectoryException {
     FileChannel channel =
         PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
@@ -254,7 +259,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Acquires a shared lock, which does not require write permission, until the channel is closed.
-  public static void lockShared(FileChannel channel, Path file) throws IOException, DataFailure {
+  public static void lockShared(FileChannel channel, Path file)
+      throws IOException, DataDirectoryException {
     try {
       if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
         throw inUse(file);
@@ -264,17 +270,17 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static DataFailure inUse(Path file) {
-    return new DataFailure(
+  private static DataDirectoryException inUse(Path file) {
+    return new DataDirectoryException(
         "data directory is in use by another process: cannot lock " + file.toAbsolutePath());
   }
 
   /// Durably marks bootstrap as complete. From then on, both the log and the database must exist at
   /// startup.
-  public void founded() throws IOException {
+  public void markBootstrapped() throws IOException {
     identity = identity.withState(StoreIdentity.State.MEMBER);
-    identity.writeInto(member);
-    foundation = Optional.empty();
+    identity.writeTo(member);
+    bootstrap = Optional.empty();
   }
 
   /// The root of the data directory.
@@ -284,8 +290,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Returns the bootstrap state for creating the log and the database, or empty if they already
   /// exist.
-  public Optional<Foundation> foundation() {
-    return foundation;
+  public Optional<Foundation> bootstrap() {
+    return bootstrap;
   }
 
   public StoreIdentity identity() {
@@ -315,7 +321,8 @@ public final class DataDirectory implements AutoCloseable {
   private static List<Path> databases(Path member) {
     List<Path> databases = new ArrayList<>();
     databases.add(member.resolve(DATABASE));
-    String[] names = member.toFile().list((parent, name) -> INSTALLED.matcher(name).matches());
+    String[] names =
+        member.toFile().list((parent, name) -> SNAPSHOT_DATABASE_NAME.matcher(name).matches());
     if (names != null) {
       Stream.of(names).sorted().map(member::resolve).forEach(databases::add);
     }
@@ -342,7 +349,7 @@ public final class DataDirectory implements AutoCloseable {
     return member;
   }
 
-  public Path temporary() {
+  public Path tempDirectory() {
     return member.resolve("tmp");
   }
 

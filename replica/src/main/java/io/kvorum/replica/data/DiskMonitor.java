@@ -17,7 +17,7 @@ public final class DiskMonitor {
   private static final Logger log = LoggerFactory.getLogger(DiskMonitor.class);
   private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(20);
 
-  private final Raft raft;
+  private final RaftHooks raftHooks;
   private final Supplier<OptionalLong> pendingWrite;
   private final Duration electionTimeout;
   private OptionalLong lastPendingWrite = OptionalLong.empty();
@@ -25,12 +25,13 @@ public final class DiskMonitor {
   private boolean isStallLogged;
 
   /// The disk-related hooks of the Raft node.
-  public record Raft(
+  public record RaftHooks(
       Supplier<Duration> latency, Runnable stateStoreBlocked, Runnable stateStoreResumed) {}
 
   /// @param pendingWrite identifies the in-flight state store write, if any
-  public DiskMonitor(Raft raft, Supplier<OptionalLong> pendingWrite, Duration electionTimeout) {
-    this.raft = raft;
+  public DiskMonitor(
+      RaftHooks raftHooks, Supplier<OptionalLong> pendingWrite, Duration electionTimeout) {
+    this.raftHooks = raftHooks;
     this.pendingWrite = pendingWrite;
     this.electionTimeout = electionTimeout;
   }
@@ -47,12 +48,12 @@ public final class DiskMonitor {
     lastPendingWrite = pending;
     if (isBlocked != isStateStoreBlocked) {
       isStateStoreBlocked = isBlocked;
-      (isBlocked ? raft.stateStoreBlocked() : raft.stateStoreResumed()).run();
+      (isBlocked ? raftHooks.stateStoreBlocked() : raftHooks.stateStoreResumed()).run();
     }
   }
 
   private void logTransition() {
-    Duration latency = raft.latency().get();
+    Duration latency = raftHooks.latency().get();
     if (isStalled(latency) == isStallLogged) {
       return;
     }
@@ -69,16 +70,16 @@ public final class DiskMonitor {
 
   /// Returns the reason for failing the readiness check if the disk is stalled.
   public Optional<String> readinessProblem() {
-    return problemFrom(Duration.ZERO);
+    return stallExceeding(Duration.ZERO);
   }
 
   /// Returns the reason for failing the liveness check if the stall has been prolonged.
   public Optional<String> livenessProblem() {
-    return problemFrom(LIVENESS_TIMEOUT);
+    return stallExceeding(LIVENESS_TIMEOUT);
   }
 
-  private Optional<String> problemFrom(Duration threshold) {
-    Duration latency = raft.latency().get();
+  private Optional<String> stallExceeding(Duration threshold) {
+    Duration latency = raftHooks.latency().get();
     return isStalled(latency) && latency.compareTo(threshold) >= 0
         ? Optional.of("disk is stalled: a write has waited for " + latency.toMillis() + " ms")
         : Optional.empty();

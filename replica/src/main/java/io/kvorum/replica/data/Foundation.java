@@ -46,11 +46,11 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
       String name, Map<String, List<ListenUrl>> cluster, String token) {
     List<Member> founders =
         cluster.values().stream()
-            .map(MemberIds::texts)
+            .map(MemberIds::sortedUrls)
             .map(
                 urls ->
                     Member.newBuilder()
-                        .setId(MemberIds.ofFounder(urls, token).value())
+                        .setId(MemberIds.ofInitialMember(urls, token).value())
                         .addAllPeerUrls(urls)
                         .build())
             .toList();
@@ -62,7 +62,7 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
   /// Returns the ID of the member in `members` that has the peer URLs of `name` in `cluster`.
   public static MemberId idOf(
       String name, Map<String, List<ListenUrl>> cluster, List<Member> members) {
-    List<String> own = MemberIds.texts(cluster.getOrDefault(name, List.of()));
+    List<String> own = MemberIds.sortedUrls(cluster.getOrDefault(name, List.of()));
     return members.stream()
         .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(own))
         .map(member -> new MemberId(member.getId()))
@@ -79,18 +79,21 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
       throws IOException {
     SnapshotMarker start =
         switch (kind) {
-          case FOUNDER -> new SnapshotMarker(FOUNDING, ClusterState.votersOf(members));
+          case FOUNDER -> new SnapshotMarker(FOUNDING, ClusterState.configurationOf(members));
           case JOINER -> new SnapshotMarker(EntryId.NONE, Configuration.EMPTY);
         };
     SegmentedLog.create(
-        DirectoryFiles.at(directory.wal()), directory.identity().ofLog(), logOptions, start);
+        DirectoryFiles.at(directory.wal()),
+        directory.identity().toLogIdentity(),
+        logOptions,
+        start);
     // This store is closed right away; the `apply` thread opens its own later.
     try (MvccStore store =
-        MvccStore.open(directory.database(), storeOptions.withRecentRecordsBytes(0))) {
+        MvccStore.open(directory.database(), storeOptions.withRecordCacheBytes(0))) {
       ApplyBatch batch = store.newBatch();
-      ClusterState.found(batch, members);
+      ClusterState.bootstrap(batch, members);
       batch.commit(start.id().index(), start.id().term());
     }
-    directory.founded();
+    directory.markBootstrapped();
   }
 }

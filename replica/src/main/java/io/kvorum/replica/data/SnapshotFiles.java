@@ -1,7 +1,7 @@
 package io.kvorum.replica.data;
 
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,31 +14,33 @@ import java.util.List;
 /// more readers, or at the next startup.
 public final class SnapshotFiles {
   private final DataDirectory directory;
-  private final SnapshotFolder folder;
+  private final SnapshotDirectory snapshotDirectory;
 
-  private SnapshotFiles(DataDirectory directory, SnapshotFolder folder) {
+  private SnapshotFiles(DataDirectory directory, SnapshotDirectory snapshotDirectory) {
     this.directory = directory;
-    this.folder = folder;
+    this.snapshotDirectory = snapshotDirectory;
   }
 
   /// Opens the snapshot directory and deletes incomplete snapshots left by an earlier process.
   public static SnapshotFiles open(DataDirectory directory) throws IOException {
-    return new SnapshotFiles(directory, SnapshotFolder.open(directory.snapshots()));
+    return new SnapshotFiles(directory, SnapshotDirectory.open(directory.snapshots()));
   }
 
-  SnapshotFolder folder() {
-    return folder;
+  SnapshotDirectory snapshotDirectory() {
+    return snapshotDirectory;
   }
 
   /// Returns the complete snapshots newer than `appliedIndex`, ordered by index.
   List<EntryId> receivedAfter(long appliedIndex) throws IOException {
-    return folder.received().stream().filter(last -> last.index() > appliedIndex).toList();
+    return snapshotDirectory.received().stream()
+        .filter(last -> last.index() > appliedIndex)
+        .toList();
   }
 
   /// Durably makes a complete snapshot the current state, and returns its database path.
   Path moveIntoPlace(EntryId last) throws IOException {
     Path received =
-        folder
+        snapshotDirectory
             .received(last)
             .orElseThrow(() -> new IOException("the snapshot of " + last + " is missing"));
     Path database = directory.databaseAt(last.index());
@@ -50,11 +52,11 @@ public final class SnapshotFiles {
 
   /// Deletes all databases except the current one. Call only after verifying that it is consistent
   /// with the log.
-  void deleteLeftovers() throws IOException {
-    folder.deleteReceivedUpTo(Long.MAX_VALUE);
+  void deleteObsolete() throws IOException {
+    snapshotDirectory.deleteReceivedUpTo(Long.MAX_VALUE);
     List<Path> databases = directory.databases();
     for (Path replaced : databases.subList(0, databases.size() - 1)) {
-      SnapshotFolder.deleteTree(replaced);
+      SnapshotDirectory.deleteTree(replaced);
     }
   }
 }

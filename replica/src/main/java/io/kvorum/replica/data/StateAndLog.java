@@ -5,7 +5,7 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.log.Recovery;
+import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.UnusableLogException;
 import java.io.IOException;
@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 
 /// A member's open store and log, with no gap between the store's applied index and the first entry
 /// in the log.
-public record StateAndLog(MvccStore store, Recovery recovery) implements AutoCloseable {
+public record StateAndLog(MvccStore store, OpenedLog openedLog) implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StateAndLog.class);
-  private static final Executor OWN_THREAD =
+  private static final Executor DEDICATED_THREAD =
       task -> Thread.ofPlatform().name("open-state").start(task);
 
   /// Opens the store and the log concurrently. A gap between them means that an earlier process
@@ -33,47 +33,48 @@ public record StateAndLog(MvccStore store, Recovery recovery) implements AutoClo
       StoreOptions storeOptions,
       LogOptions logOptions)
       throws IOException {
-    CompletableFuture<MvccStore> opening =
+    CompletableFuture<MvccStore> storeFuture =
         CompletableFuture.supplyAsync(
-            () -> MvccStore.open(directory.database(), storeOptions), OWN_THREAD);
+            () -> MvccStore.open(directory.database(), storeOptions), DEDICATED_THREAD);
     try {
-      Recovery recovery = openLog(directory, logOptions, () -> opened(opening).appliedIndex());
-      return new StateAndLog(opened(opening), recovery);
+      OpenedLog openedLog =
+          openLog(directory, logOptions, () -> awaitStore(storeFuture).appliedIndex());
+      return new StateAndLog(awaitStore(storeFuture), openedLog);
     } catch (UnusableLogException gap) {
-      MvccStore store = opened(opening);
+      MvccStore store = awaitStore(storeFuture);
       long appliedIndex = store.appliedIndex();
       store.close();
       if (gap.reason() != UnusableLogException.Reason.GAP) {
         throw gap;
       }
       for (EntryId last : snapshots.receivedAfter(appliedIndex)) {
-        Optional<Recovery> recovery = openLogAfter(directory, logOptions, last);
+        Optional<OpenedLog> recovery = openLogAfter(directory, logOptions, last);
         if (recovery.isPresent()) {
-          return installed(snapshots, last, storeOptions, recovery.get());
+          return installSnapshot(snapshots, last, storeOptions, recovery.get());
         }
       }
       throw gap;
     } catch (Throwable failure) {
-      opening.thenAccept(MvccStore::close).exceptionally(e -> null).join();
+      storeFuture.thenAccept(MvccStore::close).exceptionally(e -> null).join();
       throw failure;
     }
   }
 
-  private static StateAndLog installed(
-      SnapshotFiles snapshots, EntryId last, StoreOptions options, Recovery recovery)
+  private static StateAndLog installSnapshot(
+      SnapshotFiles snapshots, EntryId last, StoreOptions options, OpenedLog openedLog)
       throws IOException {
     try {
-      return new StateAndLog(MvccStore.open(snapshots.moveIntoPlace(last), options), recovery);
+      return new StateAndLog(MvccStore.open(snapshots.moveIntoPlace(last), options), openedLog);
     } catch (Throwable failure) {
-      recovery.log().close();
+      openedLog.log().close();
       throw failure;
     }
   }
 
   /// Waits for the store to open, rethrowing any failure.
-  private static MvccStore opened(CompletableFuture<MvccStore> opening) {
+  private static MvccStore awaitStore(CompletableFuture<MvccStore> storeFuture) {
     try {
-      return opening.join();
+      return storeFuture.join();
     } catch (CompletionException e) {
       if (e.getCause() instanceof RuntimeException failure) {
         throw failure;
@@ -83,35 +84,35 @@ public record StateAndLog(MvccStore store, Recovery recovery) implements AutoClo
   }
 
   /// Opens the log if it starts immediately after `last`; otherwise returns empty.
-  private static Optional<Recovery> openLogAfter(
+  private static Optional<OpenedLog> openLogAfter(
       DataDirectory directory, LogOptions logOptions, EntryId last) throws IOException {
     try {
-      Recovery recovery = openLog(directory, logOptions, last::index);
-      if (recovery.recovered().previous().equals(last)) {
-        return Optional.of(recovery);
+      OpenedLog openedLog = openLog(directory, logOptions, last::index);
+      if (openedLog.recovered().previous().equals(last)) {
+        return Optional.of(openedLog);
       }
-      recovery.log().close();
+      openedLog.log().close();
       return Optional.empty();
-    } catch (UnusableLogException refused) {
-      log.atWarn()
-          .addKeyValue("entry", last)
-          .setCause(refused)
-          .log("snapshot does not match the log");
+    } catch (UnusableLogException e) {
+      log.atWarn().addKeyValue("entry", last).setCause(e).log("snapshot does not match the log");
       return Optional.empty();
     }
   }
 
-  private static Recovery openLog(
+  private static OpenedLog openLog(
       DataDirectory directory, LogOptions logOptions, LongSupplier appliedIndex)
       throws IOException {
     return SegmentedLog.open(
-        DirectoryFiles.at(directory.wal()), directory.identity().ofLog(), logOptions, appliedIndex);
+        DirectoryFiles.at(directory.wal()),
+        directory.identity().toLogIdentity(),
+        logOptions,
+        appliedIndex);
   }
 
   @Override
   public void close() throws IOException {
     try (store) {
-      recovery.log().close();
+      openedLog.log().close();
     }
   }
 }

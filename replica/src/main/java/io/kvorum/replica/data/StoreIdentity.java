@@ -31,7 +31,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   public static final String FILE_NAME = "identity";
   static final int FORMAT = 1;
 
-  private static final String DAMAGED = " is damaged; remove this member and add it again";
+  private static final String CORRUPT_SUFFIX = " is damaged; remove this member and add it again";
 
   private static final List<String> KEYS =
       List.of("format", "cluster-id", "member-id", "store-uuid", "state", "crc32c");
@@ -39,14 +39,14 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   /// Whether the log and the database are complete.
   public enum State {
     /// The log and the database are still being created and are not valid yet.
-    FOUNDING("founding"),
+    BOOTSTRAPPING("founding"),
     /// Both exist and hold acknowledged data.
     MEMBER("member");
 
-    private final String word;
+    private final String value;
 
-    State(String word) {
-      this.word = word;
+    State(String value) {
+      this.value = value;
     }
   }
 
@@ -54,22 +54,22 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     return new StoreIdentity(clusterId, memberId, storeUuid, next);
   }
 
-  public LogIdentity ofLog() {
+  public LogIdentity toLogIdentity() {
     return new LogIdentity(clusterId, memberId, storeUuid);
   }
 
   /// Reads the file, or returns empty if it does not exist.
   ///
-  /// @throws DataFailure if it is corrupt or has a newer format
-  public static Optional<StoreIdentity> read(Path file) throws IOException, DataFailure {
+  /// @throws DataDirectoryException if it is corrupt or has a newer format
+  public static Optional<StoreIdentity> read(Path file) throws IOException, DataDirectoryException {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
     String text = Files.readString(file, StandardCharsets.UTF_8);
-    refuseNewerFormat(file, text);
+    checkFormat(file, text);
     List<String> values = values(text);
     if (values.size() != KEYS.size() || !values.getLast().equals(checksumOf(text))) {
-      throw new DataFailure("identity file " + file + DAMAGED);
+      throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
     }
     try {
       return Optional.of(
@@ -77,22 +77,24 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
               Long.parseUnsignedLong(values.get(1), 16),
               new MemberId(Long.parseUnsignedLong(values.get(2), 16)),
               UUID.fromString(values.get(3)),
-              values.get(4).equals(State.FOUNDING.word) ? State.FOUNDING : State.MEMBER));
+              values.get(4).equals(State.BOOTSTRAPPING.value)
+                  ? State.BOOTSTRAPPING
+                  : State.MEMBER));
     } catch (IllegalArgumentException e) {
-      throw new DataFailure("identity file " + file + DAMAGED, e);
+      throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX, e);
     }
   }
 
   /// Rejects an unsupported format. The format line comes first and is checked first, so later
   /// versions are free to change the rest.
-  private static void refuseNewerFormat(Path file, String text) throws DataFailure {
+  private static void checkFormat(Path file, String text) throws DataDirectoryException {
     String first = text.lines().findFirst().orElse("");
     if (!first.startsWith("format=")) {
-      throw new DataFailure("identity file " + file + DAMAGED);
+      throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
     }
     String format = first.substring("format=".length());
     if (!format.equals(Integer.toString(FORMAT))) {
-      throw new DataFailure(
+      throw new DataDirectoryException(
           "data directory has format " + format + ", this version reads format " + FORMAT);
     }
   }
@@ -117,29 +119,29 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     return Long.toHexString(crc.getValue());
   }
 
-  String text() {
+  String encode() {
     String body =
         "format=%d\ncluster-id=%s\nmember-id=%s\nstore-uuid=%s\nstate=%s\n"
             .formatted(
-                FORMAT, Long.toHexString(clusterId), memberId.toString(), storeUuid, state.word);
+                FORMAT, Long.toHexString(clusterId), memberId.toString(), storeUuid, state.value);
     return body + "crc32c=" + checksumOf(body + "crc32c=") + "\n";
   }
 
   /// Atomically and durably replaces the file in `directory`: writes and fsyncs a temporary file,
   /// renames it, and fsyncs the directory.
-  void writeInto(Path directory) throws IOException {
+  void writeTo(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
-    Path aside = directory.resolve(FILE_NAME + ".tmp");
-    Files.deleteIfExists(aside);
+    Path temp = directory.resolve(FILE_NAME + ".tmp");
+    Files.deleteIfExists(temp);
     try (FileChannel channel =
-        PrivateFiles.open(aside, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(text().getBytes(StandardCharsets.UTF_8));
+        PrivateFiles.open(temp, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      ByteBuffer bytes = ByteBuffer.wrap(encode().getBytes(StandardCharsets.UTF_8));
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
       channel.force(true);
     }
-    Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     DataDirectory.syncDirectory(directory);
   }
 }

@@ -1,13 +1,13 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.InvariantViolation;
-import io.kvorum.mvcc.CheckpointFacts;
+import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.rocks.StorageFailure;
-import io.kvorum.mvcc.rocks.StoreUnusable;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
 import io.kvorum.raft.snapshot.SnapshotStore;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
@@ -32,36 +32,36 @@ public final class StoreSnapshots implements SnapshotStore {
   }
 
   /// Returns the directory for inbound and outbound snapshots.
-  public SnapshotFolder folder() {
-    return files.folder();
+  public SnapshotDirectory snapshotDirectory() {
+    return files.snapshotDirectory();
   }
 
   @Override
-  public SnapshotMarker checkpoint(Path place) throws IOException {
+  public SnapshotMarker checkpoint(Path path) throws IOException {
     try {
-      store.checkpoint(place);
-      return markerOf(CheckpointFacts.inspect(place, directory.temporary()));
-    } catch (StoreUnusable | StorageFailure e) {
+      store.checkpoint(path);
+      return markerOf(CheckpointMetadata.inspect(path, directory.tempDirectory()));
+    } catch (StoreOpenException | StorageException e) {
       store.checkpointFailed(e);
       throw new IOException(e);
     }
   }
 
   @Override
-  public void verifyOutgoing(Path place) {
+  public void verifyOutgoing(Path path) {
     try {
-      CheckpointFacts.verify(place, directory.temporary());
-    } catch (StoreUnusable | StorageFailure e) {
+      CheckpointMetadata.verify(path, directory.tempDirectory());
+    } catch (StoreOpenException | StorageException e) {
       store.checkpointFailed(e);
     }
   }
 
   @Override
-  public void verify(Path place, SnapshotMarker marker) throws IOException {
+  public void verify(Path path, SnapshotMarker marker) throws IOException {
     SnapshotMarker found;
     try {
-      found = markerOf(CheckpointFacts.verify(place, directory.temporary()));
-    } catch (StoreUnusable | StorageFailure | InvariantViolation e) {
+      found = markerOf(CheckpointMetadata.verify(path, directory.tempDirectory()));
+    } catch (StoreOpenException | StorageException | InvariantViolationException e) {
       throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
     }
     if (!found.equals(marker)) {
@@ -70,14 +70,14 @@ public final class StoreSnapshots implements SnapshotStore {
     }
   }
 
-  private static SnapshotMarker markerOf(CheckpointFacts facts) {
+  private static SnapshotMarker markerOf(CheckpointMetadata info) {
     return new SnapshotMarker(
-        new EntryId(facts.appliedTerm(), facts.appliedIndex()),
-        ClusterState.stored(facts::find).configurationAt(facts.appliedIndex()));
+        new EntryId(info.appliedTerm(), info.appliedIndex()),
+        ClusterState.load(info::find).configurationAt(info.appliedIndex()));
   }
 
   @Override
-  public void diskFailed(IOException cause) {
+  public void onDiskFailure(IOException cause) {
     store.fail(cause);
   }
 
@@ -94,7 +94,7 @@ public final class StoreSnapshots implements SnapshotStore {
       var closed = store.install(database);
       log.atInfo()
           .addKeyValue("entry", snapshot.id())
-          .addKeyValue("revision", store.head())
+          .addKeyValue("revision", store.currentRevision())
           .log("installed snapshot");
       var unused = closed.thenRun(() -> delete(replaced));
     } catch (IOException e) {
@@ -104,7 +104,7 @@ public final class StoreSnapshots implements SnapshotStore {
 
   private static void delete(Path replaced) {
     try {
-      SnapshotFolder.deleteTree(replaced);
+      SnapshotDirectory.deleteTree(replaced);
     } catch (IOException e) {
       log.atWarn().setCause(e).log("failed to delete the database replaced by a snapshot");
     }
@@ -112,9 +112,9 @@ public final class StoreSnapshots implements SnapshotStore {
 
   /// Deletes received snapshots up to `index`, which are obsolete now that the store holds that
   /// state durably.
-  public void stateDurable(long index) {
+  public void onStateDurable(long index) {
     try {
-      files.folder().deleteReceivedUpTo(index);
+      files.snapshotDirectory().deleteReceivedUpTo(index);
     } catch (IOException e) {
       log.atWarn().setCause(e).log("cannot delete a received snapshot");
     }

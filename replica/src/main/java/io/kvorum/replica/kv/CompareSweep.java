@@ -45,12 +45,12 @@ final class CompareSweep {
 
   private final Set<Compare> failed = Collections.newSetFromMap(new IdentityHashMap<>());
   private final Map<Group, NavigableMap<Operand, Bucket>> active = new LinkedHashMap<>();
-  private final Queue<Ranged> byEnd =
-      new PriorityQueue<>(Comparator.comparing(ranged -> ranged.range().end(), END_ORDER));
+  private final Queue<RangeCompare> byEnd =
+      new PriorityQueue<>(Comparator.comparing(entry -> entry.range().end(), END_ORDER));
 
   private CompareSweep() {}
 
-  private record Ranged(Compare compare, KeyRange range) {
+  private record RangeCompare(Compare compare, KeyRange range) {
     Group group() {
       return new Group(compare.getTarget(), compare.getResult());
     }
@@ -59,7 +59,7 @@ final class CompareSweep {
   private record Group(CompareTarget target, CompareResult operator) {}
 
   /// The active compares in a group that have the same operand, and therefore the same result.
-  private record Bucket(Compare sample, Set<Compare> compares) {}
+  private record Bucket(Compare representative, Set<Compare> compares) {}
 
   /// The numeric or byte-string operand of a compare.
   private record Operand(long number, ByteString value) implements Comparable<Operand> {
@@ -95,51 +95,51 @@ final class CompareSweep {
 
   /// Returns the failed compares as an identity set. An empty range is treated as a single missing
   /// key.
-  static Set<Compare> failing(
+  static Set<Compare> findFailures(
       List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable betweenChunks) {
     CompareSweep sweep = new CompareSweep();
-    List<Ranged> sorted = new ArrayList<>();
+    List<RangeCompare> sorted = new ArrayList<>();
     for (Compare compare : compares) {
-      sorted.add(new Ranged(compare, KeyRange.of(compare.getKey(), compare.getRangeEnd())));
+      sorted.add(new RangeCompare(compare, KeyRange.of(compare.getKey(), compare.getRangeEnd())));
     }
-    sorted.sort(Comparator.comparing(ranged -> ranged.range().start(), KEY_ORDER));
-    Deque<Ranged> rest = new ArrayDeque<>(sorted);
-    while (!rest.isEmpty()) {
-      Deque<Ranged> overlapping = new ArrayDeque<>();
-      KeyRange union = rest.element().range();
+    sorted.sort(Comparator.comparing(entry -> entry.range().start(), KEY_ORDER));
+    Deque<RangeCompare> remaining = new ArrayDeque<>(sorted);
+    while (!remaining.isEmpty()) {
+      Deque<RangeCompare> overlapping = new ArrayDeque<>();
+      KeyRange union = remaining.element().range();
       do {
-        Ranged next = rest.remove();
+        RangeCompare next = remaining.remove();
         overlapping.add(next);
         if (END_ORDER.compare(next.range().end(), union.end()) > 0) {
           union = new KeyRange(union.start(), next.range().end());
         }
-      } while (!rest.isEmpty() && union.contains(rest.element().range().start()));
+      } while (!remaining.isEmpty() && union.contains(remaining.element().range().start()));
       sweep.scan(cursors.apply(RangeQuery.all(union)), overlapping, betweenChunks);
     }
     return sweep.failed;
   }
 
-  /// @param waiting the compares within the cursor's range, sorted by start key
-  private void scan(RangeCursor cursor, Deque<Ranged> waiting, Runnable betweenChunks) {
-    while (!cursor.isExhausted() && !(waiting.isEmpty() && active.isEmpty())) {
+  /// @param pending the compares within the cursor's range, sorted by start key
+  private void scan(RangeCursor cursor, Deque<RangeCompare> pending, Runnable betweenChunks) {
+    while (!cursor.isExhausted() && !(pending.isEmpty() && active.isEmpty())) {
       betweenChunks.run();
       for (KeyValue stored : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
-        advanceTo(stored.key(), waiting);
+        advanceTo(stored.key(), pending);
         active.forEach((group, buckets) -> test(stored, group.target(), buckets));
       }
       active.values().removeIf(Map::isEmpty);
     }
-    waiting.forEach(this::testMissing);
+    pending.forEach(this::testMissing);
     active.clear();
     byEnd.clear();
   }
 
-  private void advanceTo(ByteString key, Deque<Ranged> waiting) {
+  private void advanceTo(ByteString key, Deque<RangeCompare> pending) {
     while (!byEnd.isEmpty() && !byEnd.element().range().contains(key)) {
       deactivate(byEnd.remove());
     }
-    while (!waiting.isEmpty() && KEY_ORDER.compare(waiting.element().range().start(), key) <= 0) {
-      Ranged next = waiting.remove();
+    while (!pending.isEmpty() && KEY_ORDER.compare(pending.element().range().start(), key) <= 0) {
+      RangeCompare next = pending.remove();
       if (next.range().contains(key)) {
         activate(next);
       } else {
@@ -148,24 +148,24 @@ final class CompareSweep {
     }
   }
 
-  private void activate(Ranged ranged) {
-    byEnd.add(ranged);
+  private void activate(RangeCompare entry) {
+    byEnd.add(entry);
     active
-        .computeIfAbsent(ranged.group(), key -> new TreeMap<>())
+        .computeIfAbsent(entry.group(), key -> new TreeMap<>())
         .computeIfAbsent(
-            Operand.of(ranged.compare()),
-            k -> new Bucket(ranged.compare(), Collections.newSetFromMap(new IdentityHashMap<>(1))))
+            Operand.of(entry.compare()),
+            k -> new Bucket(entry.compare(), Collections.newSetFromMap(new IdentityHashMap<>(1))))
         .compares()
-        .add(ranged.compare());
+        .add(entry.compare());
   }
 
-  private void deactivate(Ranged ranged) {
-    NavigableMap<Operand, Bucket> buckets = active.get(ranged.group());
+  private void deactivate(RangeCompare entry) {
+    NavigableMap<Operand, Bucket> buckets = active.get(entry.group());
     if (buckets != null) {
       buckets.computeIfPresent(
-          Operand.of(ranged.compare()),
+          Operand.of(entry.compare()),
           (key, bucket) -> {
-            bucket.compares().remove(ranged.compare());
+            bucket.compares().remove(entry.compare());
             return bucket.compares().isEmpty() ? null : bucket;
           });
     }
@@ -178,24 +178,24 @@ final class CompareSweep {
     while (!buckets.isEmpty() && fails(buckets.lastEntry().getValue(), stored)) {
       buckets.pollLastEntry();
     }
-    Operand own = Operand.of(target, stored);
-    if (fails(buckets.get(own), stored)) {
-      buckets.remove(own);
+    Operand actual = Operand.of(target, stored);
+    if (fails(buckets.get(actual), stored)) {
+      buckets.remove(actual);
     }
   }
 
   /// Marks the bucket's compares as failed if the key does not satisfy them.
   private boolean fails(@Nullable Bucket bucket, KeyValue stored) {
-    if (bucket == null || GuardRule.holds(bucket.sample(), stored)) {
+    if (bucket == null || CompareEvaluator.matches(bucket.representative(), stored)) {
       return false;
     }
     failed.addAll(bucket.compares());
     return true;
   }
 
-  private void testMissing(Ranged ranged) {
-    if (!GuardRule.holdsForMissing(ranged.compare())) {
-      failed.add(ranged.compare());
+  private void testMissing(RangeCompare entry) {
+    if (!CompareEvaluator.matchesMissingKey(entry.compare())) {
+      failed.add(entry.compare());
     }
   }
 }

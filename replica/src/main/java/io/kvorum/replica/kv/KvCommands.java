@@ -2,8 +2,8 @@ package io.kvorum.replica.kv;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.Leases;
-import io.kvorum.mvcc.CompactOutcome;
+import io.kvorum.lease.LeaseRegistry;
+import io.kvorum.mvcc.CompactResult;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
@@ -16,8 +16,8 @@ import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Execution;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
 import java.util.Optional;
@@ -27,45 +27,45 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 public final class KvCommands {
-  private final Leases leases;
+  private final LeaseRegistry leaseRegistry;
 
-  public KvCommands(Leases leases) {
-    this.leases = leases;
+  public KvCommands(LeaseRegistry leaseRegistry) {
+    this.leaseRegistry = leaseRegistry;
   }
 
-  public ApplyResult put(PutRequest request, Execution execution) {
-    WriteTxn txn = execution.batch().write();
-    Optional<Rejection> refused = check(request, txn);
-    if (refused.isPresent()) {
+  public ApplyResult put(PutRequest request, ApplyContext applyContext) {
+    WriteTxn txn = applyContext.batch().write();
+    Optional<Rejection> rejection = check(request, txn);
+    if (rejection.isPresent()) {
       txn.end();
-      return new ApplyResult.Rejected(refused.get());
+      return new ApplyResult.Rejected(rejection.get());
     }
-    LateReads late = new LateReads(txn, execution.audience());
-    PutResponse.Builder response = put(request, txn, late);
-    return new ApplyResult.Applied(response.build(), txn.end(), late.all());
+    CommandReads reads = new CommandReads(txn, applyContext.responseMode());
+    PutResponse.Builder response = put(request, txn, reads);
+    return new ApplyResult.Applied(response.build(), txn.end(), reads.deferredReads());
   }
 
-  public ApplyResult deleteRange(DeleteRangeRequest request, Execution execution) {
-    WriteTxn txn = execution.batch().write();
-    LateReads late = new LateReads(txn, execution.audience());
-    DeleteRangeResponse.Builder response = deleteRange(request, txn, late);
-    return new ApplyResult.Applied(response.build(), txn.end(), late.all());
+  public ApplyResult deleteRange(DeleteRangeRequest request, ApplyContext applyContext) {
+    WriteTxn txn = applyContext.batch().write();
+    CommandReads reads = new CommandReads(txn, applyContext.responseMode());
+    DeleteRangeResponse.Builder response = deleteRange(request, txn, reads);
+    return new ApplyResult.Applied(response.build(), txn.end(), reads.deferredReads());
   }
 
   /// Advances the compacted revision. Each member deletes the compacted data later, in the
   /// background.
-  public static ApplyResult compact(CompactionRequest request, Execution execution) {
+  public static ApplyResult compact(CompactionRequest request, ApplyContext applyContext) {
     long revision = request.getRevision();
-    return switch (execution.batch().compact(revision)) {
-      case CompactOutcome.Done() ->
+    return switch (applyContext.batch().compact(revision)) {
+      case CompactResult.Success() ->
           new ApplyResult.Applied(
-              CompactionResponse.getDefaultInstance(), execution.batch().head());
-      case CompactOutcome.Compacted(var compacted) ->
+              CompactionResponse.getDefaultInstance(), applyContext.batch().currentRevision());
+      case CompactResult.Compacted(var compacted) ->
           new ApplyResult.Rejected(
               new Rejection.Compacted(new RevisionBounds(revision, compacted)));
-      case CompactOutcome.Future(var head) ->
+      case CompactResult.FutureRevision(var currentRevision) ->
           new ApplyResult.Rejected(
-              new Rejection.FutureRevision(new RevisionBounds(revision, head)));
+              new Rejection.FutureRevision(new RevisionBounds(revision, currentRevision)));
     };
   }
 
@@ -73,51 +73,53 @@ public final class KvCommands {
   /// key that does not exist in `txn`.
   Optional<Rejection> check(PutRequest request, WriteTxn txn) {
     LeaseId lease = new LeaseId(request.getLease());
-    if (request.getLease() != 0 && !leases.contains(lease)) {
+    if (request.getLease() != 0 && !leaseRegistry.contains(lease)) {
       return Optional.of(new Rejection.LeaseNotFound(lease));
     }
-    boolean keeps = request.getIgnoreValue() || request.getIgnoreLease();
-    return keeps && txn.get(request.getKey()).isEmpty()
+    boolean needsExistingKey = request.getIgnoreValue() || request.getIgnoreLease();
+    return needsExistingKey && txn.get(request.getKey()).isEmpty()
         ? Optional.of(new Rejection.KeyNotFound())
         : Optional.empty();
   }
 
   /// Executes a put. With `ignore_value` or `ignore_lease` on a key deleted earlier in the same
   /// transaction, it stores an empty value or no lease, respectively.
-  PutResponse.Builder put(PutRequest request, WriteTxn txn, LateReads late) {
+  PutResponse.Builder put(PutRequest request, WriteTxn txn, CommandReads reads) {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
-      Optional<KeyValue> present = txn.get(request.getKey());
+      Optional<KeyValue> existing = txn.get(request.getKey());
       if (request.getIgnoreValue()) {
-        value = present.map(KeyValue::value).orElse(ByteString.EMPTY);
+        value = existing.map(KeyValue::value).orElse(ByteString.EMPTY);
       }
       if (request.getIgnoreLease()) {
-        lease = present.map(KeyValue::lease).orElse(0L);
+        lease = existing.map(KeyValue::lease).orElse(0L);
       }
     }
     Revision change = txn.rangeEnd(0);
-    Optional<KeyValue> replaced = txn.put(request.getKey(), value, lease);
+    Optional<KeyValue> previous = txn.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder();
     if (request.getPrevKv()) {
-      late.keep(replaced, change).ifPresent(pair -> response.setPrevKv(ApiRanges.pair(pair)));
+      reads
+          .capturePrevKv(previous, change)
+          .ifPresent(kv -> response.setPrevKv(RangeConverter.toProto(kv)));
     }
-    late.operationEnded();
+    reads.nextOperation();
     return response;
   }
 
   DeleteRangeResponse.Builder deleteRange(
-      DeleteRangeRequest request, WriteTxn txn, LateReads late) {
+      DeleteRangeRequest request, WriteTxn txn, CommandReads reads) {
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
     DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
     if (request.getPrevKv()) {
-      late.read(RangeQuery.all(range), 0).ifPresent(found -> addPrevious(found, response));
+      reads.read(RangeQuery.all(range), 0).ifPresent(result -> addPrevKvs(result, response));
     }
-    late.operationEnded();
+    reads.nextOperation();
     return response.setDeleted(txn.deleteRange(range, false).count());
   }
 
-  private static void addPrevious(RangeResult found, DeleteRangeResponse.Builder response) {
-    found.kvs().forEach(pair -> response.addPrevKvs(ApiRanges.pair(pair)));
+  private static void addPrevKvs(RangeResult result, DeleteRangeResponse.Builder response) {
+    result.kvs().forEach(kv -> response.addPrevKvs(RangeConverter.toProto(kv)));
   }
 }

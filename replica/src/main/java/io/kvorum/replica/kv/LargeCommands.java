@@ -18,46 +18,47 @@ import java.util.List;
 /// Owned by the thread `apply`.
 public final class LargeCommands {
   /// The key count at which a command is considered large.
-  private static final int MANY_KEYS = 4_096;
+  private static final int LARGE_KEY_COUNT = 4_096;
 
   private LargeCommands() {}
 
-  public static boolean isLarge(LogCommand command, ApplyBatch before) {
+  public static boolean isLarge(LogCommand command, ApplyBatch batch) {
     return switch (CommandTraits.of(command.getCommandCase()).effect()) {
       case BOUNDED -> false;
       case RANGES ->
           command.hasTxn()
-              ? isLarge(command.getTxn(), before)
-              : isLarge(command.getDeleteRange(), before);
-      case ENDED_LEASES ->
-          endedBy(command).stream().anyMatch(lease -> before.hasAttached(lease.value(), MANY_KEYS));
+              ? isLarge(command.getTxn(), batch)
+              : isLarge(command.getDeleteRange(), batch);
+      case REVOKES_LEASES ->
+          leasesRevokedBy(command).stream()
+              .anyMatch(lease -> batch.hasAttachedKeys(lease.value(), LARGE_KEY_COUNT));
     };
   }
 
-  private static boolean isLarge(TxnRequest txn, ApplyBatch before) {
+  private static boolean isLarge(TxnRequest txn, ApplyBatch batch) {
     for (Compare compare : txn.getCompareList()) {
-      if (isLarge(compare.getKey(), compare.getRangeEnd(), before)) {
+      if (isLarge(compare.getKey(), compare.getRangeEnd(), batch)) {
         return true;
       }
     }
     return TxnPath.mayRun(
         txn,
         operation ->
-            operation.hasRequestDeleteRange()
-                && isLarge(operation.getRequestDeleteRange(), before));
+            operation.hasRequestDeleteRange() && isLarge(operation.getRequestDeleteRange(), batch));
   }
 
-  private static boolean isLarge(DeleteRangeRequest delete, ApplyBatch before) {
-    return isLarge(delete.getKey(), delete.getRangeEnd(), before);
+  private static boolean isLarge(DeleteRangeRequest delete, ApplyBatch batch) {
+    return isLarge(delete.getKey(), delete.getRangeEnd(), batch);
   }
 
-  private static boolean isLarge(ByteString key, ByteString rangeEnd, ApplyBatch before) {
-    return !rangeEnd.isEmpty() && before.mayHold(KeyRange.of(key, rangeEnd), MANY_KEYS);
+  private static boolean isLarge(ByteString key, ByteString rangeEnd, ApplyBatch batch) {
+    return !rangeEnd.isEmpty()
+        && batch.mightContainAtLeast(KeyRange.of(key, rangeEnd), LARGE_KEY_COUNT);
   }
 
   /// Returns the leases listed in a command with the `ENDED_LEASES` effect. The command revokes all
   /// of them, except those revoked and granted again in the meantime.
-  public static List<LeaseId> endedBy(LogCommand command) {
+  public static List<LeaseId> leasesRevokedBy(LogCommand command) {
     return command.hasLeaseRevoke()
         ? List.of(new LeaseId(command.getLeaseRevoke().getID()))
         : command.getLeaseExpiry().getLeasesList().stream()

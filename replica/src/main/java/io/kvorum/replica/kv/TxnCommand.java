@@ -13,8 +13,8 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.ResponseOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Execution;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.kv.TxnPath.Step;
 import java.util.ArrayDeque;
@@ -29,28 +29,29 @@ import java.util.Optional;
 public final class TxnCommand {
   /// A put with `ignore_value` holds a copy of the stored value until its transaction completes.
   /// This caps the total size when there are several such puts. Must be identical on all members.
-  private static final long MAX_KEPT_VALUE_BYTES = 16 << 20;
+  private static final long MAX_RETAINED_VALUE_BYTES = 16 << 20;
 
-  private final KvCommands keys;
+  private final KvCommands kv;
 
-  public TxnCommand(KvCommands keys) {
-    this.keys = keys;
+  public TxnCommand(KvCommands kv) {
+    this.kv = kv;
   }
 
-  public ApplyResult execute(TxnRequest request, Execution execution) {
-    ApplyBatch batch = execution.batch();
-    long headBefore = batch.head();
+  public ApplyResult execute(TxnRequest request, ApplyContext applyContext) {
+    ApplyBatch batch = applyContext.batch();
+    long startRevision = batch.currentRevision();
     WriteTxn txn = batch.write();
     TxnPath path =
-        TxnPath.choose(request, new TxnCompares(request, txn::get, txn::cursor, batch::pause));
-    Optional<Rejection> refused = check(path, batch, txn);
-    if (refused.isPresent()) {
+        TxnPath.select(
+            request, new TxnCompareEvaluator(request, txn::get, txn::cursor, batch::pause));
+    Optional<Rejection> rejection = check(path, batch, txn);
+    if (rejection.isPresent()) {
       txn.end();
-      return new ApplyResult.Rejected(refused.get());
+      return new ApplyResult.Rejected(rejection.get());
     }
-    LateReads late = new LateReads(txn, execution.audience());
-    TxnResponse response = new Run(txn, headBefore, late).along(path, batch::pause);
-    return new ApplyResult.Applied(response, txn.end(), late.all());
+    CommandReads reads = new CommandReads(txn, applyContext.responseMode());
+    TxnResponse response = new Runner(txn, startRevision, reads).runAll(path, batch::pause);
+    return new ApplyResult.Applied(response, txn.end(), reads.deferredReads());
   }
 
   /// Validates the selected operations, in order, against the state before the transaction.
@@ -58,20 +59,20 @@ public final class TxnCommand {
   private Optional<Rejection> check(TxnPath path, ApplyBatch batch, WriteTxn before) {
     for (RequestOp operation : path.operations()) {
       batch.pause();
-      Optional<Rejection> refused =
+      Optional<Rejection> rejection =
           switch (operation.getRequestCase()) {
-            case REQUEST_PUT -> keys.check(operation.getRequestPut(), before);
+            case REQUEST_PUT -> kv.check(operation.getRequestPut(), before);
             case REQUEST_RANGE -> checkRevision(operation.getRequestRange().getRevision(), batch);
             case REQUEST_DELETE_RANGE, REQUEST_TXN, REQUEST_NOT_SET -> Optional.empty();
           };
-      if (refused.isPresent()) {
-        return refused;
+      if (rejection.isPresent()) {
+        return rejection;
       }
     }
-    return checkKeptValues(path, before);
+    return checkRetainedValueSize(path, before);
   }
 
-  private static Optional<Rejection> checkKeptValues(TxnPath path, WriteTxn before) {
+  private static Optional<Rejection> checkRetainedValueSize(TxnPath path, WriteTxn before) {
     int count = 0;
     long bytes = 0;
     for (RequestOp operation : path.operations()) {
@@ -79,7 +80,7 @@ public final class TxnCommand {
       if (put.getIgnoreValue()) {
         count++;
         bytes += before.get(put.getKey()).orElseThrow().value().size();
-        if (count > 1 && bytes > MAX_KEPT_VALUE_BYTES) {
+        if (count > 1 && bytes > MAX_RETAINED_VALUE_BYTES) {
           return Optional.of(new Rejection.KeptValuesTooLarge());
         }
       }
@@ -90,9 +91,10 @@ public final class TxnCommand {
   /// Validates the revision of a range. Only 0 means the current revision; a negative revision gets
   /// no special treatment.
   private static Optional<Rejection> checkRevision(long revision, ApplyBatch batch) {
-    if (revision > batch.head()) {
+    if (revision > batch.currentRevision()) {
       return Optional.of(
-          new Rejection.FutureRevision(new Rejection.RevisionBounds(revision, batch.head())));
+          new Rejection.FutureRevision(
+              new Rejection.RevisionBounds(revision, batch.currentRevision())));
     }
     if (revision != 0 && revision < batch.compactedRevision()) {
       return Optional.of(
@@ -104,36 +106,36 @@ public final class TxnCommand {
 
   /// Runs the operations and builds the responses. The stack holds one response builder per open
   /// transaction.
-  private final class Run {
+  private final class Runner {
     private final WriteTxn txn;
-    private final long headBefore;
-    private final LateReads late;
-    private final Deque<TxnResponse.Builder> open = new ArrayDeque<>();
+    private final long startRevision;
+    private final CommandReads reads;
+    private final Deque<TxnResponse.Builder> stack = new ArrayDeque<>();
 
-    Run(WriteTxn txn, long headBefore, LateReads late) {
+    Runner(WriteTxn txn, long startRevision, CommandReads reads) {
       this.txn = txn;
-      this.headBefore = headBefore;
-      this.late = late;
+      this.startRevision = startRevision;
+      this.reads = reads;
     }
 
-    TxnResponse along(TxnPath path, Runnable pause) {
-      open.push(TxnResponse.newBuilder().setSucceeded(path.succeeded()));
+    TxnResponse runAll(TxnPath path, Runnable yieldHook) {
+      stack.push(TxnResponse.newBuilder().setSucceeded(path.succeeded()));
       for (Step step : path.steps()) {
-        pause.run();
+        yieldHook.run();
         switch (step) {
-          case Step.Operate(var operation) -> open.element().addResponses(run(operation));
+          case Step.Execute(var operation) -> stack.element().addResponses(run(operation));
           case Step.Enter(var succeeded) ->
-              open.push(
+              stack.push(
                   TxnResponse.newBuilder()
                       .setHeader(ResponseHeader.getDefaultInstance())
                       .setSucceeded(succeeded));
-          case Step.Leave() -> {
-            TxnResponse nested = open.pop().build();
-            open.element().addResponses(ResponseOp.newBuilder().setResponseTxn(nested));
+          case Step.Exit() -> {
+            TxnResponse nested = stack.pop().build();
+            stack.element().addResponses(ResponseOp.newBuilder().setResponseTxn(nested));
           }
         }
       }
-      return open.pop().build();
+      return stack.pop().build();
     }
 
     private ResponseOp run(RequestOp operation) {
@@ -149,21 +151,22 @@ public final class TxnCommand {
     }
 
     private PutResponse put(PutRequest request) {
-      PutResponse.Builder response = keys.put(request, txn, late);
+      PutResponse.Builder response = kv.put(request, txn, reads);
       return response.setHeader(innerHeader()).build();
     }
 
     private DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-      DeleteRangeResponse.Builder response = keys.deleteRange(request, txn, late);
+      DeleteRangeResponse.Builder response = kv.deleteRange(request, txn, reads);
       return response.setHeader(innerHeader()).build();
     }
 
     private RangeResponse range(RangeRequest request) {
       RangeResponse.Builder response =
-          late.read(ApiRanges.query(request), request.getRevision())
-              .map(ApiRanges::answer)
+          reads
+              .read(RangeConverter.toQuery(request), request.getRevision())
+              .map(RangeConverter::toResponse)
               .orElseGet(RangeResponse::newBuilder);
-      late.operationEnded();
+      reads.nextOperation();
       return response.setHeader(innerHeader()).build();
     }
 
@@ -171,7 +174,7 @@ public final class TxnCommand {
     /// once the transaction has made a change.
     private ResponseHeader innerHeader() {
       return ResponseHeader.newBuilder()
-          .setRevision(txn.hasChanges() ? txn.revision() : headBefore)
+          .setRevision(txn.hasChanges() ? txn.revision() : startRevision)
           .build();
     }
   }

@@ -22,7 +22,7 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
   List<RequestOp> operations() {
     List<RequestOp> operations = new ArrayList<>(steps.size());
     for (Step step : steps) {
-      if (step instanceof Step.Operate(var operation)) {
+      if (step instanceof Step.Execute(var operation)) {
         operations.add(operation);
       }
     }
@@ -32,57 +32,57 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
   /// An execution step.
   sealed interface Step {
     /// Runs a put, delete or range.
-    record Operate(RequestOp operation) implements Step {}
+    record Execute(RequestOp operation) implements Step {}
 
     /// Enters a nested transaction. `succeeded` is the result of its compares.
     record Enter(boolean succeeded) implements Step {}
 
     /// Exits the innermost nested transaction.
-    record Leave() implements Step {}
+    record Exit() implements Step {}
   }
 
   /// Selects the branches. Uses an explicit stack rather than recursion because clients control the
   /// nesting depth.
-  static TxnPath choose(TxnRequest txn, TxnCompares guards) {
-    boolean succeeded = guards.hold(txn.getCompareList());
+  static TxnPath select(TxnRequest txn, TxnCompareEvaluator compares) {
+    boolean succeeded = compares.allMatch(txn.getCompareList());
     List<Step> steps = new ArrayList<>();
-    Deque<Iterator<RequestOp>> open = new ArrayDeque<>();
-    open.push(branch(txn, succeeded).iterator());
+    Deque<Iterator<RequestOp>> stack = new ArrayDeque<>();
+    stack.push(branch(txn, succeeded).iterator());
     while (true) {
-      if (open.element().hasNext()) {
-        RequestOp operation = open.element().next();
+      if (stack.element().hasNext()) {
+        RequestOp operation = stack.element().next();
         if (operation.hasRequestTxn()) {
           TxnRequest nested = operation.getRequestTxn();
-          boolean nestedSucceeded = guards.hold(nested.getCompareList());
+          boolean nestedSucceeded = compares.allMatch(nested.getCompareList());
           steps.add(new Step.Enter(nestedSucceeded));
-          open.push(branch(nested, nestedSucceeded).iterator());
+          stack.push(branch(nested, nestedSucceeded).iterator());
         } else {
-          steps.add(new Step.Operate(operation));
+          steps.add(new Step.Execute(operation));
         }
       } else {
-        open.pop();
-        if (open.isEmpty()) {
+        stack.pop();
+        if (stack.isEmpty()) {
           return new TxnPath(succeeded, steps);
         }
-        steps.add(new Step.Leave());
+        steps.add(new Step.Exit());
       }
     }
   }
 
   /// Returns whether any branch, including nested ones, contains a matching operation, regardless
   /// of which branches will run. Does not recurse.
-  public static boolean mayRun(TxnRequest txn, Predicate<RequestOp> sought) {
-    Deque<List<RequestOp>> open = new ArrayDeque<>();
-    open.push(txn.getSuccessList());
-    open.push(txn.getFailureList());
-    while (!open.isEmpty()) {
-      for (RequestOp operation : open.pop()) {
-        if (sought.test(operation)) {
+  public static boolean mayRun(TxnRequest txn, Predicate<RequestOp> predicate) {
+    Deque<List<RequestOp>> stack = new ArrayDeque<>();
+    stack.push(txn.getSuccessList());
+    stack.push(txn.getFailureList());
+    while (!stack.isEmpty()) {
+      for (RequestOp operation : stack.pop()) {
+        if (predicate.test(operation)) {
           return true;
         }
         if (operation.hasRequestTxn()) {
-          open.push(operation.getRequestTxn().getSuccessList());
-          open.push(operation.getRequestTxn().getFailureList());
+          stack.push(operation.getRequestTxn().getSuccessList());
+          stack.push(operation.getRequestTxn().getFailureList());
         }
       }
     }

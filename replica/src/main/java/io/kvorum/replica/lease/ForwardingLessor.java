@@ -8,11 +8,11 @@ import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.peer.CallFailure;
-import io.kvorum.replica.peer.CallFailure.Refusal;
-import io.kvorum.replica.peer.PeerAnswer;
-import io.kvorum.replica.peer.PeerCalls;
-import io.kvorum.replica.peer.PeerQuestion;
-import io.kvorum.replica.proposal.LoopTasks;
+import io.kvorum.replica.peer.CallFailure.RejectionReason;
+import io.kvorum.replica.peer.PeerRequest;
+import io.kvorum.replica.peer.PeerResponse;
+import io.kvorum.replica.peer.PeerRpc;
+import io.kvorum.replica.proposal.CallbackBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +44,7 @@ import java.util.function.Supplier;
 public final class ForwardingLessor implements Lessor, AutoCloseable {
   private final Lessor local;
 
-  private final PeerCalls peers;
+  private final PeerRpc peers;
   private final Supplier<RaftStatus> status;
   private final Limits limits;
   private final LongSupplier nanoClock;
@@ -55,7 +55,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// @param status supplies the Raft node's latest published status
   public ForwardingLessor(
       Lessor local,
-      PeerCalls peers,
+      PeerRpc peers,
       Supplier<RaftStatus> status,
       Limits limits,
       LongSupplier nanoClock) {
@@ -72,9 +72,9 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// @param requestTimeout the overall timeout of a request
   /// @param attemptTimeout how long to wait for one member's response; longer than it takes to
   ///   revoke an expired lease
-  /// @param open the maximum number of in-flight requests; excess ones fail with
+  /// @param maxInFlight the maximum number of in-flight requests; excess ones fail with
   ///   [LeaseFailure#TOO_MANY_REQUESTS]
-  public record Limits(Duration requestTimeout, Duration attemptTimeout, int open) {
+  public record Limits(Duration requestTimeout, Duration attemptTimeout, int maxInFlight) {
     /// Returns the defaults for a request timeout: a third of it per attempt, and up to 65,536
     /// in-flight requests.
     public static Limits of(Duration requestTimeout) {
@@ -89,7 +89,11 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         callback,
         request -> local.keepAlive(lease, loop, request),
         (leader, request) ->
-            ask(leader, new PeerQuestion.KeepAlive(lease), request, PeerAnswer.KeepAlive::answer));
+            ask(
+                leader,
+                new PeerRequest.KeepAlive(lease),
+                request,
+                PeerResponse.KeepAlive::response));
   }
 
   @Override
@@ -101,9 +105,9 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         (leader, request) ->
             ask(
                 leader,
-                new PeerQuestion.TimeToLive(lease),
+                new PeerRequest.TimeToLive(lease),
                 request,
-                PeerAnswer.TimeToLive::answer));
+                PeerResponse.TimeToLive::response));
   }
 
   /// Lists the leases known to this member. It does not query the leader, so recently granted
@@ -113,23 +117,24 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     local.leases(loop, callback);
   }
 
-  private <A extends PeerAnswer, T> void ask(
-      MemberId leader, PeerQuestion<A> question, Request<T> request, Function<A, T> answerOf) {
-    peers.ask(
+  private <A extends PeerResponse, T> void ask(
+      MemberId leader, PeerRequest<A> peerRequest, Request<T> request, Function<A, T> toResult) {
+    peers.call(
         leader,
-        question,
+        peerRequest,
         limits.attemptTimeout(),
         request.loop,
-        new PeerCalls.Callback<>() {
+        new PeerRpc.Callback<>() {
           @Override
-          public void answered(A answer) {
-            request.answered(answerOf.apply(answer));
+          public void onResponse(A response) {
+            request.answered(toResult.apply(response));
           }
 
           @Override
-          public void failed(CallFailure failure) {
+          public void onFailure(CallFailure failure) {
             boolean isOverloaded =
-                failure instanceof CallFailure.Refused(var why) && why == Refusal.OVERLOADED;
+                failure instanceof CallFailure.Rejected(var reason)
+                    && reason == RejectionReason.OVERLOADED;
             request.failed(
                 isOverloaded ? LeaseFailure.TOO_MANY_REQUESTS : LeaseFailure.NOT_PRIMARY);
           }
@@ -139,29 +144,29 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   private <T> void start(
       Executor loop,
       Callback<T> callback,
-      Consumer<Request<T>> askHere,
-      BiConsumer<MemberId, Request<T>> askPeer) {
-    if (open.size() >= limits.open()) {
+      Consumer<Request<T>> sendLocally,
+      BiConsumer<MemberId, Request<T>> sendToPeer) {
+    if (open.size() >= limits.maxInFlight()) {
       loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
       return;
     }
-    Request<T> request = new Request<>(loop, callback, askHere, askPeer);
+    Request<T> request = new Request<>(loop, callback, sendLocally, sendToPeer);
     open.add(request);
-    request.ask();
+    request.send();
     if (isClosed) {
-      loop.execute(() -> request.end(LeaseFailure.STOPPED));
+      loop.execute(() -> request.fail(LeaseFailure.STOPPED));
     }
   }
 
   /// Retries parked requests and fails those that have timed out. Called a few times per second.
   public void tick(long nowNanos) {
-    RaftStatus now = status.get();
-    LoopTasks tasks = new LoopTasks();
+    RaftStatus current = status.get();
+    CallbackBatch tasks = new CallbackBatch();
     for (Request<?> request : open) {
-      if (nowNanos - request.startedNanos >= limits.requestTimeout().toNanos()) {
+      if (nowNanos - request.startNanos >= limits.requestTimeout().toNanos()) {
         tasks.add(request.loop, request::expire);
-      } else if (request.needsAttempt(now)) {
-        tasks.add(request.loop, request::ask);
+      } else if (request.needsAttempt(current)) {
+        tasks.add(request.loop, request::send);
       }
     }
     tasks.dispatch();
@@ -171,57 +176,58 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    LoopTasks tasks = new LoopTasks();
-    open.forEach(request -> tasks.add(request.loop, () -> request.end(LeaseFailure.STOPPED)));
+    CallbackBatch tasks = new CallbackBatch();
+    open.forEach(request -> tasks.add(request.loop, () -> request.fail(LeaseFailure.STOPPED)));
     tasks.dispatch();
   }
 
   /// A client request, which also serves as the callback for each of its attempts.
   private final class Request<T> implements Callback<T> {
     final Executor loop;
-    final long startedNanos = nanoClock.getAsLong();
+    final long startNanos = nanoClock.getAsLong();
     private volatile boolean isParked = true;
     private volatile long attemptTerm;
     private final Callback<T> callback;
-    private final Consumer<Request<T>> askHere;
-    private final BiConsumer<MemberId, Request<T>> askPeer;
+    private final Consumer<Request<T>> sendLocally;
+    private final BiConsumer<MemberId, Request<T>> sendToPeer;
     private boolean isDone;
 
     Request(
         Executor loop,
         Callback<T> callback,
-        Consumer<Request<T>> askHere,
-        BiConsumer<MemberId, Request<T>> askPeer) {
+        Consumer<Request<T>> sendLocally,
+        BiConsumer<MemberId, Request<T>> sendToPeer) {
       this.loop = loop;
       this.callback = callback;
-      this.askHere = askHere;
-      this.askPeer = askPeer;
+      this.sendLocally = sendLocally;
+      this.sendToPeer = sendToPeer;
     }
 
-    boolean needsAttempt(RaftStatus now) {
-      return isParked || (now.term() > attemptTerm && now.leader().isPresent());
+    boolean needsAttempt(RaftStatus current) {
+      return isParked || (current.term() > attemptTerm && current.leader().isPresent());
     }
 
-    void ask() {
-      RaftStatus now = status.get();
-      if (isDone || !needsAttempt(now)) {
+    void send() {
+      RaftStatus current = status.get();
+      if (isDone || !needsAttempt(current)) {
         return;
       }
-      attemptTerm = now.term();
+      attemptTerm = current.term();
       isParked = false;
-      if (now.role() == RoleKind.LEADER) {
-        askHere.accept(this);
+      if (current.role() == RoleKind.LEADER) {
+        sendLocally.accept(this);
       } else {
-        now.leader()
+        current
+            .leader()
             .ifPresentOrElse(
-                leader -> askPeer.accept(leader, this), () -> failed(LeaseFailure.NO_LEADER));
+                leader -> sendToPeer.accept(leader, this), () -> failed(LeaseFailure.NO_LEADER));
       }
     }
 
     @Override
-    public void answered(T answer) {
-      if (isFirstEnd()) {
-        callback.answered(answer);
+    public void answered(T response) {
+      if (tryComplete()) {
+        callback.answered(response);
       }
     }
 
@@ -229,22 +235,22 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     public void failed(LeaseFailure failure) {
       switch (failure) {
         case NOT_PRIMARY, NO_LEADER, LEADER_CHANGED -> isParked = true;
-        case TIMED_OUT, TOO_MANY_REQUESTS, STOPPED -> end(failure);
+        case TIMED_OUT, TOO_MANY_REQUESTS, STOPPED -> fail(failure);
       }
     }
 
     void expire() {
-      boolean knowsLeader = status.get().leader().isPresent();
-      end(knowsLeader ? LeaseFailure.TIMED_OUT : LeaseFailure.NO_LEADER);
+      boolean hasLeader = status.get().leader().isPresent();
+      fail(hasLeader ? LeaseFailure.TIMED_OUT : LeaseFailure.NO_LEADER);
     }
 
-    void end(LeaseFailure failure) {
-      if (isFirstEnd()) {
+    void fail(LeaseFailure failure) {
+      if (tryComplete()) {
         callback.failed(failure);
       }
     }
 
-    private boolean isFirstEnd() {
+    private boolean tryComplete() {
       boolean isFirst = !isDone;
       isDone = true;
       open.remove(this);

@@ -3,7 +3,7 @@ package io.kvorum.replica.lease;
 import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseGeneration;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.Leases;
+import io.kvorum.lease.LeaseRegistry;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.WriteTxn;
@@ -11,8 +11,8 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.LeaseRevokeResponse;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Execution;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.Checkpoint;
 import io.kvorum.replica.proto.command.ExpiredLease;
@@ -33,21 +33,21 @@ import java.util.TreeSet;
 ///
 /// Confined to the `apply` thread.
 public final class LeaseCommands {
-  private static final long SHORTEST_TTL_SECONDS = 1;
+  private static final long MIN_TTL_SECONDS = 1;
 
-  private final Leases leases = new Leases();
+  private final LeaseRegistry leaseRegistry = new LeaseRegistry();
   private Optional<LeaderLeases> leader = Optional.empty();
 
   /// Loads the leases from the store.
   public LeaseCommands(MvccStore store) {
     for (LeaseRecord record : store.leases()) {
-      leases.grant(leaseOf(record));
+      leaseRegistry.grant(leaseOf(record));
     }
   }
 
   /// Returns all leases as of the last command.
-  public Leases all() {
-    return leases;
+  public LeaseRegistry all() {
+    return leaseRegistry;
   }
 
   /// Returns the leader's lease state, or empty if this member is not the leader.
@@ -56,16 +56,16 @@ public final class LeaseCommands {
   }
 
   /// Called when this member becomes the leader.
-  void begin(LeaderLeases leading) {
-    leader = Optional.of(leading);
+  void promote(LeaderLeases leaderLeases) {
+    leader = Optional.of(leaderLeases);
   }
 
   /// Called when this member loses leadership.
-  void endLeading() {
+  void demote() {
     leader = Optional.empty();
   }
 
-  public ApplyResult grant(LeaseGrantRequest request, Execution execution) {
+  public ApplyResult grant(LeaseGrantRequest request, ApplyContext applyContext) {
     LeaseId id = new LeaseId(request.getID());
     if (request.getTTL() > Lease.MAX_TTL_SECONDS) {
       return rejected(new Rejection.LeaseTtlTooLarge(request.getTTL()));
@@ -73,75 +73,83 @@ public final class LeaseCommands {
     if (request.getID() == 0) {
       return rejected(new Rejection.LeaseNotFound(id));
     }
-    if (leases.contains(id)) {
+    if (leaseRegistry.contains(id)) {
       return rejected(new Rejection.LeaseExists(id));
     }
-    long ttlSeconds = Math.max(request.getTTL(), SHORTEST_TTL_SECONDS);
-    LeaseGeneration generation = new LeaseGeneration(execution.entry().index());
+    long ttlSeconds = Math.max(request.getTTL(), MIN_TTL_SECONDS);
+    LeaseGeneration generation = new LeaseGeneration(applyContext.entry().index());
     Lease lease = Lease.granted(id, ttlSeconds, generation);
-    leases.grant(lease);
-    store(lease, execution);
-    leader.ifPresent(leading -> leading.deadlines().granted(lease, execution.clock().getAsLong()));
+    leaseRegistry.grant(lease);
+    store(lease, applyContext);
+    leader.ifPresent(
+        leaderLeases ->
+            leaderLeases.deadlines().onGranted(lease, applyContext.clock().getAsLong()));
     return new ApplyResult.Applied(
         LeaseGrantResponse.newBuilder().setID(id.value()).setTTL(ttlSeconds).build(),
-        execution.batch().head());
+        applyContext.batch().currentRevision());
   }
 
-  public ApplyResult revoke(LeaseRevokeRequest request, Execution execution) {
+  public ApplyResult revoke(LeaseRevokeRequest request, ApplyContext applyContext) {
     LeaseId id = new LeaseId(request.getID());
-    if (!leases.contains(id)) {
+    if (!leaseRegistry.contains(id)) {
       return rejected(new Rejection.LeaseNotFound(id));
     }
-    long revision = deleteKeys(id, execution);
-    forget(id, execution);
+    long revision = deleteKeys(id, applyContext);
+    removeLease(id, applyContext);
     return new ApplyResult.Applied(LeaseRevokeResponse.getDefaultInstance(), revision);
   }
 
   /// Revokes expired leases, using a separate revision for each lease that has keys. A lease that
   /// has since been revoked and granted again has a different generation and is skipped.
-  public ApplyResult expire(LeaseExpiry expiry, Execution execution) {
-    if (expiry.getTerm() == execution.entry().term()) {
+  public ApplyResult expire(LeaseExpiry expiry, ApplyContext applyContext) {
+    if (expiry.getTerm() == applyContext.entry().term()) {
       Set<LeaseId> revoked = new TreeSet<>();
       for (ExpiredLease expired : expiry.getLeasesList()) {
         LeaseId id = new LeaseId(expired.getId());
         LeaseGeneration generation = new LeaseGeneration(expired.getGeneration());
-        if (leases.find(id).filter(lease -> lease.generation().equals(generation)).isPresent()
+        if (leaseRegistry
+                .find(id)
+                .filter(lease -> lease.generation().equals(generation))
+                .isPresent()
             && revoked.add(id)) {
-          deleteKeys(id, execution);
+          deleteKeys(id, applyContext);
         }
       }
-      revoked.forEach(id -> forget(id, execution));
+      revoked.forEach(id -> removeLease(id, applyContext));
     }
-    return new ApplyResult.Applied(LeaseExpiry.getDefaultInstance(), execution.batch().head());
+    return new ApplyResult.Applied(
+        LeaseExpiry.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 
-  public ApplyResult checkpoint(LeaseCheckpoints checkpoints, Execution execution) {
-    if (checkpoints.getTerm() == execution.entry().term()) {
+  public ApplyResult checkpoint(LeaseCheckpoints checkpoints, ApplyContext applyContext) {
+    if (checkpoints.getTerm() == applyContext.entry().term()) {
       for (Checkpoint checkpoint : checkpoints.getCheckpointsList()) {
-        apply(checkpoint, execution);
+        apply(checkpoint, applyContext);
       }
     }
-    return new ApplyResult.Applied(LeaseCheckpoints.getDefaultInstance(), execution.batch().head());
+    return new ApplyResult.Applied(
+        LeaseCheckpoints.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 
-  private void apply(Checkpoint checkpoint, Execution execution) {
+  private void apply(Checkpoint checkpoint, ApplyContext applyContext) {
     LeaseId id = new LeaseId(checkpoint.getId());
     LeaseGeneration generation = new LeaseGeneration(checkpoint.getGeneration());
-    boolean clears = checkpoint.getRemainingMillis() == 0;
+    boolean isClear = checkpoint.getRemainingMillis() == 0;
     Optional<Lease> changed =
-        clears
-            ? leases.clearRemainingTtl(id, generation)
-            : leases.setRemainingTtl(id, generation, checkpoint.getRemainingMillis());
+        isClear
+            ? leaseRegistry.clearRemainingTtl(id, generation)
+            : leaseRegistry.setRemainingTtl(id, generation, checkpoint.getRemainingMillis());
     changed.ifPresent(
         lease -> {
-          store(lease, execution);
-          leader.ifPresent(leading -> leading.deadlines().remainingTtlChanged(lease));
+          store(lease, applyContext);
+          leader.ifPresent(leaderLeases -> leaderLeases.deadlines().onCheckpointChanged(lease));
         });
-    if (clears) {
-      leases
+    if (isClear) {
+      leaseRegistry
           .find(id)
           .filter(lease -> lease.generation().equals(generation))
-          .ifPresent(lease -> leader.ifPresent(leading -> leading.cleared(lease)));
+          .ifPresent(
+              lease -> leader.ifPresent(leaderLeases -> leaderLeases.onCheckpointCleared(lease)));
     }
   }
 
@@ -150,21 +158,21 @@ public final class LeaseCommands {
   /// The thread serves keep-alives between the steps of a large deletion, so a command deletes all
   /// keys before it removes any lease. Otherwise a client could see a lease as gone while its keys
   /// still exist.
-  private static long deleteKeys(LeaseId id, Execution execution) {
-    execution.batch().pause();
-    WriteTxn txn = execution.batch().write();
-    txn.deleteAttached(id.value());
+  private static long deleteKeys(LeaseId id, ApplyContext applyContext) {
+    applyContext.batch().pause();
+    WriteTxn txn = applyContext.batch().write();
+    txn.deleteAttachedKeys(id.value());
     return txn.end();
   }
 
-  private void forget(LeaseId id, Execution execution) {
-    leases.revoke(id);
-    execution.batch().removeLease(id.value());
-    leader.ifPresent(leading -> leading.revoked(id));
+  private void removeLease(LeaseId id, ApplyContext applyContext) {
+    leaseRegistry.revoke(id);
+    applyContext.batch().removeLease(id.value());
+    leader.ifPresent(leaderLeases -> leaderLeases.onRevoked(id));
   }
 
-  private static void store(Lease lease, Execution execution) {
-    execution
+  private static void store(Lease lease, ApplyContext applyContext) {
+    applyContext
         .batch()
         .putLease(
             new LeaseRecord(

@@ -4,7 +4,7 @@ package io.kvorum.replica.lease;
 /// state.
 public interface LeaseTaskQueue {
   /// Enqueues a client request without blocking. Thread-safe.
-  Offer offer(Task request);
+  OfferResult offer(Task request);
 
   /// A task for the apply thread. It can run while a write batch is open.
   @FunctionalInterface
@@ -13,7 +13,7 @@ public interface LeaseTaskQueue {
   }
 
   /// Whether a request was enqueued.
-  enum Offer {
+  enum OfferResult {
     ACCEPTED,
     FULL,
     CLOSED

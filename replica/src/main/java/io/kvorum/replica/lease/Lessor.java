@@ -26,14 +26,14 @@ public interface Lessor {
 
   /// Receives the outcome of a request, exactly once.
   interface Callback<T> {
-    void answered(T answer);
+    void answered(T response);
 
     void failed(LeaseFailure failure);
 
     /// Returns a callback for an intermediate step of the request. It passes the step's result to
     /// `next` and propagates a failure to this callback.
-    default <S> Callback<S> onResult(Consumer<S> next) {
-      Callback<T> whole = this;
+    default <S> Callback<S> forStep(Consumer<S> next) {
+      Callback<T> outer = this;
       return new Callback<>() {
         @Override
         public void answered(S result) {
@@ -42,7 +42,7 @@ public interface Lessor {
 
         @Override
         public void failed(LeaseFailure failure) {
-          whole.failed(failure);
+          outer.failed(failure);
         }
       };
     }

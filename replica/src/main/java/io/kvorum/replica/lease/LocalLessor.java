@@ -5,7 +5,7 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.replica.read.LeadershipProof;
+import io.kvorum.replica.read.LeadershipVerifier;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import java.util.List;
@@ -17,13 +17,13 @@ import java.util.function.Supplier;
 /// Serves lease requests from this member's local state. Only the leader can renew a lease or
 /// report its remaining TTL; other members reject those requests with [LeaseFailure#NOT_PRIMARY].
 ///
-/// The leases are confined to the `apply` thread ([LeaseKeeper]), so this class, which runs on
-/// event loops, submits tasks to it. A keep-alive has three steps:
+/// The leases are confined to the `apply` thread ([LeaseRequestHandler]), so this class, which runs
+/// on event loops, submits tasks to it. A keep-alive has three steps:
 ///
 /// 1. The `apply` thread renews the lease.
-/// 2. The member confirms that it was still the leader after the renewal ([LeadershipProof]). Any
-///    new leader therefore takes over after the renewal and resets the lease to its full TTL. (A
-///    checkpoint could shorten it, but the renewal has cleared the checkpoint.) The lease thus
+/// 2. The member confirms that it was still the leader after the renewal ([LeadershipVerifier]).
+///    Any new leader therefore takes over after the renewal and resets the lease to its full TTL.
+///    (A checkpoint could shorten it, but the renewal has cleared the checkpoint.) The lease thus
 ///    lasts at least as long as the client was promised. A stale leader fails this step, so it
 ///    never acknowledges a renewal that its successor is unaware of.
 /// 3. The `apply` thread rechecks that the lease exists. Another member may have applied its grant
@@ -32,21 +32,21 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 public final class LocalLessor implements Lessor {
-  private final LeaseKeeper leases;
+  private final LeaseRequestHandler leases;
   private final LeaseTaskQueue inbox;
 
-  private final LeadershipProof proof;
+  private final LeadershipVerifier proof;
 
   /// @param status supplies the Raft node's latest published status
   public LocalLessor(
-      LeaseKeeper leases,
+      LeaseRequestHandler leases,
       LeaseTaskQueue inbox,
       Supplier<RaftStatus> status,
       LinearizableReads.Gate reads) {
     this.leases = leases;
     this.inbox = inbox;
 
-    this.proof = new LeadershipProof(status, reads);
+    this.proof = new LeadershipVerifier(status, reads);
   }
 
   @Override
@@ -56,27 +56,27 @@ public final class LocalLessor implements Lessor {
 
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
-    LeaseTaskQueue.Task look = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
+    LeaseTaskQueue.Task lookup = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
     asLeader(
         loop,
         callback,
-        term -> proof.prove(term, loop, then(callback, () -> ask(loop, callback, look))));
+        term -> proof.verify(term, loop, then(callback, () -> submit(loop, callback, lookup))));
   }
 
   @Override
   public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-    ask(loop, callback, ignored -> answer(loop, callback, leases.list()));
+    submit(loop, callback, ignored -> respond(loop, callback, leases.list()));
   }
 
-  private void asLeader(Executor loop, Callback<?> callback, LongConsumer requestInTerm) {
+  private void asLeader(Executor loop, Callback<?> callback, LongConsumer action) {
     proof
         .term()
         .ifPresentOrElse(
-            requestInTerm, () -> loop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
+            action, () -> loop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
   }
 
   /// Submits a request's task to the `apply` thread.
-  private void ask(Executor loop, Callback<?> callback, LeaseTaskQueue.Task task) {
+  private void submit(Executor loop, Callback<?> callback, LeaseTaskQueue.Task task) {
     switch (inbox.offer(task)) {
       case ACCEPTED -> {}
       case FULL -> loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
@@ -84,8 +84,8 @@ public final class LocalLessor implements Lessor {
     }
   }
 
-  private static <T> void answer(Executor loop, Callback<T> callback, T answer) {
-    loop.execute(() -> callback.answered(answer));
+  private static <T> void respond(Executor loop, Callback<T> callback, T response) {
+    loop.execute(() -> callback.answered(response));
   }
 
   /// Returns a callback that runs `next` once the read is ready, and fails the request if the read
@@ -98,7 +98,7 @@ public final class LocalLessor implements Lessor {
       }
 
       @Override
-      public void failed(ReadFailure failure) {
+      public void onFailure(ReadFailure failure) {
         callback.failed(
             switch (failure) {
               case TIMED_OUT -> LeaseFailure.TIMED_OUT;
@@ -125,34 +125,34 @@ public final class LocalLessor implements Lessor {
     }
 
     void start() {
-      renew(first -> prove(() -> renew(second -> decide(first, second))));
+      renew(first -> confirmLeadership(() -> renew(second -> complete(first, second))));
     }
 
     /// The second renewal checks that the lease still exists. It needs its own leadership
     /// confirmation only if the first renewal did not find the lease, because its result then
     /// becomes the response.
-    private void decide(KeepAliveResult first, KeepAliveResult second) {
+    private void complete(KeepAliveResult first, KeepAliveResult second) {
       switch (second) {
         case KeepAliveResult.NotFound gone -> callback.answered(gone);
         case KeepAliveResult.Renewed renewed -> {
           if (first instanceof KeepAliveResult.Renewed) {
             callback.answered(first);
           } else {
-            prove(() -> callback.answered(renewed));
+            confirmLeadership(() -> callback.answered(renewed));
           }
         }
       }
     }
 
     private void renew(Consumer<KeepAliveResult> next) {
-      ask(
+      submit(
           loop,
           callback,
-          nowNanos -> leases.keepAlive(lease, loop, callback.onResult(next), nowNanos));
+          nowNanos -> leases.keepAlive(lease, loop, callback.forStep(next), nowNanos));
     }
 
-    private void prove(Runnable next) {
-      proof.prove(term, loop, then(callback, next));
+    private void confirmLeadership(Runnable next) {
+      proof.verify(term, loop, then(callback, next));
     }
   }
 }

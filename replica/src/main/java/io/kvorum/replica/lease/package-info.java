@@ -2,7 +2,7 @@
 ///
 /// Grants and revocations are replicated ([LeaseCommands]). Deadlines are not: they exist only on
 /// the leader and depend on its clock. To trace a keep-alive, read [ForwardingLessor],
-/// [LocalLessor], [LeaseKeeper] and [LeaderLeases]. To trace an expiration, start at
+/// [LocalLessor], [LeaseRequestHandler] and [LeaderLeases]. To trace an expiration, start at
 /// [LeaderLeases].
 @NullMarked
 package io.kvorum.replica.lease;

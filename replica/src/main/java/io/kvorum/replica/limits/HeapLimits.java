@@ -23,7 +23,7 @@ public record HeapLimits(long heapBytes) {
   private static final long LEASE_BYTES = 300;
 
   /// Heap reserved for requests and replication, and unavailable to leases.
-  private static final long NOT_FOR_LEASES_BYTES = 96 * MIB;
+  private static final long RESERVED_BYTES = 96 * MIB;
 
   public static HeapLimits ofProcess() {
     return new HeapLimits(Runtime.getRuntime().maxMemory());
@@ -56,32 +56,34 @@ public record HeapLimits(long heapBytes) {
 
   /// Scales the limits of the watch hub.
   public WatchLimits watches() {
-    WatchLimits standard = WatchLimits.STANDARD;
-    WatchLimits.Ring ring = standard.ring();
-    WatchLimits.Large large = standard.large();
+    WatchLimits defaults = WatchLimits.DEFAULT;
+    WatchLimits.Ring ring = defaults.ring();
+    WatchLimits.LargeRevision largeRevision = defaults.largeRevision();
     return new WatchLimits(
         new WatchLimits.Ring(cache(ring.bytes()), ring.revisions(), cache(ring.blockBytes())),
-        new WatchLimits.Slice(standard.slice().events(), cache(standard.slice().bytes())),
-        new WatchLimits.Large(
-            cache(large.foundBytes()), cache(large.pieceBytes()), large.deliveries()),
-        cache(standard.heldBytes()),
-        standard.turn());
+        new WatchLimits.Slice(defaults.slice().events(), cache(defaults.slice().bytes())),
+        new WatchLimits.LargeRevision(
+            cache(largeRevision.bufferBytes()),
+            cache(largeRevision.chunkBytes()),
+            largeRevision.maxDeliveries()),
+        cache(defaults.maxPendingBytes()),
+        defaults.runBudget());
   }
 
   /// Scales a cache size, down to a minimum of one eighth.
-  public long cache(long standardBytes) {
-    return scale(standardBytes / 8, standardBytes);
+  public long cache(long defaultBytes) {
+    return scale(defaultBytes / 8, defaultBytes);
   }
 
   /// Returns the lease count at which this member rejects new grants. Leases get 3/8 of the heap
   /// above 96 MiB, and at least 1/16 of the total.
   public long maxLeases() {
-    return Math.max(heapBytes / 16, (heapBytes - NOT_FOR_LEASES_BYTES) / 8 * 3) / LEASE_BYTES;
+    return Math.max(heapBytes / 16, (heapBytes - RESERVED_BYTES) / 8 * 3) / LEASE_BYTES;
   }
 
-  private long scale(long minimum, long standard) {
+  private long scale(long minimum, long defaults) {
     long span = DEFAULT_HEAP_BYTES - SMALL_HEAP_BYTES;
     long above = Math.clamp(heapBytes - SMALL_HEAP_BYTES, 0, span);
-    return minimum + (standard - minimum) * above / span;
+    return minimum + (defaults - minimum) * above / span;
   }
 }

@@ -18,11 +18,11 @@ package io.kvorum.replica.limits;
 /// @param requestBytes the maximum size of a client command
 public record RequestSizes(int requestBytes) {
   /// The upper bound for `--max-request-bytes`, which is also etcd's maximum peer message size.
-  public static final int MOST_REQUEST_BYTES = 512 << 20;
+  public static final int MAX_REQUEST_BYTES = 512 << 20;
 
   /// While replicating a large request, the leader holds several copies on the heap: the request,
   /// the log entry, and one per peer that it is being sent to.
-  private static final int HEAP_SHARES = 8;
+  private static final int HEAP_DIVISOR = 8;
 
   /// Headroom for IDs, terms, and commands that have no size limit.
   private static final int ENTRY_OVERHEAD_BYTES = 1 << 20;
@@ -31,18 +31,18 @@ public record RequestSizes(int requestBytes) {
   private static final int READ_SLACK_BYTES = 4 << 20;
 
   /// Returns the largest `--max-request-bytes` that this heap size supports.
-  public static long mostRequestBytes(long heapBytes) {
-    return Math.min(MOST_REQUEST_BYTES, heapBytes / HEAP_SHARES);
+  public static long maxRequestBytes(long heapBytes) {
+    return Math.min(MAX_REQUEST_BYTES, heapBytes / HEAP_DIVISOR);
   }
 
   /// Returns the maximum inbound peer message size for this heap size. Unless the heap is too
   /// small, it fits any entry that any member could have accepted.
   public static int peerMessageBytes(long heapBytes) {
-    return (int) Math.min(MOST_REQUEST_BYTES + ENTRY_OVERHEAD_BYTES, heapBytes / 2);
+    return (int) Math.min(MAX_REQUEST_BYTES + ENTRY_OVERHEAD_BYTES, heapBytes / 2);
   }
 
   /// Returns the limit on queued proposal bytes: four maximum-size requests.
-  public long waitingBytes() {
+  public long maxQueuedBytes() {
     return 4L * requestBytes;
   }
 

@@ -6,16 +6,16 @@ import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.CommandTraits;
-import io.kvorum.replica.command.CommandTraits.RefusedUnder;
-import io.kvorum.replica.command.Execution;
+import io.kvorum.replica.command.CommandTraits.BlockedBy;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.kv.TxnPath;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.Alarms.Alarm;
-import io.kvorum.replica.state.StoredFact;
+import io.kvorum.replica.state.ClusterMetaKey;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,30 +34,31 @@ public final class AlarmCommands {
     return alarms;
   }
 
-  public ApplyResult execute(AlarmRequest request, Execution execution) {
-    List<AlarmMember> answer =
+  public ApplyResult execute(AlarmRequest request, ApplyContext applyContext) {
+    List<AlarmMember> members =
         switch (request.getAction()) {
           case GET -> list(request.getAlarm());
-          case ACTIVATE -> activate(request, execution);
-          case DEACTIVATE -> deactivate(request, execution);
+          case ACTIVATE -> activate(request, applyContext);
+          case DEACTIVATE -> deactivate(request, applyContext);
           case UNRECOGNIZED -> List.of();
         };
     return new ApplyResult.Applied(
-        AlarmResponse.newBuilder().addAllAlarms(answer).build(), execution.batch().head());
+        AlarmResponse.newBuilder().addAllAlarms(members).build(),
+        applyContext.batch().currentRevision());
   }
 
   /// Returns a rejection if an active alarm blocks the command. CORRUPT takes precedence over
   /// NOSPACE.
-  public Optional<Rejection> forbids(LogCommand command) {
+  public Optional<Rejection> check(LogCommand command) {
     if (alarms.isEmpty()) {
       return Optional.empty();
     }
-    RefusedUnder refused = CommandTraits.of(command.getCommandCase()).refusedUnder();
-    if (refused != RefusedUnder.NO_ALARM && alarms.isRaised(AlarmType.CORRUPT)) {
+    BlockedBy blockedBy = CommandTraits.of(command.getCommandCase()).blockedBy();
+    if (blockedBy != BlockedBy.NO_ALARM && alarms.isActive(AlarmType.CORRUPT)) {
       return Optional.of(new Rejection.Corrupt());
     }
-    if (refused == RefusedUnder.ANY_ALARM
-        && alarms.isRaised(AlarmType.NOSPACE)
+    if (blockedBy == BlockedBy.ANY_ALARM
+        && alarms.isActive(AlarmType.NOSPACE)
         && (!command.hasTxn() || TxnPath.mayRun(command.getTxn(), RequestOp::hasRequestPut))) {
       return Optional.of(new Rejection.NoSpace());
     }
@@ -68,19 +69,19 @@ public final class AlarmCommands {
     return type == AlarmType.NONE ? alarms.all() : alarms.ofType(type);
   }
 
-  private List<AlarmMember> activate(AlarmRequest request, Execution execution) {
+  private List<AlarmMember> activate(AlarmRequest request, ApplyContext applyContext) {
     AlarmType type = request.getAlarm();
     if (type == AlarmType.NONE || type == AlarmType.UNRECOGNIZED) {
       return List.of();
     }
     Alarm alarm = new Alarm(new MemberId(request.getMemberID()), type);
     if (!alarms.contains(alarm)) {
-      store(alarms.with(alarm), execution);
+      store(alarms.with(alarm), applyContext);
     }
-    return List.of(alarm.toApi());
+    return List.of(alarm.toProto());
   }
 
-  private List<AlarmMember> deactivate(AlarmRequest request, Execution execution) {
+  private List<AlarmMember> deactivate(AlarmRequest request, ApplyContext applyContext) {
     if (request.getAlarm() == AlarmType.UNRECOGNIZED) {
       return List.of();
     }
@@ -88,12 +89,12 @@ public final class AlarmCommands {
     if (!alarms.contains(alarm)) {
       return List.of();
     }
-    store(alarms.without(alarm), execution);
-    return List.of(alarm.toApi());
+    store(alarms.without(alarm), applyContext);
+    return List.of(alarm.toProto());
   }
 
-  private void store(Alarms changed, Execution execution) {
+  private void store(Alarms changed, ApplyContext applyContext) {
     alarms = changed;
-    execution.batch().putMeta(StoredFact.ALARMS.key(), changed.encode());
+    applyContext.batch().putMeta(ClusterMetaKey.ALARMS.key(), changed.encode());
   }
 }

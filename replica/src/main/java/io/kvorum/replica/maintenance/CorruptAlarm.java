@@ -4,9 +4,9 @@ import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
 import java.util.function.Supplier;
@@ -19,22 +19,22 @@ public final class CorruptAlarm {
   private static final Logger log = LoggerFactory.getLogger(CorruptAlarm.class);
 
   private final Supplier<ClusterState> cluster;
-  private final Proposals proposals;
+  private final ProposalTracker proposalTracker;
 
   /// @param cluster supplies the cluster state as of the last applied batch
-  public CorruptAlarm(Supplier<ClusterState> cluster, Proposals proposals) {
+  public CorruptAlarm(Supplier<ClusterState> cluster, ProposalTracker proposalTracker) {
     this.cluster = cluster;
-    this.proposals = proposals;
+    this.proposalTracker = proposalTracker;
   }
 
   /// Proposes the alarm unless it is already active. A failed proposal is not retried, because the
   /// next check raises the alarm again.
   void raise(MemberId suspect) {
-    if (cluster.get().alarms().isRaised(suspect, AlarmType.CORRUPT)) {
+    if (cluster.get().alarms().isActive(suspect, AlarmType.CORRUPT)) {
       return;
     }
-    proposals.submit(
-        Requester.MEMBER,
+    proposalTracker.submit(
+        Principal.MEMBER,
         LogCommand.newBuilder()
             .setAlarm(
                 AlarmRequest.newBuilder()
@@ -42,9 +42,9 @@ public final class CorruptAlarm {
                     .setMemberID(suspect.value())
                     .setAlarm(AlarmType.CORRUPT)),
         Runnable::run,
-        new Proposals.Callback() {
+        new ProposalTracker.Callback() {
           @Override
-          public void applied(ApplyResult result) {
+          public void onApplied(ApplyResult result) {
             log.atError().addKeyValue("member-id", suspect).log("raised CORRUPT alarm");
           }
 

@@ -63,11 +63,11 @@ public final class StorageQuota {
         || storedBytes.getAsLong() + inFlightBytes.get() + costBytes < quotaBytes;
   }
 
-  public void proposed(long costBytes) {
+  public void reserve(long costBytes) {
     inFlightBytes.addAndGet(costBytes);
   }
 
-  public void answered(long costBytes) {
+  public void release(long costBytes) {
     inFlightBytes.addAndGet(-costBytes);
   }
 

@@ -1,7 +1,7 @@
 /// Alarms, the storage quota, automatic compaction and corruption checks (etcd API: Maintenance).
 ///
-/// [AlarmCommands] runs on the apply thread. [ScheduledCompactions] and [CorruptionChecks] are
-/// driven by the member's timer and act only on the leader (decision 14).
+/// [AlarmCommands] runs on the apply thread. [AutoCompactor] and [CorruptionChecker] are driven by
+/// the member's timer and act only on the leader (decision 14).
 @NullMarked
 package io.kvorum.replica.maintenance;
 

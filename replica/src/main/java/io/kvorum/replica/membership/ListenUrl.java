@@ -26,7 +26,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
       return this == HTTPS || this == UNIXS;
     }
 
-    public boolean isSocketFile() {
+    public boolean isUnixSocket() {
       return this == UNIX || this == UNIXS;
     }
 
@@ -37,34 +37,34 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
   }
 
   /// Thrown for a malformed URL. The message matches etcd's.
-  public static final class BadUrl extends Exception {
-    public BadUrl(String message) {
+  public static final class InvalidUrlException extends Exception {
+    public InvalidUrlException(String message) {
       super(message);
     }
   }
 
   /// Returns whether `text` is a single valid URL.
-  public static boolean isUrl(String text) {
+  public static boolean isValid(String text) {
     try {
       of(text);
       return true;
-    } catch (BadUrl bad) {
+    } catch (InvalidUrlException e) {
       return false;
     }
   }
 
   /// Returns etcd's error message if `text` is not a valid URL list.
-  public static Optional<String> problemWith(String text) {
+  public static Optional<String> validateList(String text) {
     try {
-      listOf(text);
+      parseList(text);
       return Optional.empty();
-    } catch (BadUrl bad) {
-      return Optional.of(String.valueOf(bad.getMessage()));
+    } catch (InvalidUrlException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
     }
   }
 
   /// Parses a comma-separated, possibly empty list of URLs. The result is sorted and deduplicated.
-  public static List<ListenUrl> listOf(String text) throws BadUrl {
+  public static List<ListenUrl> parseList(String text) throws InvalidUrlException {
     TreeSet<ListenUrl> urls = new TreeSet<>();
     if (!text.isEmpty()) {
       for (String part : text.split(",", -1)) {
@@ -75,43 +75,45 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
   }
 
   /// Parses one URL, which must not have a path.
-  public static ListenUrl of(String text) throws BadUrl {
+  public static ListenUrl of(String text) throws InvalidUrlException {
     int colon = text.indexOf("://");
     if (colon < 0) {
-      throw new BadUrl("URL scheme must be http, https, unix, or unixs: " + text);
+      throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + text);
     }
     return switch (text.substring(0, colon).toLowerCase(Locale.ROOT)) {
-      case "http" -> network(Scheme.HTTP, text);
-      case "https" -> network(Scheme.HTTPS, text);
-      case "unix" -> socketFile(Scheme.UNIX, text, colon);
-      case "unixs" -> socketFile(Scheme.UNIXS, text, colon);
-      default -> throw new BadUrl("URL scheme must be http, https, unix, or unixs: " + text);
+      case "http" -> parseTcp(Scheme.HTTP, text);
+      case "https" -> parseTcp(Scheme.HTTPS, text);
+      case "unix" -> parseUnix(Scheme.UNIX, text, colon);
+      case "unixs" -> parseUnix(Scheme.UNIXS, text, colon);
+      default ->
+          throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + text);
     };
   }
 
-  private static ListenUrl socketFile(Scheme scheme, String text, int colon) throws BadUrl {
+  private static ListenUrl parseUnix(Scheme scheme, String text, int colon)
+      throws InvalidUrlException {
     String path = text.substring(colon + 3);
     if (path.isEmpty()) {
-      throw new BadUrl("URL address does not have the form \"host:port\": " + text);
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + text);
     }
     return new ListenUrl(scheme, path, 0, text);
   }
 
-  private static ListenUrl network(Scheme scheme, String text) throws BadUrl {
+  private static ListenUrl parseTcp(Scheme scheme, String text) throws InvalidUrlException {
     URI uri;
     try {
       uri = new URI(text);
     } catch (URISyntaxException e) {
-      throw new BadUrl("parse \"" + text + "\": " + e.getReason());
+      throw new InvalidUrlException("parse \"" + text + "\": " + e.getReason());
     }
     String authority = uri.getRawAuthority();
     int colon = authority == null ? -1 : authority.lastIndexOf(':');
     int start = authority == null ? 0 : authority.lastIndexOf('@') + 1;
     if (authority == null || colon <= start || authority.endsWith("]")) {
-      throw new BadUrl("URL address does not have the form \"host:port\": " + text);
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + text);
     }
     if (uri.getRawPath() != null && !uri.getRawPath().isEmpty()) {
-      throw new BadUrl("URL must not contain a path: " + text);
+      throw new InvalidUrlException("URL must not contain a path: " + text);
     }
     String host = authority.substring(start, colon);
     String bareHost =
@@ -119,16 +121,16 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     return new ListenUrl(scheme, bareHost, port(authority.substring(colon + 1), text), text);
   }
 
-  private static int port(String digits, String text) throws BadUrl {
+  private static int port(String digits, String text) throws InvalidUrlException {
     if (!digits.matches("[0-9]{1,5}") || Integer.parseInt(digits) > MAX_PORT) {
-      throw new BadUrl("URL address does not have the form \"host:port\": " + text);
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + text);
     }
     return Integer.parseInt(digits);
   }
 
   /// Returns `host:port`, or the path of a Unix domain socket.
   public String address() {
-    if (scheme.isSocketFile()) {
+    if (scheme.isUnixSocket()) {
       return host;
     }
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;

@@ -15,32 +15,33 @@ public final class MemberIds {
 
   /// Returns the ID of an initial member: the first 8 bytes, big-endian, of the SHA-1 of its sorted
   /// peer URLs and the cluster token.
-  public static MemberId ofFounder(Collection<String> peerUrls, String clusterToken) {
-    String text = String.join("", peerUrls.stream().sorted().toList()) + clusterToken;
-    return new MemberId(first8(text.getBytes(StandardCharsets.UTF_8)));
+  public static MemberId ofInitialMember(Collection<String> peerUrls, String clusterToken) {
+    String input = String.join("", peerUrls.stream().sorted().toList()) + clusterToken;
+    return new MemberId(sha1Prefix(input.getBytes(StandardCharsets.UTF_8)));
   }
 
   /// Returns the ID of a member added at runtime, using the Unix time in seconds in place of the
   /// token.
-  static MemberId ofAdded(Collection<String> peerUrls, long unixSeconds) {
-    return ofFounder(peerUrls, Long.toString(unixSeconds));
+  static MemberId ofAddedMember(Collection<String> peerUrls, long unixSeconds) {
+    return ofInitialMember(peerUrls, Long.toString(unixSeconds));
   }
 
   /// Returns the cluster ID: the first 8 bytes of the SHA-1 of the initial member IDs, in ascending
   /// order and encoded as 8 big-endian bytes each.
-  public static long ofCluster(Collection<MemberId> founders) {
-    List<Long> ids = founders.stream().map(MemberId::value).sorted(Long::compareUnsigned).toList();
+  public static long ofCluster(Collection<MemberId> initialMembers) {
+    List<Long> ids =
+        initialMembers.stream().map(MemberId::value).sorted(Long::compareUnsigned).toList();
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * ids.size());
     ids.forEach(bytes::putLong);
-    return first8(bytes.array());
+    return sha1Prefix(bytes.array());
   }
 
   /// Returns the URL strings that IDs are derived from: verbatim, sorted and deduplicated.
-  public static List<String> texts(Collection<ListenUrl> urls) {
+  public static List<String> sortedUrls(Collection<ListenUrl> urls) {
     return urls.stream().map(ListenUrl::text).sorted().distinct().toList();
   }
 
-  private static long first8(byte[] bytes) {
+  private static long sha1Prefix(byte[] bytes) {
     try {
       return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(bytes)).getLong();
     } catch (NoSuchAlgorithmException e) {

@@ -118,9 +118,9 @@ public final class MemberListJson {
     return urls;
   }
 
-  private static void expect(boolean holds, String otherwise) throws IOException {
-    if (!holds) {
-      throw new IOException(otherwise);
+  private static void expect(boolean condition, String message) throws IOException {
+    if (!condition) {
+      throw new IOException(message);
     }
   }
 }

@@ -1,11 +1,11 @@
 package io.kvorum.replica.membership;
 
 import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Execution;
 import io.kvorum.replica.command.FeatureLevel;
-import io.kvorum.replica.command.MembershipRefusal;
-import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.command.IncompatibleVersionException;
+import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.ClusterVersion;
 import io.kvorum.replica.proto.command.MemberAddresses;
@@ -13,8 +13,8 @@ import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.replica.state.StoredFact;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class MembershipCommands {
 
   /// Stores the name and client URLs published by a member. Does nothing if the member has since
   /// been removed.
-  public ApplyResult execute(MemberAttributes attributes, Execution execution) {
+  public ApplyResult execute(MemberAttributes attributes, ApplyContext applyContext) {
     find(attributes.getMemberId())
         .ifPresent(
             member ->
@@ -53,18 +53,19 @@ public final class MembershipCommands {
                             .clearClientUrls()
                             .addAllClientUrls(attributes.getClientUrlsList())
                             .build()),
-                    execution));
-    return new ApplyResult.Applied(MemberAttributes.getDefaultInstance(), execution.batch().head());
+                    applyContext));
+    return new ApplyResult.Applied(
+        MemberAttributes.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 
   /// Stores the peer URLs of a member.
-  public ApplyResult execute(MemberAddresses addresses, Execution execution) {
+  public ApplyResult execute(MemberAddresses addresses, ApplyContext applyContext) {
     Optional<Member> member = find(addresses.getMemberId());
     if (member.isEmpty()) {
-      return refused(MembershipRefusal.MEMBER_NOT_FOUND);
+      return rejected(MembershipError.MEMBER_NOT_FOUND);
     }
-    if (isTaken(addresses.getPeerUrlsList(), addresses.getMemberId())) {
-      return refused(MembershipRefusal.PEER_URL_EXISTS);
+    if (isPeerUrlInUse(addresses.getPeerUrlsList(), addresses.getMemberId())) {
+      return rejected(MembershipError.PEER_URL_EXISTS);
     }
     store(
         with(
@@ -72,17 +73,17 @@ public final class MembershipCommands {
                 .clearPeerUrls()
                 .addAllPeerUrls(addresses.getPeerUrlsList())
                 .build()),
-        execution);
-    return applied(execution);
+        applyContext);
+    return applied(applyContext);
   }
 
   /// Adds, removes or promotes a member, or forces a single-member cluster. The change is
   /// revalidated because the membership may have changed since it was proposed. A rejected change
   /// has no effect.
-  public ApplyResult execute(MemberChange change, Execution execution) {
-    Optional<MembershipRefusal> refusal = refusal(change);
-    if (refusal.isPresent()) {
-      return refused(refusal.get());
+  public ApplyResult execute(MemberChange change, ApplyContext applyContext) {
+    Optional<MembershipError> rejection = validate(change);
+    if (rejection.isPresent()) {
+      return rejected(rejection.get());
     }
     store(
         switch (change.getChangeCase()) {
@@ -92,88 +93,90 @@ public final class MembershipCommands {
               with(find(change.getPromoted()).orElseThrow().toBuilder().setLearner(false).build());
           case ALONE -> with(change.getAlone());
           case CHANGE_NOT_SET ->
-              throw new ProgramOutdated(
-                  "entry " + execution.entry() + " contains an unknown membership change");
+              throw new IncompatibleVersionException(
+                  "entry " + applyContext.entry() + " contains an unknown membership change");
         },
-        execution);
-    return applied(execution);
+        applyContext);
+    return applied(applyContext);
   }
 
   /// Stores the cluster version. Neither the version nor the feature level ever decreases.
-  public ApplyResult execute(ClusterVersion request, Execution execution) {
-    FeatureLevel.check(request.getFeatureLevel());
-    ClusterVersion reached = version.map(before -> higher(before, request)).orElse(request);
+  public ApplyResult execute(ClusterVersion request, ApplyContext applyContext) {
+    FeatureLevel.checkSupported(request.getFeatureLevel());
+    ClusterVersion updated = version.map(before -> higher(before, request)).orElse(request);
     var stored =
         io.kvorum.replica.proto.storage.ClusterVersion.newBuilder()
             .setVersion(ClusterState.FORMAT)
-            .setClusterVersion(reached.getVersion())
-            .setFeatureLevel(reached.getFeatureLevel())
+            .setClusterVersion(updated.getVersion())
+            .setFeatureLevel(updated.getFeatureLevel())
             .build();
     version = Optional.of(stored);
-    execution.batch().putMeta(StoredFact.CLUSTER_VERSION.key(), stored.toByteString());
-    return new ApplyResult.Applied(ClusterVersion.getDefaultInstance(), execution.batch().head());
+    applyContext.batch().putMeta(ClusterMetaKey.CLUSTER_VERSION.key(), stored.toByteString());
+    return new ApplyResult.Applied(
+        ClusterVersion.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 
   private static ClusterVersion higher(
       io.kvorum.replica.proto.storage.ClusterVersion before, ClusterVersion request) {
-    Optional<ApiVersion> asked = ApiVersion.of(request.getVersion());
-    Optional<ApiVersion> known = ApiVersion.of(before.getClusterVersion());
+    Optional<ApiVersion> requested = ApiVersion.of(request.getVersion());
+    Optional<ApiVersion> current = ApiVersion.of(before.getClusterVersion());
     boolean isHigher =
-        asked.isPresent() && (known.isEmpty() || asked.get().compareTo(known.get()) > 0);
+        requested.isPresent()
+            && (current.isEmpty() || requested.get().compareTo(current.get()) > 0);
     return ClusterVersion.newBuilder()
         .setVersion(isHigher ? request.getVersion() : before.getClusterVersion())
         .setFeatureLevel(Math.max(before.getFeatureLevel(), request.getFeatureLevel()))
         .build();
   }
 
-  private Optional<MembershipRefusal> refusal(MemberChange change) {
+  private Optional<MembershipError> validate(MemberChange change) {
     return switch (change.getChangeCase()) {
-      case ADDED -> refusal(change.getAdded());
-      case REMOVED -> refusalToRemove(change.getRemoved());
+      case ADDED -> validate(change.getAdded());
+      case REMOVED -> validateRemoval(change.getRemoved());
       case PROMOTED ->
           find(change.getPromoted())
               .map(
                   member ->
                       member.getLearner()
-                          ? Optional.<MembershipRefusal>empty()
-                          : Optional.of(MembershipRefusal.NOT_A_LEARNER))
-              .orElse(Optional.of(MembershipRefusal.MEMBER_NOT_FOUND));
+                          ? Optional.<MembershipError>empty()
+                          : Optional.of(MembershipError.NOT_A_LEARNER))
+              .orElse(Optional.of(MembershipError.MEMBER_NOT_FOUND));
       case ALONE, CHANGE_NOT_SET -> Optional.empty();
     };
   }
 
-  private Optional<MembershipRefusal> refusal(MemberChange.Added added) {
+  private Optional<MembershipError> validate(MemberChange.Added added) {
     if (find(added.getId()).isPresent() || membership.getRemovedList().contains(added.getId())) {
-      return Optional.of(MembershipRefusal.MEMBER_EXISTS);
+      return Optional.of(MembershipError.MEMBER_EXISTS);
     }
-    if (isTaken(added.getPeerUrlsList(), added.getId())) {
-      return Optional.of(MembershipRefusal.PEER_URL_EXISTS);
+    if (isPeerUrlInUse(added.getPeerUrlsList(), added.getId())) {
+      return Optional.of(MembershipError.PEER_URL_EXISTS);
     }
     long learners = membership.getMembersList().stream().filter(Member::getLearner).count();
     return added.getLearner() && learners >= added.getMaxLearners()
-        ? Optional.of(MembershipRefusal.TOO_MANY_LEARNERS)
+        ? Optional.of(MembershipError.TOO_MANY_LEARNERS)
         : Optional.empty();
   }
 
-  private Optional<MembershipRefusal> refusalToRemove(long id) {
+  private Optional<MembershipError> validateRemoval(long id) {
     Optional<Member> member = find(id);
     if (member.isEmpty()) {
-      return Optional.of(MembershipRefusal.MEMBER_NOT_FOUND);
+      return Optional.of(MembershipError.MEMBER_NOT_FOUND);
     }
     boolean isLastVoter =
         !member.get().getLearner()
             && membership.getMembersList().stream().filter(other -> !other.getLearner()).count()
                 == 1;
-    return isLastVoter ? Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED) : Optional.empty();
+    return isLastVoter ? Optional.of(MembershipError.NOT_ENOUGH_STARTED) : Optional.empty();
   }
 
   private Optional<Member> find(long id) {
     return membership.getMembersList().stream().filter(member -> member.getId() == id).findFirst();
   }
 
-  private boolean isTaken(List<String> peerUrls, long by) {
+  private boolean isPeerUrlInUse(List<String> peerUrls, long excludedId) {
     return membership.getMembersList().stream()
-        .filter(member -> member.getId() != by)
+        .filter(member -> member.getId() != excludedId)
         .anyMatch(member -> !Collections.disjoint(member.getPeerUrlsList(), peerUrls));
   }
 
@@ -207,41 +210,42 @@ public final class MembershipCommands {
   /// Returns a membership with the given member as the sole voter and all others marked as removed.
   /// If the member itself had been removed, it is reinstated, because its log is now the cluster's
   /// log.
-  private Membership with(MemberChange.Alone alone) {
-    Member only =
-        find(alone.getId())
+  private Membership with(MemberChange.Alone request) {
+    Member survivor =
+        find(request.getId())
             .orElseGet(
                 () ->
                     Member.newBuilder()
-                        .setId(alone.getId())
-                        .addAllPeerUrls(alone.getPeerUrlsList())
+                        .setId(request.getId())
+                        .addAllPeerUrls(request.getPeerUrlsList())
                         .build())
             .toBuilder()
             .setLearner(false)
             .build();
     List<Long> removed = new ArrayList<>(membership.getRemovedList());
     membership.getMembersList().forEach(member -> removed.add(member.getId()));
-    removed.removeIf(id -> id == only.getId());
+    removed.removeIf(id -> id == survivor.getId());
     removed.sort(Long::compareUnsigned);
-    return ClusterState.withMembers(membership, List.of(only)).toBuilder()
+    return ClusterState.withMembers(membership, List.of(survivor)).toBuilder()
         .clearRemoved()
         .addAllRemoved(removed)
         .build();
   }
 
-  private void store(Membership changed, Execution execution) {
+  private void store(Membership changed, ApplyContext applyContext) {
     if (!changed.equals(membership)) {
       membership = changed;
-      execution.batch().putMeta(StoredFact.MEMBERSHIP.key(), changed.toByteString());
+      applyContext.batch().putMeta(ClusterMetaKey.MEMBERSHIP.key(), changed.toByteString());
     }
   }
 
-  private static ApplyResult refused(MembershipRefusal refusal) {
-    return new ApplyResult.Rejected(new Rejection.Membership(refusal));
+  private static ApplyResult rejected(MembershipError rejection) {
+    return new ApplyResult.Rejected(new Rejection.Membership(rejection));
   }
 
   /// The result omits the member list; the service reads it from the published [ClusterState].
-  private static ApplyResult applied(Execution execution) {
-    return new ApplyResult.Applied(MemberChange.getDefaultInstance(), execution.batch().head());
+  private static ApplyResult applied(ApplyContext applyContext) {
+    return new ApplyResult.Applied(
+        MemberChange.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 }

@@ -1,8 +1,8 @@
 /// Membership changes, leadership transfer and the cluster version (etcd API: Cluster).
 ///
-/// A change is validated by [Reconfiguration], routed to the leader by [ChangeRoute], proposed by
-/// [LeaderChanges], and applied on the apply thread by [MembershipCommands]. The other classes are
-/// thread-safe unless they say otherwise.
+/// A change is validated by [ReconfigurationValidator], routed to the leader by [ChangeRouter],
+/// proposed by [MemberChangeProposer], and applied on the apply thread by [MembershipCommands]. The
+/// other classes are thread-safe unless they say otherwise.
 @NullMarked
 package io.kvorum.replica.membership;
 

@@ -4,8 +4,8 @@ import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
-import io.kvorum.replica.peer.CallFailure.Refusal;
-import io.kvorum.replica.peer.PeerAnswer.Change.Obstacle;
+import io.kvorum.replica.peer.CallFailure.RejectionReason;
+import io.kvorum.replica.peer.PeerResponse.Change.ChangeError;
 import io.kvorum.replica.proto.peer.Answer;
 import io.kvorum.replica.proto.peer.ChangeAnswer;
 import io.kvorum.replica.proto.peer.ChangeQuestion;
@@ -25,136 +25,144 @@ import java.util.Optional;
 final class CallCodec {
   private CallCodec() {}
 
-  static Question question(long token, PeerQuestion<?> question) {
-    Question.Builder wire = Question.newBuilder().setToken(token);
+  static Question encodeRequest(long token, PeerRequest<?> question) {
+    Question.Builder proto = Question.newBuilder().setToken(token);
     return switch (question) {
-      case PeerQuestion.KeepAlive(var lease) ->
-          wire.setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(lease.value())).build();
-      case PeerQuestion.TimeToLive(var lease) ->
-          wire.setTimeToLive(TimeToLiveQuestion.newBuilder().setLeaseId(lease.value())).build();
-      case PeerQuestion.Change(var command) ->
-          wire.setChange(ChangeQuestion.newBuilder().setCommand(command)).build();
-      case PeerQuestion.Hash(var revision) ->
-          wire.setHash(HashQuestion.newBuilder().setRevision(revision)).build();
-      case PeerQuestion.Version() -> wire.setVersion(VersionQuestion.getDefaultInstance()).build();
+      case PeerRequest.KeepAlive(var lease) ->
+          proto.setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(lease.value())).build();
+      case PeerRequest.TimeToLive(var lease) ->
+          proto.setTimeToLive(TimeToLiveQuestion.newBuilder().setLeaseId(lease.value())).build();
+      case PeerRequest.Change(var command) ->
+          proto.setChange(ChangeQuestion.newBuilder().setCommand(command)).build();
+      case PeerRequest.Hash(var revision) ->
+          proto.setHash(HashQuestion.newBuilder().setRevision(revision)).build();
+      case PeerRequest.Version() -> proto.setVersion(VersionQuestion.getDefaultInstance()).build();
     };
   }
 
   /// Returns empty for a request type introduced in a later version.
-  static Optional<PeerQuestion<?>> read(Question wire) {
-    return switch (wire.getQuestionCase()) {
+  static Optional<PeerRequest<?>> decode(Question proto) {
+    return switch (proto.getQuestionCase()) {
       case KEEP_ALIVE ->
-          Optional.of(new PeerQuestion.KeepAlive(new LeaseId(wire.getKeepAlive().getLeaseId())));
+          Optional.of(new PeerRequest.KeepAlive(new LeaseId(proto.getKeepAlive().getLeaseId())));
       case TIME_TO_LIVE ->
-          Optional.of(new PeerQuestion.TimeToLive(new LeaseId(wire.getTimeToLive().getLeaseId())));
-      case CHANGE -> Optional.of(new PeerQuestion.Change(wire.getChange().getCommand()));
-      case HASH -> Optional.of(new PeerQuestion.Hash(wire.getHash().getRevision()));
-      case VERSION -> Optional.of(new PeerQuestion.Version());
+          Optional.of(new PeerRequest.TimeToLive(new LeaseId(proto.getTimeToLive().getLeaseId())));
+      case CHANGE -> Optional.of(new PeerRequest.Change(proto.getChange().getCommand()));
+      case HASH -> Optional.of(new PeerRequest.Hash(proto.getHash().getRevision()));
+      case VERSION -> Optional.of(new PeerRequest.Version());
       case QUESTION_NOT_SET -> Optional.empty();
     };
   }
 
-  static Answer answer(long token, PeerAnswer answer) {
-    Answer.Builder wire = Answer.newBuilder().setToken(token);
-    return switch (answer) {
-      case PeerAnswer.KeepAlive(KeepAliveResult.Renewed(var ttlSeconds)) ->
-          wire.setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(ttlSeconds)).build();
-      case PeerAnswer.KeepAlive(KeepAliveResult.NotFound()) ->
-          wire.setKeepAlive(KeepAliveAnswer.getDefaultInstance()).build();
-      case PeerAnswer.TimeToLive(
+  static Answer encodeResponse(long token, PeerResponse response) {
+    Answer.Builder proto = Answer.newBuilder().setToken(token);
+    return switch (response) {
+      case PeerResponse.KeepAlive(KeepAliveResult.Renewed(var ttlSeconds)) ->
+          proto.setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(ttlSeconds)).build();
+      case PeerResponse.KeepAlive(KeepAliveResult.NotFound()) ->
+          proto.setKeepAlive(KeepAliveAnswer.getDefaultInstance()).build();
+      case PeerResponse.TimeToLive(
               TimeToLiveResult.Alive(var remainingSeconds, var grantedSeconds)) ->
-          wire.setTimeToLive(
+          proto
+              .setTimeToLive(
                   TimeToLiveAnswer.newBuilder()
                       .setRemainingSeconds(remainingSeconds)
                       .setGrantedSeconds(grantedSeconds))
               .build();
-      case PeerAnswer.TimeToLive(TimeToLiveResult.NotFound()) ->
-          wire.setTimeToLive(TimeToLiveAnswer.getDefaultInstance()).build();
-      case PeerAnswer.Change(var obstacle) ->
-          wire.setChange(
+      case PeerResponse.TimeToLive(TimeToLiveResult.NotFound()) ->
+          proto.setTimeToLive(TimeToLiveAnswer.getDefaultInstance()).build();
+      case PeerResponse.Change(var changeError) ->
+          proto
+              .setChange(
                   ChangeAnswer.newBuilder()
                       .setObstacle(
-                          switch (obstacle) {
+                          switch (changeError) {
                             case NONE -> ChangeAnswer.Obstacle.NONE;
-                            case FOR_NOW -> ChangeAnswer.Obstacle.FOR_NOW;
+                            case RETRYABLE -> ChangeAnswer.Obstacle.FOR_NOW;
                             case LEARNER_NOT_READY -> ChangeAnswer.Obstacle.LEARNER_NOT_READY;
                             case ILLEGAL -> ChangeAnswer.Obstacle.ILLEGAL;
                           }))
               .build();
-      case PeerAnswer.Hash hash -> wire.setHash(wireOf(hash)).build();
-      case PeerAnswer.Version(var version, var featureLevel) ->
-          wire.setVersion(
+      case PeerResponse.Hash hash -> proto.setHash(encodeHash(hash)).build();
+      case PeerResponse.Version(var version, var featureLevel) ->
+          proto
+              .setVersion(
                   VersionAnswer.newBuilder().setVersion(version).setFeatureLevel(featureLevel))
               .build();
     };
   }
 
   /// Returns empty for a rejection or a malformed response.
-  static Optional<PeerAnswer> read(Answer wire) {
-    return switch (wire.getAnswerCase()) {
-      case KEEP_ALIVE -> keepAlive(wire.getKeepAlive());
-      case TIME_TO_LIVE -> timeToLive(wire.getTimeToLive());
-      case CHANGE -> change(wire.getChange());
-      case HASH -> hash(wire.getHash());
-      case VERSION -> version(wire.getVersion());
+  static Optional<PeerResponse> decode(Answer proto) {
+    return switch (proto.getAnswerCase()) {
+      case KEEP_ALIVE -> keepAlive(proto.getKeepAlive());
+      case TIME_TO_LIVE -> timeToLive(proto.getTimeToLive());
+      case CHANGE -> change(proto.getChange());
+      case HASH -> hash(proto.getHash());
+      case VERSION -> version(proto.getVersion());
       case REFUSAL, ANSWER_NOT_SET -> Optional.empty();
     };
   }
 
-  private static Optional<PeerAnswer> change(ChangeAnswer wire) {
-    return switch (wire.getObstacle()) {
-      case NONE -> Optional.of(new PeerAnswer.Change(Obstacle.NONE));
-      case FOR_NOW -> Optional.of(new PeerAnswer.Change(Obstacle.FOR_NOW));
-      case LEARNER_NOT_READY -> Optional.of(new PeerAnswer.Change(Obstacle.LEARNER_NOT_READY));
-      case ILLEGAL -> Optional.of(new PeerAnswer.Change(Obstacle.ILLEGAL));
+  private static Optional<PeerResponse> change(ChangeAnswer proto) {
+    return switch (proto.getObstacle()) {
+      case NONE -> Optional.of(new PeerResponse.Change(ChangeError.NONE));
+      case FOR_NOW -> Optional.of(new PeerResponse.Change(ChangeError.RETRYABLE));
+      case LEARNER_NOT_READY -> Optional.of(new PeerResponse.Change(ChangeError.LEARNER_NOT_READY));
+      case ILLEGAL -> Optional.of(new PeerResponse.Change(ChangeError.ILLEGAL));
       case UNRECOGNIZED -> Optional.empty();
     };
   }
 
-  private static HashAnswer wireOf(PeerAnswer.Hash answer) {
-    HashAnswer.Builder wire = HashAnswer.newBuilder();
-    return switch (answer) {
-      case PeerAnswer.Hashed(HashResult(var hash, var compactRevision, var revision), var head) ->
-          wire.setHash(hash)
+  private static HashAnswer encodeHash(PeerResponse.Hash response) {
+    HashAnswer.Builder proto = HashAnswer.newBuilder();
+    return switch (response) {
+      case PeerResponse.Hashed(
+              HashResult(var hash, var compactRevision, var revision),
+              var currentRevision) ->
+          proto
+              .setHash(hash)
               .setCompactRevision(compactRevision)
               .setRevision(revision)
-              .setHead(head)
+              .setHead(currentRevision)
               .build();
-      case PeerAnswer.FutureRevision(var head) ->
-          wire.setObstacle(HashAnswer.Obstacle.FUTURE).setHead(head).build();
-      case PeerAnswer.CompactedRevision(var compactRevision) ->
-          wire.setObstacle(HashAnswer.Obstacle.COMPACTED)
+      case PeerResponse.FutureRevision(var currentRevision) ->
+          proto.setObstacle(HashAnswer.Obstacle.FUTURE).setHead(currentRevision).build();
+      case PeerResponse.CompactedRevision(var compactRevision) ->
+          proto
+              .setObstacle(HashAnswer.Obstacle.COMPACTED)
               .setCompactRevision(compactRevision)
               .build();
     };
   }
 
-  private static Optional<PeerAnswer> hash(HashAnswer wire) {
-    return switch (wire.getObstacle()) {
+  private static Optional<PeerResponse> hash(HashAnswer proto) {
+    return switch (proto.getObstacle()) {
       case NONE ->
-          wire.getRevision() > 0 && wire.getHead() >= wire.getRevision()
+          proto.getRevision() > 0 && proto.getHead() >= proto.getRevision()
               ? Optional.of(
-                  new PeerAnswer.Hashed(
-                      new HashResult(wire.getHash(), wire.getCompactRevision(), wire.getRevision()),
-                      wire.getHead()))
+                  new PeerResponse.Hashed(
+                      new HashResult(
+                          proto.getHash(), proto.getCompactRevision(), proto.getRevision()),
+                      proto.getHead()))
               : Optional.empty();
-      case FUTURE -> Optional.of(new PeerAnswer.FutureRevision(wire.getHead()));
-      case COMPACTED -> Optional.of(new PeerAnswer.CompactedRevision(wire.getCompactRevision()));
+      case FUTURE -> Optional.of(new PeerResponse.FutureRevision(proto.getHead()));
+      case COMPACTED -> Optional.of(new PeerResponse.CompactedRevision(proto.getCompactRevision()));
       case UNRECOGNIZED -> Optional.empty();
     };
   }
 
-  private static Optional<PeerAnswer> version(VersionAnswer wire) {
-    return wire.getFeatureLevel() > 0
-        ? Optional.of(new PeerAnswer.Version(wire.getVersion(), wire.getFeatureLevel()))
+  private static Optional<PeerResponse> version(VersionAnswer proto) {
+    return proto.getFeatureLevel() > 0
+        ? Optional.of(new PeerResponse.Version(proto.getVersion(), proto.getFeatureLevel()))
         : Optional.empty();
   }
 
-  static Answer refusal(long token, Refusal why) {
+  static Answer encodeRejection(long token, RejectionReason reason) {
     return Answer.newBuilder()
         .setToken(token)
         .setRefusal(
-            switch (why) {
+            switch (reason) {
               case UNSUPPORTED -> Answer.Refusal.UNSUPPORTED;
               case NOT_LEADER -> Answer.Refusal.NOT_LEADER;
               case TIMED_OUT -> Answer.Refusal.TIMED_OUT;
@@ -167,41 +175,41 @@ final class CallCodec {
 
   /// Returns the failure for a response that did not decode: either the peer rejected the request,
   /// or it sent something that this version does not understand.
-  static CallFailure failure(Answer wire) {
-    if (!wire.hasRefusal()) {
-      return new CallFailure.NoAnswer();
+  static CallFailure decodeFailure(Answer proto) {
+    if (!proto.hasRefusal()) {
+      return new CallFailure.NoResponse();
     }
-    return new CallFailure.Refused(
-        switch (wire.getRefusal()) {
-          case UNSUPPORTED -> Refusal.UNSUPPORTED;
-          case NOT_LEADER -> Refusal.NOT_LEADER;
-          case TIMED_OUT -> Refusal.TIMED_OUT;
-          case OVERLOADED -> Refusal.OVERLOADED;
-          case STOPPED -> Refusal.STOPPED;
-          case UNSPECIFIED, UNRECOGNIZED -> Refusal.OTHER;
+    return new CallFailure.Rejected(
+        switch (proto.getRefusal()) {
+          case UNSUPPORTED -> RejectionReason.UNSUPPORTED;
+          case NOT_LEADER -> RejectionReason.NOT_LEADER;
+          case TIMED_OUT -> RejectionReason.TIMED_OUT;
+          case OVERLOADED -> RejectionReason.OVERLOADED;
+          case STOPPED -> RejectionReason.STOPPED;
+          case UNSPECIFIED, UNRECOGNIZED -> RejectionReason.OTHER;
         });
   }
 
-  private static Optional<PeerAnswer> keepAlive(KeepAliveAnswer wire) {
-    if (wire.getTtlSeconds() < 0) {
+  private static Optional<PeerResponse> keepAlive(KeepAliveAnswer proto) {
+    if (proto.getTtlSeconds() < 0) {
       return Optional.empty();
     }
     return Optional.of(
-        new PeerAnswer.KeepAlive(
-            wire.getTtlSeconds() == 0
+        new PeerResponse.KeepAlive(
+            proto.getTtlSeconds() == 0
                 ? new KeepAliveResult.NotFound()
-                : new KeepAliveResult.Renewed(wire.getTtlSeconds())));
+                : new KeepAliveResult.Renewed(proto.getTtlSeconds())));
   }
 
-  private static Optional<PeerAnswer> timeToLive(TimeToLiveAnswer wire) {
-    if (wire.getRemainingSeconds() < 0 || wire.getGrantedSeconds() < 0) {
+  private static Optional<PeerResponse> timeToLive(TimeToLiveAnswer proto) {
+    if (proto.getRemainingSeconds() < 0 || proto.getGrantedSeconds() < 0) {
       return Optional.empty();
     }
     return Optional.of(
-        new PeerAnswer.TimeToLive(
-            wire.getGrantedSeconds() == 0
+        new PeerResponse.TimeToLive(
+            proto.getGrantedSeconds() == 0
                 ? new TimeToLiveResult.NotFound()
                 : new TimeToLiveResult.Alive(
-                    wire.getRemainingSeconds(), wire.getGrantedSeconds())));
+                    proto.getRemainingSeconds(), proto.getGrantedSeconds())));
   }
 }

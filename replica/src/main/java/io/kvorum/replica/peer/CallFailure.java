@@ -7,13 +7,13 @@ public sealed interface CallFailure {
   record NotSent() implements CallFailure {}
 
   /// The request timed out or the connection was lost. The peer may have executed it.
-  record NoAnswer() implements CallFailure {}
+  record NoResponse() implements CallFailure {}
 
   /// The peer rejected the request without executing it.
-  record Refused(Refusal why) implements CallFailure {}
+  record Rejected(RejectionReason reason) implements CallFailure {}
 
   /// The reason a peer rejected a request.
-  enum Refusal {
+  enum RejectionReason {
     /// The request type is newer than the peer's version.
     UNSUPPORTED,
     /// The peer is not the leader or cannot confirm its leadership.

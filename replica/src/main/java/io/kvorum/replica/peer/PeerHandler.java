@@ -10,20 +10,20 @@ import java.util.concurrent.Executor;
 /// Every request must get exactly one reply, from any thread. The `replies` executor runs a task
 /// inline and then sends all the replies it produced in a single message.
 public interface PeerHandler {
-  void keepAlive(LeaseId lease, Executor replies, Reply<PeerAnswer.KeepAlive> reply);
+  void keepAlive(LeaseId lease, Executor replies, Reply<PeerResponse.KeepAlive> reply);
 
-  void timeToLive(LeaseId lease, Executor replies, Reply<PeerAnswer.TimeToLive> reply);
+  void timeToLive(LeaseId lease, Executor replies, Reply<PeerResponse.TimeToLive> reply);
 
-  void change(ByteString command, Executor replies, Reply<PeerAnswer.Change> reply);
+  void change(ByteString command, Executor replies, Reply<PeerResponse.Change> reply);
 
-  void hash(long revision, Executor replies, Reply<PeerAnswer.Hash> reply);
+  void hash(long revision, Executor replies, Reply<PeerResponse.Hash> reply);
 
-  void version(Executor replies, Reply<PeerAnswer.Version> reply);
+  void version(Executor replies, Reply<PeerResponse.Version> reply);
 
   /// Completes one request. Call exactly one method, once.
-  interface Reply<A extends PeerAnswer> {
-    void answer(A answer);
+  interface Reply<A extends PeerResponse> {
+    void respond(A response);
 
-    void refuse(CallFailure.Refusal why);
+    void reject(CallFailure.RejectionReason reason);
   }
 }

@@ -13,22 +13,22 @@ public final class ApplyBacklog {
   private volatile long oldestNanos = IDLE;
 
   /// Adds newly committed entries to the backlog.
-  public void committed(long entryBytes) {
+  public void onCommitted(long entryBytes) {
     bytes.addAndGet(entryBytes);
   }
 
   /// Records that the applier has started a batch whose oldest entry arrived at `arrivedNanos`.
-  public void begun(long arrivedNanos) {
+  public void onBatchStarted(long arrivedNanos) {
     oldestNanos = arrivedNanos;
   }
 
   /// Removes applied entries from the backlog.
-  public void applied(long entryBytes) {
+  public void onApplied(long entryBytes) {
     bytes.addAndGet(-entryBytes);
   }
 
   /// Records that the applier has applied every entry it dequeued.
-  public void idle() {
+  public void onIdle() {
     oldestNanos = IDLE;
   }
 

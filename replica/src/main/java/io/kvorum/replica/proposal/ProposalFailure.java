@@ -1,47 +1,47 @@
 package io.kvorum.replica.proposal;
 
-import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.command.MembershipError;
 
 /// The reason a proposal failed, and whether its command can still take effect.
 public sealed interface ProposalFailure {
   /// The command is not in any log and never will be, so it is safe to retry.
-  sealed interface NotDone extends ProposalFailure {}
+  sealed interface NotApplied extends ProposalFailure {}
 
   /// The command may have taken effect, or still might. It is safe to retry only if it is
   /// idempotent.
-  sealed interface Unknown extends ProposalFailure {}
+  sealed interface Indeterminate extends ProposalFailure {}
 
   /// There was no leader for the entire request timeout. etcd returns `context deadline exceeded`.
-  record NoLeader() implements NotDone {}
+  record NoLeader() implements NotApplied {}
 
   /// Too many proposals are pending, or the apply backlog is too large.
-  record TooManyRequests() implements NotDone {}
+  record TooManyRequests() implements NotApplied {}
 
   /// The encoded command exceeds `max-request-bytes`, measured as in etcd.
-  record RequestTooLarge(int encodedBytes) implements NotDone {}
+  record RequestTooLarge(int encodedBytes) implements NotApplied {}
 
   /// A member runs a version that does not support the command, or is down and its version is
   /// unknown.
-  record MembersOutdated() implements NotDone {}
+  record UpgradeRequired() implements NotApplied {}
 
   /// The leader rejected the membership change.
-  record ChangeRefused(MembershipRefusal refusal) implements NotDone {}
+  record ChangeRejected(MembershipError rejection) implements NotApplied {}
 
   /// The member stopped before the command was proposed.
-  record StoppedBefore() implements NotDone {}
+  record StoppedBeforePropose() implements NotApplied {}
 
   /// The request timed out after the command was proposed.
-  record TimedOut(Suspicion suspicion) implements Unknown {}
+  record TimedOut(TimeoutCause cause) implements Indeterminate {}
 
   /// The member stopped after the command was proposed.
-  record StoppedAfter() implements Unknown {}
+  record StoppedAfterPropose() implements Indeterminate {}
 
   /// This member installed a snapshot that may include the command. It will not apply that entry,
   /// so it never learns the result. In etcd, such a request times out.
-  record Overtaken() implements Unknown {}
+  record SupersededBySnapshot() implements Indeterminate {}
 
   /// The likely cause of a timeout.
-  enum Suspicion {
+  enum TimeoutCause {
     /// The cause is unknown. etcd returns `request timed out`.
     NONE,
     /// The leader failed around the time the request started.

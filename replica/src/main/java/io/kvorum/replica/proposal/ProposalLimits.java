@@ -10,8 +10,8 @@ import java.time.Duration;
 ///
 /// @param requestBytes the maximum command size (`max-request-bytes`), measured as etcd would
 ///   encode it
-/// @param waiting the maximum number of pending commands
-/// @param waitingBytes the maximum encoded size of all pending commands
+/// @param maxPending the maximum number of pending commands
+/// @param maxPendingBytes the maximum encoded size of all pending commands
 /// @param backlogBytes the maximum size of committed but unapplied entries
 /// @param backlogAge the maximum age of the oldest unapplied entry. A limit on the entry count
 ///   would reject commands even when the applier is fast
@@ -20,17 +20,17 @@ import java.time.Duration;
 ///   within this long before it; two election timeouts
 public record ProposalLimits(
     int requestBytes,
-    int waiting,
-    long waitingBytes,
+    int maxPending,
+    long maxPendingBytes,
     long backlogBytes,
     Duration backlogAge,
     Duration requestTimeout,
     Duration leaderLossWindow) {
   /// The headroom is the limit divided by this number.
-  private static final int RESERVE_DIVISOR = 4;
+  private static final int HEADROOM_DIVISOR = 4;
 
   public ProposalLimits {
-    if (requestBytes < 1 || waiting < 1 || waitingBytes < requestBytes || backlogBytes < 1) {
+    if (requestBytes < 1 || maxPending < 1 || maxPendingBytes < requestBytes || backlogBytes < 1) {
       throw new IllegalArgumentException("limits are too small to admit any command");
     }
   }
@@ -54,8 +54,8 @@ public record ProposalLimits(
   public ProposalLimits withSizes(RequestSizes sizes) {
     return new ProposalLimits(
         sizes.requestBytes(),
-        waiting,
-        Math.max(waitingBytes, sizes.waitingBytes()),
+        maxPending,
+        Math.max(maxPendingBytes, sizes.maxQueuedBytes()),
         backlogBytes,
         backlogAge,
         requestTimeout,
@@ -63,11 +63,11 @@ public record ProposalLimits(
   }
 
   /// Returns a copy with the given maximum number of pending commands.
-  public ProposalLimits withWaiting(int commands) {
+  public ProposalLimits withMaxPending(int commands) {
     return new ProposalLimits(
         requestBytes,
         commands,
-        waitingBytes,
+        maxPendingBytes,
         backlogBytes,
         backlogAge,
         requestTimeout,
@@ -75,10 +75,10 @@ public record ProposalLimits(
   }
 
   /// Returns the effective limit for a priority, including any headroom.
-  static long bound(long limit, Priority priority) {
+  static long effectiveLimit(long limit, Priority priority) {
     return switch (priority) {
-      case ORDINARY -> limit;
-      case RESERVED -> limit + Math.max(1, limit / RESERVE_DIVISOR);
+      case NORMAL -> limit;
+      case RESERVED -> limit + Math.max(1, limit / HEADROOM_DIVISOR);
     };
   }
 }

@@ -7,7 +7,7 @@
 /// specified by the caller, and each event loop receives the results of an applied batch as a
 /// single task.
 ///
-/// Start with `Proposals`.
+/// Start with `ProposalTracker`.
 @NullMarked
 package io.kvorum.replica.proposal;
 

@@ -2,7 +2,7 @@ package io.kvorum.replica.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.replica.proposal.LoopTasks;
+import io.kvorum.replica.proposal.CallbackBatch;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
@@ -39,19 +39,19 @@ public final class AppliedIndex {
   }
 
   /// Publishes `applied` as the new index and adds the callbacks of the unblocked reads to `tasks`.
-  public void advanceTo(long applied, LoopTasks tasks) {
+  public void advanceTo(long applied, CallbackBatch tasks) {
     Invariant.check(applied >= index, "applied index regressed from %d to %d", index, applied);
     synchronized (lock) {
       index = applied;
       while (!queue.isEmpty() && queue.element().index() <= applied) {
-        queue.remove().read().succeed(tasks);
+        queue.remove().read().complete(tasks);
       }
     }
   }
 
   /// Publishes that the entries up to `scanned` have been scanned for lease revocations. Adds the
   /// callbacks of the lease requests that were waiting for this to `tasks`.
-  public void advanceLookaheadTo(long scanned, LoopTasks tasks) {
+  public void advanceLookaheadTo(long scanned, CallbackBatch tasks) {
     if (scanned == lookaheadIndex) {
       return;
     }
@@ -62,29 +62,29 @@ public final class AppliedIndex {
     }
   }
 
-  /// Adds the read's callback to `tasks` if `atIndex` has been applied, and queues the read
+  /// Adds the read's callback to `tasks` if `readIndex` has been applied, and queues the read
   /// otherwise.
-  void release(long atIndex, PendingRead read, LoopTasks tasks) {
+  void completeOrEnqueue(long readIndex, PendingRead read, CallbackBatch tasks) {
     synchronized (lock) {
-      if (atIndex > index) {
-        if (atIndex > lookaheadIndex || !read.succeedIfLeaseRequest(tasks)) {
-          queue.add(new WaitingRead(atIndex, read));
+      if (readIndex > index) {
+        if (readIndex > lookaheadIndex || !read.succeedIfLeaseRequest(tasks)) {
+          queue.add(new WaitingRead(readIndex, read));
         }
         return;
       }
     }
-    read.succeed(tasks);
+    read.complete(tasks);
   }
 
   /// Fails reads that have waited for `timeoutNanos` and adds their callbacks to `tasks`.
-  void failOverdue(long timeoutNanos, long nowNanos, LoopTasks tasks) {
+  void failTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
     synchronized (lock) {
-      queue.removeIf(waiting -> waiting.read().failIfOverdue(timeoutNanos, nowNanos, tasks));
+      queue.removeIf(waiting -> waiting.read().failIfTimedOut(timeoutNanos, nowNanos, tasks));
     }
   }
 
   /// Fails all waiting reads and adds their callbacks to `tasks`.
-  void failAll(ReadFailure failure, LoopTasks tasks) {
+  void failAll(ReadFailure failure, CallbackBatch tasks) {
     synchronized (lock) {
       queue.forEach(waiting -> waiting.read().fail(failure, tasks));
       queue.clear();

@@ -2,7 +2,7 @@ package io.kvorum.replica.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.proposal.LoopTasks;
+import io.kvorum.replica.proposal.CallbackBatch;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -34,10 +34,10 @@ public final class LinearizableReads implements AutoCloseable {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final ReadRounds rounds;
+  private final ReadIndexBatcher rounds;
 
   private volatile OtherMembers otherMembers = OtherMembers.UNKNOWN;
-  private volatile boolean holdsEarlierWrites;
+  private volatile boolean hasCaughtUp;
   private volatile boolean closed;
 
   /// Whether another member could have responded to a client since this process started.
@@ -59,23 +59,23 @@ public final class LinearizableReads implements AutoCloseable {
     this.applied = applied;
     this.limits = limits;
     this.nanoClock = nanoClock;
-    this.rounds = new ReadRounds(firstToken);
+    this.rounds = new ReadIndexBatcher(firstToken);
   }
 
   /// The guarantee that a read requires for the entries committed before it arrived.
-  public enum Need {
+  public enum Requirement {
     /// They have been applied and are visible.
-    EFFECT,
+    APPLIED,
     /// Their lease grants and revocations are known.
     LEASES
   }
 
-  /// Signals when a linearizable read can proceed. Backed by [#whenReady(Executor, Need, Callback)]
-  /// in production and by a fake in tests.
+  /// Signals when a linearizable read can proceed. Backed by [#whenReady(Executor, Requirement,
+  /// Callback)] in production and by a fake in tests.
   @FunctionalInterface
   public interface Gate {
     /// Invokes `callback` on `loop` once the read can proceed.
-    void whenReady(Executor loop, Need need, Callback callback);
+    void whenReady(Executor loop, Requirement requirement, Callback callback);
   }
 
   /// Receives the outcome exactly once, on the event loop specified by the caller.
@@ -84,38 +84,38 @@ public final class LinearizableReads implements AutoCloseable {
     void ready();
 
     /// Called if the read must not proceed.
-    void failed(ReadFailure failure);
+    void onFailure(ReadFailure failure);
   }
 
   /// Invokes `callback` on `loop` once everything committed before this call is visible on this
   /// member. Thread-safe and non-blocking.
   public void whenReady(Executor loop, Callback callback) {
-    whenReady(loop, Need.EFFECT, callback);
+    whenReady(loop, Requirement.APPLIED, callback);
   }
 
   /// Like [#whenReady(Executor, Callback)], but allows a weaker requirement.
-  public void whenReady(Executor loop, Need need, Callback callback) {
+  public void whenReady(Executor loop, Requirement requirement, Callback callback) {
     if (closed) {
-      loop.execute(() -> callback.failed(ReadFailure.STOPPED));
+      loop.execute(() -> callback.onFailure(ReadFailure.STOPPED));
       return;
     }
-    if (otherMembers == OtherMembers.NONE && holdsEarlierWrites) {
+    if (otherMembers == OtherMembers.NONE && hasCaughtUp) {
       loop.execute(callback::ready);
       return;
     }
     // Lease requests are limited separately and must not fail because of a flood of reads.
-    if (pending.incrementAndGet() > limits.pending() && need != Need.LEASES) {
+    if (pending.incrementAndGet() > limits.maxPending() && requirement != Requirement.LEASES) {
       pending.decrementAndGet();
-      loop.execute(() -> callback.failed(ReadFailure.TOO_MANY_REQUESTS));
+      loop.execute(() -> callback.onFailure(ReadFailure.TOO_MANY_REQUESTS));
       return;
     }
     long nowNanos = nanoClock.getAsLong();
-    PendingRead read = new PendingRead(loop, need, callback, nowNanos, pending);
+    PendingRead read = new PendingRead(loop, requirement, callback, nowNanos, pending);
     OptionalLong token;
     synchronized (lock) {
-      token = rounds.join(read, nowNanos);
+      token = rounds.add(read, nowNanos);
     }
-    ask(token);
+    requestReadIndex(token);
     if (closed) {
       failAll();
     }
@@ -123,7 +123,7 @@ public final class LinearizableReads implements AutoCloseable {
 
   /// Sets the cluster size. Must be called before this member connects to its peers, which can
   /// serve clients from then on.
-  public void clusterHas(int members) {
+  public void setClusterSize(int members) {
     if (members > 1) {
       otherMembers = OtherMembers.SOME;
     } else if (members == 1 && otherMembers == OtherMembers.UNKNOWN) {
@@ -133,57 +133,57 @@ public final class LinearizableReads implements AutoCloseable {
 
   /// Completes a round: `index` was the leader's commit index, and a quorum has confirmed the
   /// leader since the round began. Called on the Raft thread.
-  public void readIndexReady(long token, long index) {
+  public void onReadIndex(long token, long index) {
     List<PendingRead> confirmed;
     OptionalLong next;
     synchronized (lock) {
       confirmed = rounds.take(token);
-      next = rounds.askIfIdle(nanoClock.getAsLong());
+      next = rounds.startRoundIfIdle(nanoClock.getAsLong());
     }
-    ask(next);
+    requestReadIndex(next);
     if (!confirmed.isEmpty() && applied.get() >= index) {
-      holdsEarlierWrites = true;
+      hasCaughtUp = true;
     }
-    LoopTasks tasks = new LoopTasks();
+    CallbackBatch tasks = new CallbackBatch();
     for (PendingRead read : confirmed) {
-      applied.release(index, read, tasks);
+      applied.completeOrEnqueue(index, read, tasks);
     }
     tasks.dispatch();
   }
 
   /// Aborts a round that will not get a response. Called on the Raft thread.
-  public void readIndexAborted(long token) {
-    LoopTasks tasks = new LoopTasks();
+  public void onReadIndexAborted(long token) {
+    CallbackBatch tasks = new CallbackBatch();
     synchronized (lock) {
-      rounds.aborted(token, tasks);
+      rounds.abort(token, tasks);
     }
     tasks.dispatch();
   }
 
   /// Called on the Raft thread when the leader changes or is lost.
-  public void leaderChanged(Optional<MemberId> leader) {
-    LoopTasks tasks = new LoopTasks();
+  public void onLeaderChanged(Optional<MemberId> leader) {
+    CallbackBatch tasks = new CallbackBatch();
     OptionalLong token;
     synchronized (lock) {
-      token = rounds.leaderChanged(leader, nanoClock.getAsLong(), tasks);
+      token = rounds.onLeaderChanged(leader, nanoClock.getAsLong(), tasks);
     }
     tasks.dispatch();
-    ask(token);
+    requestReadIndex(token);
   }
 
   /// Fails reads that have exceeded the request timeout and retries a round whose response is
   /// overdue. Called a few times per second.
   public void tick(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
-    LoopTasks tasks = new LoopTasks();
+    CallbackBatch tasks = new CallbackBatch();
     OptionalLong token;
     synchronized (lock) {
-      rounds.failOverdue(timeoutNanos, nowNanos, tasks);
-      token = rounds.retry(limits.roundRetry().toNanos(), nowNanos);
+      rounds.failTimedOut(timeoutNanos, nowNanos, tasks);
+      token = rounds.retry(limits.retryInterval().toNanos(), nowNanos);
     }
-    applied.failOverdue(timeoutNanos, nowNanos, tasks);
+    applied.failTimedOut(timeoutNanos, nowNanos, tasks);
     tasks.dispatch();
-    ask(token);
+    requestReadIndex(token);
   }
 
   /// Fails all pending and future reads.
@@ -193,9 +193,9 @@ public final class LinearizableReads implements AutoCloseable {
     failAll();
   }
 
-  private void ask(OptionalLong token) {
+  private void requestReadIndex(OptionalLong token) {
     if (token.isPresent() && !source.readIndex(token.getAsLong())) {
-      LoopTasks tasks = new LoopTasks();
+      CallbackBatch tasks = new CallbackBatch();
       synchronized (lock) {
         rounds
             .take(token.getAsLong())
@@ -206,7 +206,7 @@ public final class LinearizableReads implements AutoCloseable {
   }
 
   private void failAll() {
-    LoopTasks tasks = new LoopTasks();
+    CallbackBatch tasks = new CallbackBatch();
     synchronized (lock) {
       rounds.failAll(ReadFailure.STOPPED, tasks);
     }

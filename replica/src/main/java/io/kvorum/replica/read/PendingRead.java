@@ -1,7 +1,7 @@
 package io.kvorum.replica.read;
 
-import io.kvorum.replica.proposal.LoopTasks;
-import io.kvorum.replica.read.LinearizableReads.Need;
+import io.kvorum.replica.proposal.CallbackBatch;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// once.
 final class PendingRead {
   private final Executor loop;
-  private final Need need;
+  private final Requirement requirement;
   private final LinearizableReads.Callback callback;
   private final long arrivedNanos;
   private final AtomicInteger pending;
@@ -20,44 +20,44 @@ final class PendingRead {
   /// @param pending the number of pending reads, which already includes this one
   PendingRead(
       Executor loop,
-      Need need,
+      Requirement requirement,
       LinearizableReads.Callback callback,
       long arrivedNanos,
       AtomicInteger pending) {
     this.loop = loop;
-    this.need = need;
+    this.requirement = requirement;
     this.callback = callback;
     this.arrivedNanos = arrivedNanos;
     this.pending = pending;
   }
 
-  void succeed(LoopTasks tasks) {
+  void complete(CallbackBatch tasks) {
     pending.decrementAndGet();
     tasks.add(loop, callback::ready);
   }
 
   /// Completes this read if it belongs to a lease request. If this returns true, the caller must
   /// remove the read from its list.
-  boolean succeedIfLeaseRequest(LoopTasks tasks) {
-    boolean isLeaseRequest = need == Need.LEASES;
+  boolean succeedIfLeaseRequest(CallbackBatch tasks) {
+    boolean isLeaseRequest = requirement == Requirement.LEASES;
     if (isLeaseRequest) {
-      succeed(tasks);
+      complete(tasks);
     }
     return isLeaseRequest;
   }
 
-  void fail(ReadFailure failure, LoopTasks tasks) {
+  void fail(ReadFailure failure, CallbackBatch tasks) {
     pending.decrementAndGet();
-    tasks.add(loop, () -> callback.failed(failure));
+    tasks.add(loop, () -> callback.onFailure(failure));
   }
 
   /// Fails this read if it has waited for `timeoutNanos`. If this returns true, the caller must
   /// remove the read from its list.
-  boolean failIfOverdue(long timeoutNanos, long nowNanos, LoopTasks tasks) {
-    boolean overdue = nowNanos - arrivedNanos >= timeoutNanos;
-    if (overdue) {
+  boolean failIfTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
+    boolean timedOut = nowNanos - arrivedNanos >= timeoutNanos;
+    if (timedOut) {
       fail(ReadFailure.TIMED_OUT, tasks);
     }
-    return overdue;
+    return timedOut;
   }
 }

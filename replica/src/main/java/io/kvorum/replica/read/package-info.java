@@ -7,7 +7,7 @@
 /// read from any thread.
 ///
 /// Start with `LinearizableReads`. Leader-only operations that bypass the log also need a
-/// `LeadershipProof`.
+/// `LeadershipVerifier`.
 @NullMarked
 package io.kvorum.replica.read;
 

@@ -16,12 +16,12 @@ public final class Alarms {
   /// The empty set.
   public static final Alarms NONE = new Alarms(Collections.emptyNavigableSet());
 
-  private static final int FORMAT = 1;
+  private static final int FORMAT_VERSION = 1;
 
-  private final NavigableSet<Alarm> raised;
+  private final NavigableSet<Alarm> active;
 
-  private Alarms(NavigableSet<Alarm> raised) {
-    this.raised = raised;
+  private Alarms(NavigableSet<Alarm> active) {
+    this.active = active;
   }
 
   public record Alarm(MemberId member, AlarmType type) implements Comparable<Alarm> {
@@ -33,23 +33,23 @@ public final class Alarms {
       return ORDER.compare(this, other);
     }
 
-    public AlarmMember toApi() {
+    public AlarmMember toProto() {
       return AlarmMember.newBuilder().setMemberID(member.value()).setAlarm(type).build();
     }
   }
 
   /// Returns all active alarms as API messages.
   public List<AlarmMember> all() {
-    return raised.stream().map(Alarm::toApi).toList();
+    return active.stream().map(Alarm::toProto).toList();
   }
 
   public boolean isEmpty() {
-    return raised.isEmpty();
+    return active.isEmpty();
   }
 
   /// Returns whether an alarm of this type is active for any member.
-  public boolean isRaised(AlarmType type) {
-    for (Alarm alarm : raised) { // hot path: avoid streams
+  public boolean isActive(AlarmType type) {
+    for (Alarm alarm : active) { // hot path: avoid streams
       if (alarm.type() == type) {
         return true;
       }
@@ -58,39 +58,39 @@ public final class Alarms {
   }
 
   /// Returns whether an alarm of this type is active for the given member.
-  public boolean isRaised(MemberId member, AlarmType type) {
+  public boolean isActive(MemberId member, AlarmType type) {
     return contains(new Alarm(member, type));
   }
 
   public boolean contains(Alarm alarm) {
-    return raised.contains(alarm);
+    return active.contains(alarm);
   }
 
   public List<AlarmMember> ofType(AlarmType type) {
     List<AlarmMember> matching = new ArrayList<>();
-    for (Alarm alarm : raised) {
+    for (Alarm alarm : active) {
       if (alarm.type() == type) {
-        matching.add(alarm.toApi());
+        matching.add(alarm.toProto());
       }
     }
     return matching;
   }
 
   public Alarms with(Alarm alarm) {
-    NavigableSet<Alarm> next = new TreeSet<>(raised);
+    NavigableSet<Alarm> next = new TreeSet<>(active);
     next.add(alarm);
     return new Alarms(next);
   }
 
   public Alarms without(Alarm alarm) {
-    NavigableSet<Alarm> next = new TreeSet<>(raised);
+    NavigableSet<Alarm> next = new TreeSet<>(active);
     next.remove(alarm);
     return new Alarms(next);
   }
 
   public ByteString encode() {
-    var record = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(FORMAT);
-    for (Alarm alarm : raised) {
+    var record = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(FORMAT_VERSION);
+    for (Alarm alarm : active) {
       record.addAlarms(
           io.kvorum.replica.proto.storage.Alarm.newBuilder()
               .setMemberId(alarm.member().value())
@@ -100,12 +100,13 @@ public final class Alarms {
   }
 
   static Alarms decode(ByteString bytes) {
-    var record = StoredFact.ALARMS.parse(bytes, io.kvorum.replica.proto.storage.Alarms.parser());
-    StoredFact.ALARMS.checkFormat(record.getVersion(), FORMAT);
-    NavigableSet<Alarm> raised = new TreeSet<>();
+    var record =
+        ClusterMetaKey.ALARMS.parse(bytes, io.kvorum.replica.proto.storage.Alarms.parser());
+    ClusterMetaKey.ALARMS.checkFormat(record.getVersion(), FORMAT_VERSION);
+    NavigableSet<Alarm> active = new TreeSet<>();
     for (var alarm : record.getAlarmsList()) {
-      raised.add(new Alarm(new MemberId(alarm.getMemberId()), alarm.getType()));
+      active.add(new Alarm(new MemberId(alarm.getMemberId()), alarm.getType()));
     }
-    return new Alarms(raised);
+    return new Alarms(active);
   }
 }

@@ -1,12 +1,12 @@
 package io.kvorum.replica.state;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.FeatureLevel;
-import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
@@ -31,23 +31,23 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// Loads the state from a store.
   ///
   /// @param meta looks up a metadata record of the store by key
-  /// @throws InvariantViolation if a record is missing or corrupt
-  /// @throws ProgramOutdated if a record was written by a newer release
-  public static ClusterState stored(Function<String, Optional<ByteString>> meta) {
+  /// @throws InvariantViolationException if a record is missing or corrupt
+  /// @throws IncompatibleVersionException if a record was written by a newer release
+  public static ClusterState load(Function<String, Optional<ByteString>> meta) {
     Membership membership =
-        meta.apply(StoredFact.MEMBERSHIP.key())
-            .map(bytes -> StoredFact.MEMBERSHIP.parse(bytes, Membership.parser()))
-            .orElseThrow(() -> new InvariantViolation("the store was never bootstrapped"));
-    StoredFact.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT);
+        meta.apply(ClusterMetaKey.MEMBERSHIP.key())
+            .map(bytes -> ClusterMetaKey.MEMBERSHIP.parse(bytes, Membership.parser()))
+            .orElseThrow(() -> new InvariantViolationException("the store was never bootstrapped"));
+    ClusterMetaKey.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT);
     Optional<ClusterVersion> version =
-        meta.apply(StoredFact.CLUSTER_VERSION.key())
-            .map(bytes -> StoredFact.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
+        meta.apply(ClusterMetaKey.CLUSTER_VERSION.key())
+            .map(bytes -> ClusterMetaKey.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
     version.ifPresent(
-        stored -> {
-          StoredFact.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT);
-          FeatureLevel.check(stored.getFeatureLevel());
+        load -> {
+          ClusterMetaKey.CLUSTER_VERSION.checkFormat(load.getVersion(), FORMAT);
+          FeatureLevel.checkSupported(load.getFeatureLevel());
         });
-    Alarms alarms = meta.apply(StoredFact.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
+    Alarms alarms = meta.apply(ClusterMetaKey.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
     return new ClusterState(alarms, membership, version);
   }
 
@@ -62,11 +62,11 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// Returns the Raft configuration derived from the membership. It is empty at index 0: a joining
   /// member knows its peers' addresses, but not yet which of them are voters.
   public Configuration configurationAt(long appliedIndex) {
-    return appliedIndex == 0 ? Configuration.EMPTY : votersOf(membership.getMembersList());
+    return appliedIndex == 0 ? Configuration.EMPTY : configurationOf(membership.getMembersList());
   }
 
   /// Returns the configuration in which every member that is not a learner is a voter.
-  public static Configuration votersOf(List<Member> members) {
+  public static Configuration configurationOf(List<Member> members) {
     return Configuration.of(ids(members, false), ids(members, true));
   }
 
@@ -80,7 +80,7 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// Returns whether the member is a learner.
   public boolean isLearner(MemberId member) {
     return membership.getMembersList().stream()
-        .anyMatch(known -> known.getId() == member.value() && known.getLearner());
+        .anyMatch(candidate -> candidate.getId() == member.value() && candidate.getLearner());
   }
 
   /// Returns whether the member has been removed. Its ID is never accepted again.
@@ -89,23 +89,22 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   }
 
   /// Writes the initial membership of a new cluster, which must be identical on all members.
-  public static void found(ApplyBatch batch, List<Member> members) {
+  public static void bootstrap(ApplyBatch batch, List<Member> members) {
     Membership empty = Membership.newBuilder().setVersion(FORMAT).build();
-    batch.putMeta(StoredFact.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
+    batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
   }
 
   /// Records the backup that a new cluster is restored from. Snapshots propagate it to other
   /// members.
   public static void putBackupFingerprint(ApplyBatch batch, long fingerprint) {
     batch.putMeta(
-        StoredFact.BACKUP_FINGERPRINT.key(),
+        ClusterMetaKey.BACKUP_FINGERPRINT.key(),
         ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).flip()));
   }
 
   /// Returns the fingerprint of the backup that the store's state originates from, if any.
-  public static OptionalLong backupFingerprint(Function<String, Optional<ByteString>> facts) {
-    return facts
-        .apply(StoredFact.BACKUP_FINGERPRINT.key())
+  public static OptionalLong backupFingerprint(Function<String, Optional<ByteString>> meta) {
+    return meta.apply(ClusterMetaKey.BACKUP_FINGERPRINT.key())
         .map(bytes -> OptionalLong.of(bytes.asReadOnlyByteBuffer().getLong()))
         .orElse(OptionalLong.empty());
   }

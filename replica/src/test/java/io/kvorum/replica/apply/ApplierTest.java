@@ -3,7 +3,7 @@ package io.kvorum.replica.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.MvccStore;
@@ -19,17 +19,17 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.Statuses;
+import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId.Proposer;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.lease.LocalLessor;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalLimits;
-import io.kvorum.replica.proposal.Proposals;
+import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
@@ -60,10 +60,11 @@ class ApplierTest {
   @TempDir Path directory;
 
   private final ApplyBacklog backlog = new ApplyBacklog();
-  private final ToldApplied told = new ToldApplied(_ -> installCheckpoint());
-  private final Statuses status = new Statuses(MEMBER_5);
+  private final RecordingApplyListener applyListener =
+      new RecordingApplyListener(_ -> installCheckpoint());
+  private final FakeRaftStatus status = new FakeRaftStatus(MEMBER_5);
   private MvccStore store;
-  private Proposals proposals;
+  private ProposalTracker proposalTracker;
   private Applier applier;
   private LinearizableReads reads;
   private LocalLessor lessor;
@@ -76,21 +77,21 @@ class ApplierTest {
   private volatile Runnable committed = () -> {};
 
   /// Runs a test action on the `apply` thread between batches.
-  private final class CommitMeter implements ApplyMeter {
+  private final class CommitHook implements ApplyRecorder {
     @Override
-    public void executed(LogCommand command, ApplyResult result, long nanos) {}
+    public void recordExecution(LogCommand command, ApplyResult result, long nanos) {}
 
     @Override
-    public void committed(long nanos) {
+    public void recordCommit(long nanos) {
       committed.run();
     }
   }
 
   @BeforeEach
   void start() {
-    store = Workbench.openFounded(directory.resolve("db"));
-    proposals =
-        new Proposals(
+    store = ApplyFixture.openBootstrapped(directory.resolve("db"));
+    proposalTracker =
+        new ProposalTracker(
             new Proposer(MEMBER_5, 1),
             ProposalLimits.of(Duration.ofSeconds(1)),
             (_, _, payload) -> commit(payload),
@@ -99,9 +100,9 @@ class ApplierTest {
     applier =
         new Applier(
             store,
-            proposals,
-            told,
-            new CommitMeter(),
+            proposalTracker,
+            applyListener,
+            new CommitHook(),
             ApplyLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)).withBatch(2, 1 << 20),
             () -> System.nanoTime() + skewNanos.addAndGet(nanosPerReading));
     reads =
@@ -118,7 +119,7 @@ class ApplierTest {
 
   /// Confirms every read immediately, as if a quorum had responded.
   private boolean confirm(long token) {
-    reads.readIndexReady(token, lastIndex);
+    reads.onReadIndex(token, lastIndex);
     return true;
   }
 
@@ -133,22 +134,25 @@ class ApplierTest {
   }
 
   @Test
-  void manyCommands_submitted_areAllAnsweredInOrder() {
-    List<CompletableFuture<ApplyResult>> answers =
+  void manyCommands_submitted_allCompleteInOrder() {
+    List<CompletableFuture<ApplyResult>> responses =
         java.util.stream.IntStream.range(0, 25).mapToObj(i -> submit(put("k" + i))).toList();
 
     List<Long> revisions =
-        answers.stream().map(answer -> ((ApplyResult.Applied) answer.join()).revision()).toList();
+        responses.stream()
+            .map(response -> ((ApplyResult.Applied) response.join()).revision())
+            .toList();
 
     assertThat(revisions).isSorted().hasSize(25).startsWith(2L).endsWith(26L);
     applier.close();
-    assertThat(told.all.getLast()).isEqualTo(new ToldApplied.Told.Applied(25));
+    assertThat(applyListener.all.getLast())
+        .isEqualTo(new RecordingApplyListener.Notification.Applied(25));
     assertThat(backlog.bytes()).isZero();
   }
 
   @Test
-  void snapshot_handedOverBehindEntries_isInstalledAfterThem() {
-    try (MvccStore other = Workbench.openFounded(directory.resolve("other"))) {
+  void snapshot_queuedBehindEntries_isInstalledAfterThem() {
+    try (MvccStore other = ApplyFixture.openBootstrapped(directory.resolve("other"))) {
       var batch = other.newBatch();
       var txn = batch.write();
       var _ = txn.put(ByteString.copyFromUtf8("theirs"), ByteString.EMPTY, 0);
@@ -161,19 +165,19 @@ class ApplierTest {
 
     applier.install(
         new SnapshotMarker(new EntryId(6, 40), Configuration.ofVoters(List.of(MEMBER_5))));
-    while (!told.all.contains(new ToldApplied.Told.Applied(40))) {
+    while (!applyListener.all.contains(new RecordingApplyListener.Notification.Applied(40))) {
       Thread.onSpinWait(); // Raft also waits here
     }
     applier.committed(List.of(new Entry(new EntryId(6, 41), EntryKind.NORMAL, ByteString.EMPTY)));
 
     applier.close();
-    assertThat(told.failure).isNotDone();
-    assertThat(told.all)
+    assertThat(applyListener.failure).isNotDone();
+    assertThat(applyListener.all)
         .containsSubsequence(
-            new ToldApplied.Told.Applied(2),
-            new ToldApplied.Told.Applied(40),
-            new ToldApplied.Told.Applied(41));
-    assertThat(store.head()).isEqualTo(2);
+            new RecordingApplyListener.Notification.Applied(2),
+            new RecordingApplyListener.Notification.Applied(40),
+            new RecordingApplyListener.Notification.Applied(41));
+    assertThat(store.currentRevision()).isEqualTo(2);
   }
 
   @Test
@@ -184,11 +188,11 @@ class ApplierTest {
             LogCommand.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)))
         .join();
-    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
+    CompletableFuture<KeepAliveResult> response = new CompletableFuture<>();
 
-    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(response));
 
-    assertThat(answer.join()).isEqualTo(new KeepAliveResult.Renewed(60));
+    assertThat(response.join()).isEqualTo(new KeepAliveResult.Renewed(60));
   }
 
   static Stream<Named<List<LogCommand.Builder>>> slowWork() {
@@ -198,8 +202,8 @@ class ApplierTest {
     TxnRequest.Builder gets = TxnRequest.newBuilder();
     List<LogCommand.Builder> backlog = new ArrayList<>();
     for (int i = 0; i < 128; i++) {
-      ByteString key = Workbench.bytes("k" + i);
-      compares.addCompare(exists(key).setRangeEnd(Workbench.bytes("l")));
+      ByteString key = ApplyFixture.bytes("k" + i);
+      compares.addCompare(exists(key).setRangeEnd(ApplyFixture.bytes("l")));
       nested.addSuccessBuilder().getRequestTxnBuilder().addCompare(exists(key));
       deletes.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
       gets.addSuccessBuilder().getRequestRangeBuilder().setKey(key);
@@ -220,12 +224,12 @@ class ApplierTest {
 
   @ParameterizedTest
   @MethodSource("slowWork")
-  void slowWork_inProgress_keepAliveIsServedBeforeItEnds(List<LogCommand.Builder> work) {
+  void slowWork_inProgress_keepAliveIsServedBeforeItCompletes(List<LogCommand.Builder> work) {
     grantLease7();
 
-    List<String> answers = answersAround(work, this::keepLease7Alive);
+    List<String> responses = responsesAround(work, this::keepLease7Alive);
 
-    assertThat(answers).containsExactly(new KeepAliveResult.Renewed(LONG_TTL).toString(), "done");
+    assertThat(responses).containsExactly(new KeepAliveResult.Renewed(LONG_TTL).toString(), "done");
   }
 
   @Test
@@ -234,12 +238,12 @@ class ApplierTest {
     List<LogCommand.Builder> work = new ArrayList<>(List.of(deleteAll()));
     work.add(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
 
-    List<String> answers = answersAround(work, this::keepLease7Alive);
+    List<String> responses = responsesAround(work, this::keepLease7Alive);
 
-    while (answers.size() < 2) {
+    while (responses.size() < 2) {
       Thread.onSpinWait();
     }
-    assertThat(answers).containsExactly("done", new KeepAliveResult.NotFound().toString());
+    assertThat(responses).containsExactly("done", new KeepAliveResult.NotFound().toString());
   }
 
   private void grantLease7() {
@@ -248,64 +252,65 @@ class ApplierTest {
     submit(LogCommand.newBuilder().setLeaseGrant(grant)).join();
   }
 
-  private void keepLease7Alive(List<String> heard) {
-    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
-    var _ = answer.whenComplete((result, _) -> heard.add(String.valueOf(result)));
-    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
+  private void keepLease7Alive(List<String> observed) {
+    CompletableFuture<KeepAliveResult> response = new CompletableFuture<>();
+    var _ = response.whenComplete((result, _) -> observed.add(String.valueOf(result)));
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(response));
   }
 
   private static LogCommand.Builder deleteAll() {
     return LogCommand.newBuilder()
         .setDeleteRange(
             DeleteRangeRequest.newBuilder()
-                .setKey(Workbench.bytes("k"))
-                .setRangeEnd(Workbench.bytes("l")));
+                .setKey(ApplyFixture.bytes("k"))
+                .setRangeEnd(ApplyFixture.bytes("l")));
   }
 
-  /// Proposes many puts, the work, and one more put. Calls `ask` once the first puts are committed,
-  /// and returns the responses, including "done" for the last command of the work.
-  private List<String> answersAround(List<LogCommand.Builder> work, Consumer<List<String>> ask) {
-    List<String> heard = new CopyOnWriteArrayList<>();
-    CompletableFuture<Void> handedOver = new CompletableFuture<>();
+  /// Proposes many puts, the work, and one more put. Calls `sendRequest` once the first puts are
+  /// committed, and returns the responses, including "done" for the last command of the work.
+  private List<String> responsesAround(
+      List<LogCommand.Builder> work, Consumer<List<String>> sendRequest) {
+    List<String> observed = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> submitted = new CompletableFuture<>();
     CompletableFuture<Void> isBlocked = new CompletableFuture<>();
     committed =
         () -> {
           if (store.liveKeys() > 0 && isBlocked.complete(null)) {
-            handedOver.join();
+            submitted.join();
             nanosPerReading = 1_000_000_000;
-            ask.accept(heard);
+            sendRequest.accept(observed);
           }
         };
     TxnRequest.Builder puts = TxnRequest.newBuilder();
     for (int key = 0; key < 6_000; key++) {
-      puts.addSuccessBuilder().getRequestPutBuilder().setKey(Workbench.bytes("k" + key));
+      puts.addSuccessBuilder().getRequestPutBuilder().setKey(ApplyFixture.bytes("k" + key));
     }
 
     var _ = submit(LogCommand.newBuilder().setTxn(puts));
     isBlocked.join();
     CompletableFuture<Void> done =
-        work.stream().map(this::submit).toList().getLast().thenAccept(_ -> heard.add("done"));
+        work.stream().map(this::submit).toList().getLast().thenAccept(_ -> observed.add("done"));
     var _ = submit(put("behind"));
-    handedOver.complete(null);
+    submitted.complete(null);
     done.join();
-    return heard;
+    return observed;
   }
 
   @Test
-  void damagedEntry_committed_stopsTheThreadAndIsReported() {
+  void corruptEntry_committed_stopsThreadAndIsReported() {
     commit(ByteString.copyFromUtf8("\u0007\u0007"));
 
-    assertThat(told.failure.join()).isInstanceOf(InvariantViolation.class);
+    assertThat(applyListener.failure.join()).isInstanceOf(InvariantViolationException.class);
   }
 
   @Test
   void closed_requestArrives_isStopped() {
     applier.close();
-    CompletableFuture<KeepAliveResult> answer = new CompletableFuture<>();
+    CompletableFuture<KeepAliveResult> response = new CompletableFuture<>();
 
-    lessor.keepAlive(new LeaseId(7), Runnable::run, future(answer));
+    lessor.keepAlive(new LeaseId(7), Runnable::run, future(response));
 
-    assertThat(answer).isCompletedExceptionally();
+    assertThat(response).isCompletedExceptionally();
   }
 
   private synchronized boolean commit(ByteString payload) {
@@ -315,23 +320,23 @@ class ApplierTest {
   }
 
   private CompletableFuture<ApplyResult> submit(LogCommand.Builder command) {
-    CompletableFuture<ApplyResult> answer = new CompletableFuture<>();
-    proposals.submit(
-        Requester.NOBODY,
+    CompletableFuture<ApplyResult> response = new CompletableFuture<>();
+    proposalTracker.submit(
+        Principal.ANONYMOUS,
         command,
         Runnable::run,
-        new Proposals.Callback() {
+        new ProposalTracker.Callback() {
           @Override
-          public void applied(ApplyResult result) {
-            answer.complete(result);
+          public void onApplied(ApplyResult result) {
+            response.complete(result);
           }
 
           @Override
           public void failed(ProposalFailure reason) {
-            answer.completeExceptionally(new AssertionError(reason.toString()));
+            response.completeExceptionally(new AssertionError(reason.toString()));
           }
         });
-    return answer;
+    return response;
   }
 
   private static LogCommand.Builder put(String key) {
@@ -339,16 +344,16 @@ class ApplierTest {
         .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)));
   }
 
-  private static <T> Lessor.Callback<T> future(CompletableFuture<T> answer) {
+  private static <T> Lessor.Callback<T> future(CompletableFuture<T> response) {
     return new Lessor.Callback<>() {
       @Override
       public void answered(T result) {
-        answer.complete(result);
+        response.complete(result);
       }
 
       @Override
       public void failed(LeaseFailure reason) {
-        answer.completeExceptionally(new AssertionError(reason.toString()));
+        response.completeExceptionally(new AssertionError(reason.toString()));
       }
     };
   }

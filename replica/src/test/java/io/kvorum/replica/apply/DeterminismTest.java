@@ -1,8 +1,8 @@
 package io.kvorum.replica.apply;
 
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
-import static io.kvorum.replica.apply.Workbench.bytes;
-import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
+import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.ChangeSet;
@@ -19,7 +19,7 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.replica.auth.AuthChanges;
-import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.proto.command.Checkpoint;
 import io.kvorum.replica.proto.command.ExpiredLease;
 import io.kvorum.replica.proto.command.LeaseCheckpoints;
@@ -39,33 +39,33 @@ class DeterminismTest {
   @TempDir Path directory;
 
   @Test
-  void oneLog_cutIntoBatchesDifferently_givesOneState() {
-    assertOneState(1, DeterminismTest::fill);
-    assertOneState(2, DeterminismTest::fill);
-    assertOneState(3, DeterminismTest::fill);
+  void sameLog_batchedDifferently_producesSameState() {
+    assertSameState(1, DeterminismTest::fill);
+    assertSameState(2, DeterminismTest::fill);
+    assertSameState(3, DeterminismTest::fill);
   }
 
   /// Whether a command is rejected depends on its principal. Some commands attach keys to leases
   /// that hold other users' keys.
   @Test
-  void oneLogOfSeveralUsers_cutIntoBatchesDifferently_givesOneState() {
-    assertOneState(4, DeterminismTest::fillWithUsers);
-    assertOneState(5, DeterminismTest::fillWithUsers);
+  void sameLogWithSeveralUsers_batchedDifferently_producesSameState() {
+    assertSameState(4, DeterminismTest::fillWithUsers);
+    assertSameState(5, DeterminismTest::fillWithUsers);
   }
 
-  private void assertOneState(long seed, ObjLongConsumer<Workbench> filling) {
+  private void assertSameState(long seed, ObjLongConsumer<ApplyFixture> filler) {
     List<Entry> log;
     int hash;
     List<ChangeSet> changes;
-    try (Workbench asked = new Workbench(directory.resolve("asked" + seed))) {
-      filling.accept(asked, seed);
+    try (ApplyFixture asked = new ApplyFixture(directory.resolve("asked" + seed))) {
+      filler.accept(asked, seed);
       asked.applyAll(1);
       log = List.copyOf(asked.log);
       hash = asked.hash();
       changes = List.copyOf(asked.changes);
     }
     for (int cut : new int[] {7, 64, ENTRIES}) {
-      try (Workbench other = new Workbench(directory.resolve("cut" + cut + "-" + seed))) {
+      try (ApplyFixture other = new ApplyFixture(directory.resolve("cut" + cut + "-" + seed))) {
         other.log.addAll(log);
         other.applyAll(cut);
 
@@ -79,37 +79,37 @@ class DeterminismTest {
   private int withRestarts(List<Entry> log, long seed) {
     Path place = directory.resolve("restarted" + seed);
     int half = log.size() / 2;
-    try (Workbench first = new Workbench(place)) {
+    try (ApplyFixture first = new ApplyFixture(place)) {
       first.log.addAll(log.subList(0, half));
       first.applyAll(16);
     }
-    try (Workbench second = new Workbench(place)) {
+    try (ApplyFixture second = new ApplyFixture(place)) {
       second.log.addAll(log);
       second.applyAll(16);
       return second.hash();
     }
   }
 
-  private static void fill(Workbench bench, long seed) {
+  private static void fill(ApplyFixture bench, long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < ENTRIES; i++) {
       var _ = bench.propose(command(random, bench.term));
     }
   }
 
-  private static void fillWithUsers(Workbench bench, long seed) {
+  private static void fillWithUsers(ApplyFixture bench, long seed) {
     Random random = new Random(seed);
     for (String name : List.of("alice", "bob")) {
       var _ = bench.propose(AuthChanges.addUser(name));
       var _ = bench.propose(AuthChanges.addRole(name));
       var _ = bench.propose(AuthChanges.grantRole(name, name));
-      var _ = bench.propose(AuthChanges.grant(name, may(READWRITE, "k", "k3")));
+      var _ = bench.propose(AuthChanges.grant(name, allow(READWRITE, "k", "k3")));
     }
-    AuthChanges.toTurnOn().forEach(bench::propose);
+    AuthChanges.enableWithRoot().forEach(bench::propose);
     for (int i = 0; i < ENTRIES; i++) {
       boolean isChange = random.nextInt(20) == 0;
-      bench.requester =
-          isChange ? Requester.MEMBER : new Requester.User(name(random), Long.MAX_VALUE);
+      bench.principal =
+          isChange ? Principal.MEMBER : new Principal.User(name(random), Long.MAX_VALUE);
       var _ = bench.propose(isChange ? authChange(random) : command(random, bench.term));
     }
   }
@@ -117,10 +117,10 @@ class DeterminismTest {
   private static LogCommand.Builder authChange(Random random) {
     String name = name(random);
     return switch (random.nextInt(4)) {
-      case 0 -> AuthChanges.grant(name, may(READWRITE, key(random), "l"));
+      case 0 -> AuthChanges.grant(name, allow(READWRITE, key(random), "l"));
       case 1 -> AuthChanges.revoke(name, "k", "k3");
-      case 2 -> AuthChanges.grant(name, may(READWRITE, "k", "k3"));
-      default -> AuthChanges.login(name, 9, "secret" + random.nextInt(100));
+      case 2 -> AuthChanges.grant(name, allow(READWRITE, "k", "k3"));
+      default -> AuthChanges.authenticate(name, 9, "secret" + random.nextInt(100));
     };
   }
 

@@ -10,7 +10,7 @@ import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
-import io.kvorum.raft.ProposalRefusal;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.replica.LeaseOutcomes;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.lease.LeaseFailure;
@@ -29,14 +29,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests a member's behavior after it installs another member's snapshot.
 class InstalledSnapshotTest {
   @TempDir private Path directory;
-  private Workbench ahead;
-  private Workbench behind;
+  private ApplyFixture ahead;
+  private ApplyFixture behind;
 
   @BeforeEach
   void open() {
-    ahead = new Workbench(directory.resolve("ahead"));
-    behind = new Workbench(directory.resolve("behind"));
-    for (Workbench member : List.of(ahead, behind)) {
+    ahead = new ApplyFixture(directory.resolve("ahead"));
+    behind = new ApplyFixture(directory.resolve("behind"));
+    for (ApplyFixture member : List.of(ahead, behind)) {
       member.execute(grant(8));
       member.put("old", "1", 8);
     }
@@ -58,11 +58,11 @@ class InstalledSnapshotTest {
   }
 
   private static LogCommand.Builder put(String key) {
-    return LogCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(Workbench.bytes(key)));
+    return LogCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(ApplyFixture.bytes(key)));
   }
 
   @Test
-  void otherLeases_installed_takeThePlaceOfTheOldOnes() {
+  void snapshotInstalled_replacesLeases() {
     ahead.execute(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(8)));
     ahead.execute(grant(7));
 
@@ -72,11 +72,11 @@ class InstalledSnapshotTest {
         .containsExactly(new LeaseId(7));
     assertThat(behind.keys()).isEmpty();
     assertThat(behind.rejection(grant(7))).isInstanceOf(Rejection.LeaseExists.class);
-    assertThat(behind.put("new", "2", 7)).isEqualTo(ahead.store.head() + 1);
+    assertThat(behind.put("new", "2", 7)).isEqualTo(ahead.store.currentRevision() + 1);
   }
 
   @Test
-  void otherFacts_installed_arePublishedAndObeyed() {
+  void snapshotInstalled_publishesAndEnforcesItsMetadata() {
     ahead.execute(
         LogCommand.newBuilder()
             .setMemberAttributes(MemberAttributes.newBuilder().setMemberId(5).setName("five")));
@@ -92,27 +92,28 @@ class InstalledSnapshotTest {
 
     ClusterState state = behind.batches.clusterState();
     assertThat(state.membership().getMembers(0).getName()).isEqualTo("five");
-    assertThat(state.alarms().isRaised(AlarmType.NOSPACE)).isTrue();
-    assertThat(behind.listener.all).contains(new ToldApplied.Told.Membership(state));
+    assertThat(state.alarms().isActive(AlarmType.NOSPACE)).isTrue();
+    assertThat(behind.listener.all)
+        .contains(new RecordingApplyListener.Notification.Membership(state));
     assertThat(behind.appliedIndex.get()).isEqualTo(ahead.appliedIndex.get());
     assertThat(behind.rejection(put("more"))).isInstanceOf(Rejection.NoSpace.class);
   }
 
   @Test
-  void proposalsOnTheirWay_snapshotInstalled_haveAnUnknownOutcomeButForParkedOnes() {
-    Workbench.Outcome handedOver = behind.propose(put("sent"));
-    Workbench.Outcome parked = behind.propose(put("parked"));
-    behind.proposals.refused(behind.lastToken, ProposalRefusal.NO_LEADER);
+  void inFlightProposals_snapshotInstalled_haveUnknownOutcomeUnlessParked() {
+    ApplyFixture.Outcome submitted = behind.propose(put("sent"));
+    ApplyFixture.Outcome parked = behind.propose(put("parked"));
+    behind.proposalTracker.onRejected(behind.lastToken, ProposalRejection.NO_LEADER);
     ahead.put("a", "1");
 
     install();
 
-    assertThat(handedOver.events).containsExactly(new ProposalFailure.Overtaken());
+    assertThat(submitted.events).containsExactly(new ProposalFailure.SupersededBySnapshot());
     assertThat(parked.events).isEmpty();
   }
 
   @Test
-  void leaderThatWasDeposedUnheard_snapshotInstalled_vouchesForNoLease() {
+  void staleLeader_snapshotInstalled_confirmsNoLease() {
     behind.becomeLeader(4);
     behind.clock.advance(Duration.ofSeconds(61)); // the lease has expired
     LeaseOutcomes<KeepAliveResult> outcomes = new LeaseOutcomes<>();

@@ -23,7 +23,7 @@ public final class AuthChanges {
   private AuthChanges() {}
 
   /// Returns the commands that create `root` and enable auth.
-  public static List<LogCommand.Builder> toTurnOn() {
+  public static List<LogCommand.Builder> enableWithRoot() {
     return List.of(addUser("root"), grantRole("root", "root"), enable());
   }
 
@@ -99,12 +99,12 @@ public final class AuthChanges {
     return LogCommand.newBuilder().setAuthChange(change);
   }
 
-  public static LogCommand.Builder login(String user, long authRevision, String secret) {
+  public static LogCommand.Builder authenticate(String user, long authRevision, String secret) {
     return LogCommand.newBuilder()
         .setLogin(
             Login.newBuilder()
                 .setName(user)
                 .setAuthRevision(authRevision)
-                .setSecretHash(SimpleTokens.hashOf(secret)));
+                .setSecretHash(SimpleTokenProvider.hashOf(secret)));
   }
 }

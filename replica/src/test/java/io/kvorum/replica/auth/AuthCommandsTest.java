@@ -3,8 +3,8 @@ package io.kvorum.replica.auth;
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
 import static io.kvorum.proto.auth.Permission.Type.WRITE;
-import static io.kvorum.replica.apply.Workbench.bytes;
-import static io.kvorum.replica.auth.AuthRecords.may;
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
+import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.proto.auth.Role;
@@ -12,10 +12,10 @@ import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
-import io.kvorum.replica.apply.Workbench;
-import io.kvorum.replica.command.AuthRefusal;
+import io.kvorum.replica.apply.ApplyFixture;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.command.Requester;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAttributes;
 import java.nio.file.Path;
@@ -28,11 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests user and role changes and their effect on other commands (spec/api.md §3.7).
 class AuthCommandsTest {
   @TempDir private Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory.resolve("member"));
+    bench = new ApplyFixture(directory.resolve("member"));
   }
 
   @AfterEach
@@ -44,23 +44,23 @@ class AuthCommandsTest {
     return bench.store.auth(AuthState::of);
   }
 
-  private void assertRefused(LogCommand.Builder command, AuthRefusal why) {
-    assertThat(bench.rejection(command)).isEqualTo(new Rejection.Auth(why));
+  private void assertRejected(LogCommand.Builder command, AuthError reason) {
+    assertThat(bench.rejection(command)).isEqualTo(new Rejection.Auth(reason));
   }
 
   /// Adds Alice, who can write the prefix `a/`, and enables auth. Later commands are issued by the
   /// member itself.
-  private void turnOn() {
+  private void enableAuth() {
     bench.applied(AuthChanges.addUser("alice"));
     bench.applied(AuthChanges.addRole("writer"));
-    bench.applied(AuthChanges.grant("writer", may(READWRITE, "a/", "a0")));
+    bench.applied(AuthChanges.grant("writer", allow(READWRITE, "a/", "a0")));
     bench.applied(AuthChanges.grantRole("alice", "writer"));
-    AuthChanges.toTurnOn().forEach(bench::applied);
-    bench.requester = Requester.MEMBER;
+    AuthChanges.enableWithRoot().forEach(bench::applied);
+    bench.principal = Principal.MEMBER;
   }
 
-  private Requester.User user(String name) {
-    return new Requester.User(name, state().revision());
+  private Principal.User user(String name) {
+    return new Principal.User(name, state().revision());
   }
 
   private static LogCommand.Builder put(String key, long lease) {
@@ -69,10 +69,10 @@ class AuthCommandsTest {
   }
 
   @Test
-  void accessControl_turnedOnWithoutRoot_isRefused() {
-    assertRefused(AuthChanges.enable(), AuthRefusal.ROOT_USER_MISSING);
+  void auth_enabledWithoutRoot_isRejected() {
+    assertRejected(AuthChanges.enable(), AuthError.ROOT_USER_MISSING);
     bench.applied(AuthChanges.addUser("root"));
-    assertRefused(AuthChanges.enable(), AuthRefusal.ROOT_ROLE_MISSING);
+    assertRejected(AuthChanges.enable(), AuthError.ROOT_ROLE_MISSING);
     bench.applied(AuthChanges.grantRole("root", "root"));
     long revision = state().revision();
 
@@ -83,8 +83,8 @@ class AuthCommandsTest {
   }
 
   @Test
-  void usersAndRoles_changed_raiseOnlyTheAuthRevision() {
-    long head = bench.store.head();
+  void usersAndRoles_changed_incrementOnlyAuthRevision() {
+    long currentRevision = bench.store.currentRevision();
     assertThat(state().revision()).isEqualTo(1);
 
     bench.applied(AuthChanges.addUser("alice"));
@@ -93,38 +93,39 @@ class AuthCommandsTest {
     bench.applied(AuthChanges.grantRole("alice", "writer"));
 
     assertThat(state().revision()).as("the second grant changed nothing").isEqualTo(4);
-    assertThat(bench.store.head()).isEqualTo(head);
+    assertThat(bench.store.currentRevision()).isEqualTo(currentRevision);
   }
 
   @Test
-  void changesThatCannotBe_applied_areRefusedWithTheReason() {
+  void invalidChanges_areRejectedWithReason() {
     bench.applied(AuthChanges.addUser("alice"));
     bench.applied(AuthChanges.addRole("writer"));
 
-    assertRefused(AuthChanges.addUser(""), AuthRefusal.USER_EMPTY);
-    assertRefused(AuthChanges.addUser("alice"), AuthRefusal.USER_EXISTS);
-    assertRefused(AuthChanges.deleteUser("bob"), AuthRefusal.USER_NOT_FOUND);
-    assertRefused(AuthChanges.changePassword("bob"), AuthRefusal.USER_NOT_FOUND);
-    assertRefused(AuthChanges.grantRole("bob", "writer"), AuthRefusal.USER_NOT_FOUND);
-    assertRefused(AuthChanges.grantRole("alice", "reader"), AuthRefusal.ROLE_NOT_FOUND);
-    assertRefused(AuthChanges.revokeRole("alice", "writer"), AuthRefusal.ROLE_NOT_GRANTED);
-    assertRefused(AuthChanges.addRole(""), AuthRefusal.ROLE_EMPTY);
-    assertRefused(AuthChanges.addRole("writer"), AuthRefusal.ROLE_EXISTS);
-    assertRefused(AuthChanges.deleteRole("reader"), AuthRefusal.ROLE_NOT_FOUND);
-    assertRefused(AuthChanges.grant("writer", may(READ, "", "b")), AuthRefusal.INVALID_MANAGEMENT);
-    assertRefused(AuthChanges.grant("reader", may(READ, "b", "a")), AuthRefusal.INVALID_MANAGEMENT);
-    assertRefused(AuthChanges.grant("reader", may(READ, "a", "b")), AuthRefusal.ROLE_NOT_FOUND);
-    assertRefused(AuthChanges.revoke("writer", "a", ""), AuthRefusal.PERMISSION_NOT_GRANTED);
+    assertRejected(AuthChanges.addUser(""), AuthError.USER_EMPTY);
+    assertRejected(AuthChanges.addUser("alice"), AuthError.USER_EXISTS);
+    assertRejected(AuthChanges.deleteUser("bob"), AuthError.USER_NOT_FOUND);
+    assertRejected(AuthChanges.changePassword("bob"), AuthError.USER_NOT_FOUND);
+    assertRejected(AuthChanges.grantRole("bob", "writer"), AuthError.USER_NOT_FOUND);
+    assertRejected(AuthChanges.grantRole("alice", "reader"), AuthError.ROLE_NOT_FOUND);
+    assertRejected(AuthChanges.revokeRole("alice", "writer"), AuthError.ROLE_NOT_GRANTED);
+    assertRejected(AuthChanges.addRole(""), AuthError.ROLE_EMPTY);
+    assertRejected(AuthChanges.addRole("writer"), AuthError.ROLE_EXISTS);
+    assertRejected(AuthChanges.deleteRole("reader"), AuthError.ROLE_NOT_FOUND);
+    assertRejected(AuthChanges.grant("writer", allow(READ, "", "b")), AuthError.INVALID_MANAGEMENT);
+    assertRejected(
+        AuthChanges.grant("reader", allow(READ, "b", "a")), AuthError.INVALID_MANAGEMENT);
+    assertRejected(AuthChanges.grant("reader", allow(READ, "a", "b")), AuthError.ROLE_NOT_FOUND);
+    assertRejected(AuthChanges.revoke("writer", "a", ""), AuthError.PERMISSION_NOT_GRANTED);
   }
 
   @Test
-  void root_whileAccessControlIsOn_cannotBeRemoved() {
-    turnOn();
+  void root_whileAuthEnabled_cannotBeRemoved() {
+    enableAuth();
     bench.applied(AuthChanges.addRole("root"));
 
-    assertRefused(AuthChanges.deleteUser("root"), AuthRefusal.INVALID_MANAGEMENT);
-    assertRefused(AuthChanges.revokeRole("root", "root"), AuthRefusal.INVALID_MANAGEMENT);
-    assertRefused(AuthChanges.deleteRole("root"), AuthRefusal.INVALID_MANAGEMENT);
+    assertRejected(AuthChanges.deleteUser("root"), AuthError.INVALID_MANAGEMENT);
+    assertRejected(AuthChanges.revokeRole("root", "root"), AuthError.INVALID_MANAGEMENT);
+    assertRejected(AuthChanges.deleteRole("root"), AuthError.INVALID_MANAGEMENT);
     bench.applied(AuthChanges.disable());
     bench.applied(AuthChanges.deleteUser("root"));
   }
@@ -132,165 +133,167 @@ class AuthCommandsTest {
   @Test
   void permissions_granted_areOrderedAndReplaceThoseForTheSameRange() {
     bench.applied(AuthChanges.addRole("writer"));
-    bench.applied(AuthChanges.grant("writer", may(WRITE, "b", "c")));
-    bench.applied(AuthChanges.grant("writer", may(READ, "a", "")));
-    bench.applied(AuthChanges.grant("writer", may(READ, "b", "")));
-    bench.applied(AuthChanges.grant("writer", may(READWRITE, "b", "c")));
+    bench.applied(AuthChanges.grant("writer", allow(WRITE, "b", "c")));
+    bench.applied(AuthChanges.grant("writer", allow(READ, "a", "")));
+    bench.applied(AuthChanges.grant("writer", allow(READ, "b", "")));
+    bench.applied(AuthChanges.grant("writer", allow(READWRITE, "b", "c")));
 
     Role writer = state().role("writer").orElseThrow();
 
     assertThat(writer.getKeyPermissionList())
-        .containsExactly(may(READ, "a", ""), may(READWRITE, "b", "c"), may(READ, "b", ""));
+        .containsExactly(allow(READ, "a", ""), allow(READWRITE, "b", "c"), allow(READ, "b", ""));
     bench.applied(AuthChanges.revoke("writer", "b", "c"));
     assertThat(state().role("writer").orElseThrow().getKeyPermissionList())
-        .containsExactly(may(READ, "a", ""), may(READ, "b", ""));
+        .containsExactly(allow(READ, "a", ""), allow(READ, "b", ""));
   }
 
   @Test
   void roleDeleted_usersLoseIt() {
-    turnOn();
+    enableAuth();
 
     bench.applied(AuthChanges.deleteRole("writer"));
 
     assertThat(state().user("alice").orElseThrow().getRolesList()).isEmpty();
-    bench.requester = user("alice");
-    assertRefused(put("a/1", 0), AuthRefusal.PERMISSION_DENIED);
+    bench.principal = user("alice");
+    assertRejected(put("a/1", 0), AuthError.PERMISSION_DENIED);
   }
 
   @Test
-  void commands_requestedByUsers_needTheirRights() {
-    turnOn();
+  void userCommands_requirePermissions() {
+    enableAuth();
 
-    bench.requester = user("alice");
+    bench.principal = user("alice");
     bench.applied(put("a/1", 0));
-    assertRefused(put("b/1", 0), AuthRefusal.PERMISSION_DENIED);
-    assertRefused(AuthChanges.disable(), AuthRefusal.PERMISSION_DENIED);
-    bench.requester = Requester.NOBODY;
-    assertRefused(put("a/2", 0), AuthRefusal.USER_EMPTY);
-    bench.requester = user("root");
+    assertRejected(put("b/1", 0), AuthError.PERMISSION_DENIED);
+    assertRejected(AuthChanges.disable(), AuthError.PERMISSION_DENIED);
+    bench.principal = Principal.ANONYMOUS;
+    assertRejected(put("a/2", 0), AuthError.USER_EMPTY);
+    bench.principal = user("root");
     bench.applied(put("b/1", 0));
 
     assertThat(bench.keys()).containsExactly("a/1", "b/1");
   }
 
   @Test
-  void usersChangedAfterARequesterWasIdentified_commandIsRefused() {
-    turnOn();
-    Requester identified = user("alice");
+  void usersChangedAfterAuthentication_commandIsRejected() {
+    enableAuth();
+    Principal identified = user("alice");
 
     bench.applied(AuthChanges.addRole("other"));
 
-    bench.requester = identified;
-    assertRefused(put("a/1", 0), AuthRefusal.OLD_REVISION);
+    bench.principal = identified;
+    assertRejected(put("a/1", 0), AuthError.OLD_REVISION);
   }
 
   @Test
-  void lease_withKeysOfOthers_getsNoFurtherKeysOfAUser() {
-    turnOn();
+  void leaseWithForbiddenKeys_userCannotAttachKeys() {
+    enableAuth();
     bench.applied(
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
-    bench.requester = user("alice");
+    bench.principal = user("alice");
     bench.applied(put("a/1", 7));
     bench.applied(put("a/2", 7));
-    bench.requester = Requester.MEMBER;
+    bench.principal = Principal.MEMBER;
 
     bench.applied(put("b/1", 7));
 
-    bench.requester = user("alice");
-    assertRefused(put("a/3", 7), AuthRefusal.PERMISSION_DENIED);
-    assertRefused(
+    bench.principal = user("alice");
+    assertRejected(put("a/3", 7), AuthError.PERMISSION_DENIED);
+    assertRejected(
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)),
-        AuthRefusal.PERMISSION_DENIED);
+        AuthError.PERMISSION_DENIED);
     bench.applied(put("a/1", 0));
   }
 
   @Test
-  void commandsOfTheMemberItself_whileAccessControlIsOn_areExecuted() {
-    turnOn();
+  void internalCommands_whileAuthEnabled_areExecuted() {
+    enableAuth();
     LogCommand.Builder attributes =
         LogCommand.newBuilder()
             .setMemberAttributes(MemberAttributes.newBuilder().setMemberId(5).setName("five"));
 
     bench.applied(attributes);
 
-    bench.requester = user("root");
-    assertRefused(attributes, AuthRefusal.PERMISSION_DENIED);
-    assertRefused(AuthChanges.login("root", 1, "secret"), AuthRefusal.PERMISSION_DENIED);
+    bench.principal = user("root");
+    assertRejected(attributes, AuthError.PERMISSION_DENIED);
+    assertRejected(AuthChanges.authenticate("root", 1, "secret"), AuthError.PERMISSION_DENIED);
   }
 
   @Test
-  void login_applied_makesATokenUntilTheUserChanges() {
-    bench.requester = Requester.MEMBER;
-    assertRefused(AuthChanges.login("alice", 1, "secret"), AuthRefusal.NOT_ENABLED);
-    turnOn();
+  void authenticate_applied_issuesTokenValidUntilUserChanges() {
+    bench.principal = Principal.MEMBER;
+    assertRejected(AuthChanges.authenticate("alice", 1, "secret"), AuthError.NOT_ENABLED);
+    enableAuth();
     long revision = state().revision();
-    assertRefused(AuthChanges.login("alice", revision - 1, "secret"), AuthRefusal.OLD_REVISION);
+    assertRejected(
+        AuthChanges.authenticate("alice", revision - 1, "secret"), AuthError.OLD_REVISION);
 
     String rest =
         bench
-            .execute(AuthChanges.login("alice", revision, "secret"), AuthenticateResponse.class)
+            .execute(
+                AuthChanges.authenticate("alice", revision, "secret"), AuthenticateResponse.class)
             .getToken();
 
     assertThat(rest).isEqualTo("." + bench.appliedIndex.get());
-    assertThat(bench.tokens.owner("secret" + rest, revision)).contains(user("alice"));
+    assertThat(bench.tokens.resolve("secret" + rest, revision)).contains(user("alice"));
     bench.applied(AuthChanges.changePassword("alice"));
-    assertThat(bench.tokens.owner("secret" + rest, revision)).isEmpty();
+    assertThat(bench.tokens.resolve("secret" + rest, revision)).isEmpty();
   }
 
   @Test
-  void accessControl_turnedOff_endsAllTokens() {
-    turnOn();
-    bench.execute(AuthChanges.login("alice", state().revision(), "secret"));
+  void auth_disabled_invalidatesAllTokens() {
+    enableAuth();
+    bench.execute(AuthChanges.authenticate("alice", state().revision(), "secret"));
     String token = "secret." + bench.appliedIndex.get();
-    assertThat(bench.tokens.owner(token, 1)).isPresent();
+    assertThat(bench.tokens.resolve(token, 1)).isPresent();
 
     bench.applied(AuthChanges.disable());
 
-    assertThat(bench.tokens.owner(token, 1)).isEmpty();
-    bench.requester = Requester.NOBODY;
+    assertThat(bench.tokens.resolve(token, 1)).isEmpty();
+    bench.principal = Principal.ANONYMOUS;
     bench.applied(put("b/1", 0));
   }
 
   @Test
-  void memberRestarted_usersAndRightsAreAsBefore() {
-    turnOn();
+  void memberRestarted_keepsUsersAndPermissions() {
+    enableAuth();
     long revision = state().revision();
 
     bench.close();
-    bench = new Workbench(directory.resolve("member"));
+    bench = new ApplyFixture(directory.resolve("member"));
 
     assertThat(state().isEnabled()).isTrue();
     assertThat(state().revision()).isEqualTo(revision);
-    bench.requester = user("alice");
+    bench.principal = user("alice");
     bench.applied(put("a/1", 0));
-    assertRefused(put("b/1", 0), AuthRefusal.PERMISSION_DENIED);
+    assertRejected(put("b/1", 0), AuthError.PERMISSION_DENIED);
   }
 
   @Test
-  void snapshotInstalled_usersAndRightsAreThoseOfTheSnapshot() {
-    turnOn();
-    try (Workbench behind = new Workbench(directory.resolve("behind"))) {
-      behind.tokens.issued("alice", SimpleTokens.hashOf("secret"), 1);
+  void snapshotInstalled_replacesUsersAndPermissions() {
+    enableAuth();
+    try (ApplyFixture behind = new ApplyFixture(directory.resolve("behind"))) {
+      behind.tokens.register("alice", SimpleTokenProvider.hashOf("secret"), 1);
 
       behind.install(bench, directory.resolve("checkpoint"));
 
       assertThat(behind.store.auth(AuthState::of).isEnabled()).isTrue();
-      behind.requester = Requester.NOBODY;
+      behind.principal = Principal.ANONYMOUS;
       assertThat(behind.rejection(put("a/1", 0)))
-          .isEqualTo(new Rejection.Auth(AuthRefusal.USER_EMPTY));
-      assertThat(behind.tokens.owner("secret.1", 1))
+          .isEqualTo(new Rejection.Auth(AuthError.USER_EMPTY));
+      assertThat(behind.tokens.resolve("secret.1", 1))
           .as("may have been invalidated in the meantime")
           .isEmpty();
     }
   }
 
   @Test
-  void tokenNotUsed_lifePasses_isOver() {
-    turnOn();
-    bench.execute(AuthChanges.login("alice", state().revision(), "secret"));
+  void unusedToken_expiresAfterTtl() {
+    enableAuth();
+    bench.execute(AuthChanges.authenticate("alice", state().revision(), "secret"));
 
     bench.clock.advance(Duration.ofMinutes(5));
 
-    assertThat(bench.tokens.owner("secret." + bench.appliedIndex.get(), 1)).isEmpty();
+    assertThat(bench.tokens.resolve("secret." + bench.appliedIndex.get(), 1)).isEmpty();
   }
 }

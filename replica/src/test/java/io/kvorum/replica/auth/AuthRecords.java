@@ -21,7 +21,7 @@ public final class AuthRecords {
 
   public AuthRecords() {
     records.put(
-        AuthState.keyOfStatus(),
+        AuthState.statusKey(),
         AuthStatus.newBuilder()
             .setVersion(1)
             .setEnabled(true)
@@ -45,7 +45,7 @@ public final class AuthRecords {
             .setPassword(hash)
             .addAllRoles(List.of(roles))
             .build();
-    records.put(AuthState.keyOfUser(name), user.toByteString());
+    records.put(AuthState.userKey(name), user.toByteString());
     return this;
   }
 
@@ -55,7 +55,7 @@ public final class AuthRecords {
             .setName(ByteString.copyFromUtf8(name))
             .addAllKeyPermission(List.of(permissions))
             .build();
-    records.put(AuthState.keyOfRole(name), role.toByteString());
+    records.put(AuthState.roleKey(name), role.toByteString());
     return this;
   }
 
@@ -69,7 +69,7 @@ public final class AuthRecords {
   }
 
   /// Returns a permission. `rangeEnd` has the same meaning as in the API.
-  public static Permission may(Permission.Type type, String key, String rangeEnd) {
+  public static Permission allow(Permission.Type type, String key, String rangeEnd) {
     return Permission.newBuilder()
         .setPermType(type)
         .setKey(ByteString.copyFromUtf8(key))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.auth.Permission;
-import io.kvorum.replica.command.Requester;
+import io.kvorum.replica.command.Principal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -22,12 +22,12 @@ class MergedRightsTest {
   private static final long SEED = 19;
   private static final int KEYS = 12;
   private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
-  private static final Requester USER = new Requester.User("user", AuthRecords.REVISION);
+  private static final Principal USER = new Principal.User("user", AuthRecords.REVISION);
 
   private final Random random = new Random(SEED);
 
   @Test
-  void randomPermissions_merged_allowWhatTheyAllowOneByOne() {
+  void randomPermissions_merged_matchBruteForceCheck() {
     int allowed = 0;
     for (int round = 0; round < 1_000; round++) {
       List<Permission> permissions = new ArrayList<>();
@@ -45,18 +45,18 @@ class MergedRightsTest {
       for (int i = 0; i < 10; i++) {
         KeyRange range = range();
         boolean isAllowed =
-            state.refusal(USER, RequiredAccess.reading(range), (_, _) -> false).isEmpty();
+            state.authorize(USER, RequiredAccess.forRange(range), (_, _) -> false).isEmpty();
 
         assertThat(isAllowed)
             .as("%s with %s", range, permissions)
-            .isEqualTo(isAllowedOneByOne(range, permissions));
+            .isEqualTo(isAllowedByBruteForce(range, permissions));
         allowed += isAllowed ? 1 : 0;
       }
     }
     assertThat(allowed).isBetween(1_000, 9_000);
   }
 
-  private static boolean isAllowedOneByOne(KeyRange range, List<Permission> permissions) {
+  private static boolean isAllowedByBruteForce(KeyRange range, List<Permission> permissions) {
     return IntStream.rangeClosed(1, KEYS)
         .mapToObj(MergedRightsTest::key)
         .flatMap(key -> Stream.of(key, key.concat(key)))

@@ -10,8 +10,8 @@ import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.replica.auth.RequiredAccess.KeyUse;
-import io.kvorum.replica.auth.RequiredAccess.Right;
+import io.kvorum.replica.auth.RequiredAccess.AccessType;
+import io.kvorum.replica.auth.RequiredAccess.KeyAccess;
 import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.Login;
@@ -24,21 +24,21 @@ class RequiredAccessTest {
   private static final KeyRange ONLY_A = KeyRange.single(A);
 
   @Test
-  void put_withLeaseAndPreviousPair_usesKeyTwiceAndLease() {
+  void put_withLeaseAndPrevKv_accessesKeyTwiceAndLease() {
     PutRequest put = PutRequest.newBuilder().setKey(A).setPrevKv(true).setLease(-3).build();
 
     assertThat(RequiredAccess.of(LogCommand.newBuilder().setPut(put).build()))
         .isEqualTo(
             new RequiredAccess.Keys(
                 List.of(
-                    new KeyUse.InRange(Right.WRITE, ONLY_A),
-                    new KeyUse.InRange(Right.READ, ONLY_A),
-                    new KeyUse.Attaching(A, new LeaseId(-3)))));
+                    new KeyAccess.InRange(AccessType.WRITE, ONLY_A),
+                    new KeyAccess.InRange(AccessType.READ, ONLY_A),
+                    new KeyAccess.AttachToLease(A, new LeaseId(-3)))));
   }
 
   /// Uses the maximum nesting depth. A recursive walk would exhaust the `apply` thread's stack.
   @Test
-  void nestOfManyTransactions_described_containsTheInnermostGuard() {
+  void deeplyNestedTxn_includesInnermostCompare() {
     Compare guard = Compare.newBuilder().setKey(A).build();
     TxnRequest txn = TxnRequest.newBuilder().addCompare(guard).build();
     for (int level = 0; level < 127; level++) {
@@ -46,7 +46,7 @@ class RequiredAccessTest {
     }
 
     assertThat(RequiredAccess.of(LogCommand.newBuilder().setTxn(txn).build()))
-        .isEqualTo(RequiredAccess.reading(ONLY_A));
+        .isEqualTo(RequiredAccess.forRange(ONLY_A));
   }
 
   @Test
@@ -62,7 +62,7 @@ class RequiredAccessTest {
   }
 
   @Test
-  void commandsThatNoClientCanAskFor_described_areForMembers() {
+  void internalCommands_areMemberOnly() {
     assertThat(
             RequiredAccess.of(LogCommand.newBuilder().setLogin(Login.getDefaultInstance()).build()))
         .isEqualTo(RequiredAccess.MEMBERS_ONLY);

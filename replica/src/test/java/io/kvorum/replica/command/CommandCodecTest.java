@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolation;
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
@@ -21,37 +21,37 @@ class CommandCodecTest {
 
   @Test
   void command_encodedAndDecoded_keepsItsIdentity() {
-    LogCommand decoded = decoded(Requester.NOBODY, put());
+    LogCommand decoded = decoded(Principal.ANONYMOUS, put());
 
     assertThat(decoded.getPut()).isEqualTo(put().getPut());
     assertThat(ProposalId.of(decoded)).isEqualTo(ID);
   }
 
-  static List<Requester> requesters() {
-    return List.of(Requester.NOBODY, Requester.MEMBER, new Requester.User("alice", 300));
+  static List<Principal> requesters() {
+    return List.of(Principal.ANONYMOUS, Principal.MEMBER, new Principal.User("alice", 300));
   }
 
   @ParameterizedTest
   @MethodSource("requesters")
-  void command_encodedAndDecoded_saysWhoAsked(Requester requester) {
-    assertThat(Requester.of(decoded(requester, put()))).isEqualTo(requester);
+  void command_encodedAndDecoded_keepsPrincipal(Principal principal) {
+    assertThat(Principal.of(decoded(principal, put()))).isEqualTo(principal);
   }
 
   /// An anonymous command has the same encoding as in versions that predate the principal field.
   @Test
-  void commandOfNobody_encoded_saysNothingAboutIt() {
+  void anonymousCommand_encoded_omitsPrincipal() {
     LogCommand.Builder usedBefore = put().setMember(true);
 
-    ByteString payload = CommandCodec.encode(Requester.NOBODY, usedBefore, ID);
+    ByteString payload = CommandCodec.encode(Principal.ANONYMOUS, usedBefore, ID);
 
     assertThat(payload.size())
-        .isEqualTo(put().build().getSerializedSize() + CommandCodec.stampBytes(ID));
+        .isEqualTo(put().build().getSerializedSize() + CommandCodec.headerSize(ID));
   }
 
   @Test
-  void commandThatSaysNothing_encoded_isRefused() {
-    assertThatThrownBy(() -> CommandCodec.encode(Requester.MEMBER, LogCommand.newBuilder(), ID))
-        .isInstanceOf(InvariantViolation.class);
+  void emptyCommand_encoded_isRejected() {
+    assertThatThrownBy(() -> CommandCodec.encode(Principal.MEMBER, LogCommand.newBuilder(), ID))
+        .isInstanceOf(InvariantViolationException.class);
   }
 
   @Test
@@ -61,7 +61,7 @@ class CommandCodecTest {
       txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(txn)).build();
     }
 
-    LogCommand decoded = decoded(Requester.NOBODY, LogCommand.newBuilder().setTxn(txn));
+    LogCommand decoded = decoded(Principal.ANONYMOUS, LogCommand.newBuilder().setTxn(txn));
 
     assertThat(decoded.getTxn().getSerializedSize()).isEqualTo(txn.getSerializedSize());
   }
@@ -71,14 +71,14 @@ class CommandCodecTest {
     ByteString newer = LogCommand.newBuilder().setVersion(2).build().toByteString();
 
     assertThatThrownBy(() -> CommandCodec.decode(newer))
-        .isInstanceOf(ProgramOutdated.class)
+        .isInstanceOf(IncompatibleVersionException.class)
         .hasMessageContaining("format 2");
   }
 
   @Test
-  void damagedPayload_decoded_stopsTheMember() {
+  void corruptPayload_decoded_stopsTheMember() {
     assertThatThrownBy(() -> CommandCodec.decode(ByteString.copyFromUtf8("\u0007\u0007\u0007")))
-        .isInstanceOf(InvariantViolation.class);
+        .isInstanceOf(InvariantViolationException.class);
   }
 
   private static LogCommand.Builder put() {
@@ -86,7 +86,7 @@ class CommandCodecTest {
         .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")));
   }
 
-  private static LogCommand decoded(Requester requester, LogCommand.Builder command) {
-    return CommandCodec.decode(CommandCodec.encode(requester, command, ID));
+  private static LogCommand decoded(Principal principal, LogCommand.Builder command) {
+    return CommandCodec.decode(CommandCodec.encode(principal, command, ID));
   }
 }

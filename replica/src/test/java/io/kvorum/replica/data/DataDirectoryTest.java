@@ -24,39 +24,39 @@ class DataDirectoryTest {
   private Path root;
 
   @BeforeEach
-  void nameRoot() {
+  void setUp() {
     root = parent.resolve("default.etcd");
   }
 
-  private DataDirectory open() throws DataFailure {
-    return DataDirectory.open(root, Optional.empty(), () -> founder(CLUSTER, MEMBER));
+  private DataDirectory open() throws DataDirectoryException {
+    return DataDirectory.open(root, Optional.empty(), () -> initialMember(CLUSTER, MEMBER));
   }
 
-  private static Foundation founder(long cluster, MemberId member) {
+  private static Foundation initialMember(long cluster, MemberId member) {
     return new Foundation(cluster, member, List.of(), Foundation.Kind.FOUNDER);
   }
 
-  private void found() throws DataFailure, IOException {
+  private void bootstrap() throws DataDirectoryException, IOException {
     try (DataDirectory directory = open()) {
       Files.createDirectories(directory.database());
       Files.writeString(directory.wal().resolve("segment"), "log");
       Files.writeString(directory.database().resolve("CURRENT"), "state");
-      directory.founded();
+      directory.markBootstrapped();
     }
   }
 
   @Test
-  void missingDirectory_opened_isFounding() throws Exception {
+  void missingDirectory_opened_bootstraps() throws Exception {
     try (DataDirectory directory = open()) {
-      assertThat(directory.foundation()).isPresent();
+      assertThat(directory.bootstrap()).isPresent();
       assertThat(directory.identity().memberId()).isEqualTo(MEMBER);
       assertThat(directory.identity().clusterId()).isEqualTo(CLUSTER);
     }
   }
 
   @Test
-  void foundingFails_openedAgain_isNotLocked() throws Exception {
-    DataDirectory.Founding broken =
+  void bootstrapFails_reopened_isNotLocked() throws Exception {
+    DataDirectory.Bootstrapper broken =
         () -> {
           throw new UncheckedIOException(new IOException("the name server is gone"));
         };
@@ -65,121 +65,123 @@ class DataDirectoryTest {
         .hasMessageContaining("the name server is gone");
 
     try (DataDirectory directory = open()) {
-      assertThat(directory.foundation()).isPresent();
+      assertThat(directory.bootstrap()).isPresent();
     }
   }
 
   @Test
-  void foundedDirectory_openedForOtherIds_keepsItsOwn() throws Exception {
-    found();
+  void bootstrappedDirectory_openedWithOtherIds_keepsStoredIds() throws Exception {
+    bootstrap();
 
     try (DataDirectory directory =
-        DataDirectory.open(root, Optional.empty(), () -> founder(17, new MemberId(3)))) {
-      assertThat(directory.foundation()).isEmpty();
+        DataDirectory.open(root, Optional.empty(), () -> initialMember(17, new MemberId(3)))) {
+      assertThat(directory.bootstrap()).isEmpty();
       assertThat(directory.identity().memberId()).isEqualTo(MEMBER);
       assertThat(directory.identity().clusterId()).isEqualTo(CLUSTER);
     }
   }
 
   @Test
-  void foundingInterrupted_openedAgain_startsFromNothing() throws Exception {
+  void bootstrapInterrupted_reopened_startsFromScratch() throws Exception {
     try (DataDirectory directory = open()) {
       Files.writeString(directory.wal().resolve("segment"), "half");
     }
 
     try (DataDirectory directory = open()) {
-      assertThat(directory.foundation()).isPresent();
+      assertThat(directory.bootstrap()).isPresent();
       assertThat(directory.wal().toFile().list()).containsExactly(DataDirectory.ETCD_GUARD);
     }
   }
 
   @Test
-  void logDirectoryThatIsAFile_founding_isRefusedAndTheFileStays() throws Exception {
+  void logDirectoryIsAFile_bootstrap_failsAndKeepsFile() throws Exception {
     Path file = Files.writeString(parent.resolve("notes"), "somebody's text");
 
     assertThatThrownBy(
-            () -> DataDirectory.open(root, Optional.of(file), () -> founder(CLUSTER, MEMBER)))
-        .isInstanceOf(DataFailure.class)
+            () -> DataDirectory.open(root, Optional.of(file), () -> initialMember(CLUSTER, MEMBER)))
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining(file + " is not a directory");
     assertThat(file).hasContent("somebody's text");
   }
 
   @Test
-  void openDirectory_openedTwice_isRefused() throws Exception {
+  void openDirectory_openedTwice_isRejected() throws Exception {
     try (DataDirectory first = open()) {
-      assertThat(first.foundation()).isPresent();
+      assertThat(first.bootstrap()).isPresent();
 
       assertThatThrownBy(this::open)
-          .isInstanceOf(DataFailure.class)
+          .isInstanceOf(DataDirectoryException.class)
           .hasMessageContaining("in use by another process");
     }
   }
 
   @Test
-  void newerFormat_opened_isRefusedWithBothNumbers() throws Exception {
-    found();
+  void newerFormat_opened_isRejectedWithBothNumbers() throws Exception {
+    bootstrap();
     Path identity = root.resolve("member").resolve(StoreIdentity.FILE_NAME);
     Files.writeString(identity, "format=2\nanything=else\n");
 
     assertThatThrownBy(this::open)
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessage("data directory has format 2, this version reads format 1");
   }
 
   @Test
-  void identityWithFlippedBit_opened_isRefused() throws Exception {
-    found();
+  void identityWithFlippedBit_opened_isRejected() throws Exception {
+    bootstrap();
     Path identity = root.resolve("member").resolve(StoreIdentity.FILE_NAME);
     Files.writeString(identity, Files.readString(identity).replace("bcee", "bcef"));
 
     assertThatThrownBy(this::open)
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("is damaged");
   }
 
   @Test
-  void identityCutAtEveryByte_opened_isRefused() throws Exception {
-    found();
+  void identityTruncatedAtEveryByte_opened_isRejected() throws Exception {
+    bootstrap();
     Path identity = root.resolve("member").resolve(StoreIdentity.FILE_NAME);
     String whole = Files.readString(identity);
 
     for (int length = 0; length < whole.length() - 1; length++) {
       Files.writeString(identity, whole.substring(0, length));
-      assertThatThrownBy(this::open).as("truncated at %d", length).isInstanceOf(DataFailure.class);
+      assertThatThrownBy(this::open)
+          .as("truncated at %d", length)
+          .isInstanceOf(DataDirectoryException.class);
     }
   }
 
   @Test
-  void lostLog_opened_isRefused() throws Exception {
-    found();
+  void lostLog_opened_isRejected() throws Exception {
+    bootstrap();
     Files.delete(root.resolve("member").resolve("wal").resolve("segment"));
 
     assertThatThrownBy(this::open)
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("incomplete");
   }
 
   @Test
-  void logWithoutIdentity_opened_isRefusedAndKept() throws Exception {
-    found();
+  void logWithoutIdentity_opened_isRejectedAndKept() throws Exception {
+    bootstrap();
     Files.delete(root.resolve("member").resolve(StoreIdentity.FILE_NAME));
 
     assertThatThrownBy(this::open)
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("no identity file");
     assertThat(root.resolve("member").resolve("wal").resolve("segment")).exists();
   }
 
   @Test
-  void fileInsteadOfTheDirectory_opened_isRefused() throws Exception {
+  void fileInsteadOfTheDirectory_opened_isRejected() throws Exception {
     Files.writeString(root, "not a directory");
 
-    assertThatThrownBy(this::open).isInstanceOf(DataFailure.class);
+    assertThatThrownBy(this::open).isInstanceOf(DataDirectoryException.class);
   }
 
   @Test
   void logDirectoryReadableByOthers_opened_becomesPrivate() throws Exception {
-    found();
+    bootstrap();
     Path wal = root.resolve("member/wal");
     Files.setPosixFilePermissions(wal, PosixFilePermissions.fromString("rwxr-xr-x"));
 
@@ -191,7 +193,7 @@ class DataDirectoryTest {
 
   @Test
   void directoryWithoutTheEtcdGuard_opened_getsIt() throws Exception {
-    found();
+    bootstrap();
     Path guard = root.resolve("member/wal/kvorum.wal");
     Files.delete(guard);
 

@@ -16,7 +16,7 @@ class DiskMonitorTest {
   private OptionalLong pendingWrite = OptionalLong.empty();
   private final DiskMonitor monitor =
       new DiskMonitor(
-          new DiskMonitor.Raft(
+          new DiskMonitor.RaftHooks(
               () -> latency, () -> reports.add("blocked"), () -> reports.add("resumed")),
           () -> pendingWrite,
           Duration.ofSeconds(1));

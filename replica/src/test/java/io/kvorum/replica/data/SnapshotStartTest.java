@@ -16,7 +16,7 @@ import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.snapshot.SnapshotFolder;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.storage.Member;
@@ -46,51 +46,52 @@ class SnapshotStartTest {
   private List<Member> members = List.of();
 
   @BeforeEach
-  void found() throws Exception {
+  void bootstrap() throws Exception {
     member = directory.resolve("data/member");
     snapshots = member.resolve("snap");
-    start(files -> members = List.copyOf(factsOf(files).membership().getMembersList()));
+    start(files -> members = List.copyOf(clusterStateOf(files).membership().getMembersList()));
   }
 
-  private interface Look {
-    void at(MemberFiles files) throws IOException;
+  private interface Inspector {
+    void inspect(MemberStorage files) throws IOException;
   }
 
-  private static ClusterState factsOf(MemberFiles files) {
-    return ClusterState.stored(files.store()::meta);
+  private static ClusterState clusterStateOf(MemberStorage files) {
+    return ClusterState.load(files.store()::meta);
   }
 
   /// Starts a member, inspects its storage, and stops it.
-  private void start(Look look) throws Exception {
+  private void start(Inspector inspector) throws Exception {
     Foundation bootstrap =
-        Foundation.ofFounder("n1", Map.of("n1", ListenUrl.listOf("http://10.9.8.7:2380")), "token");
-    MemberFiles files =
-        MemberFiles.open(
+        Foundation.ofFounder(
+            "n1", Map.of("n1", ListenUrl.parseList("http://10.9.8.7:2380")), "token");
+    MemberStorage files =
+        MemberStorage.open(
             DataDirectory.open(directory.resolve("data"), Optional.empty(), () -> bootstrap),
-            new MemberFiles.Options(
+            new MemberStorage.Options(
                 ApiVersion.of("3.7.0").orElseThrow(),
                 32L << 20,
                 LogOptions.defaults(System::nanoTime),
                 Optional.empty()));
     try {
-      look.at(files);
+      inspector.inspect(files);
     } finally {
-      files.recovery().log().close();
+      files.openedLog().log().close();
       files.close();
     }
   }
 
-  /// Writes to `place` another member's snapshot that covers the entries up to `last`.
-  private void putSnapshot(EntryId last, Path place) throws IOException {
+  /// Writes to `dir` another member's snapshot that covers the entries up to `last`.
+  private void putSnapshot(EntryId last, Path dir) throws IOException {
     Path other = directory.resolve("other-" + last.index());
     try (MvccStore store = MvccStore.open(other, StoreOptions.defaults())) {
       ApplyBatch batch = store.newBatch();
-      ClusterState.found(batch, members);
+      ClusterState.bootstrap(batch, members);
       WriteTxn txn = batch.write();
       var _ = txn.put(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("v"), 0);
       assertThat(txn.end()).isEqualTo(2);
       var _ = batch.commit(last.index(), last.term());
-      store.checkpoint(place);
+      store.checkpoint(dir);
     }
   }
 
@@ -102,7 +103,7 @@ class SnapshotStartTest {
     start(
         files ->
             files
-                .recovery()
+                .openedLog()
                 .log()
                 .append(
                     List.of(
@@ -113,7 +114,8 @@ class SnapshotStartTest {
                                     new Ballot(last.term(), Optional.empty()), last.index())),
                             entries,
                             Optional.of(
-                                new SnapshotMarker(last, ClusterState.votersOf(members)))))));
+                                new SnapshotMarker(
+                                    last, ClusterState.configurationOf(members)))))));
   }
 
   private void assertStartsAt(EntryId applied, String... databases) throws Exception {
@@ -125,8 +127,8 @@ class SnapshotStartTest {
     }
   }
 
-  private static List<String> names(Path place) throws IOException {
-    try (Stream<Path> paths = Files.list(place)) {
+  private static List<String> names(Path dir) throws IOException {
+    try (Stream<Path> paths = Files.list(dir)) {
       return paths.map(path -> path.getFileName().toString()).sorted().toList();
     }
   }
@@ -181,12 +183,12 @@ class SnapshotStartTest {
   }
 
   @Test
-  void snapshotBeforeTheLogIsMissing_started_isRefusedAndNothingIsDeleted() throws Exception {
+  void snapshotBeforeTheLogIsMissing_started_isRejectedAndNothingIsDeleted() throws Exception {
     recordInLog(LAST);
     putSnapshot(new EntryId(5, 30), snapshots.resolve(RECEIVED.replace("28", "1e")));
 
     assertThatThrownBy(() -> start(_ -> {}))
-        .isInstanceOf(DataFailure.class)
+        .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("the state store has applied 1, but the log starts at 41");
     assertThat(names(snapshots)).containsExactly(RECEIVED.replace("28", "1e"));
   }
@@ -202,7 +204,7 @@ class SnapshotStartTest {
     putSnapshot(
         new EntryId(6, 50), snapshots.resolve(RECEIVED.replace("5-", "6-").replace("28", "32")));
 
-    assertThatThrownBy(() -> start(_ -> {})).isInstanceOf(DataFailure.class);
+    assertThatThrownBy(() -> start(_ -> {})).isInstanceOf(DataDirectoryException.class);
   }
 
   @Test
@@ -224,13 +226,13 @@ class SnapshotStartTest {
     start(
         files -> {
           putSnapshot(later, snapshots.resolve("received-0000000000000006-0000000000000032"));
-          SnapshotMarker marker = new SnapshotMarker(later, ClusterState.votersOf(members));
+          SnapshotMarker marker = new SnapshotMarker(later, ClusterState.configurationOf(members));
           files.snapshots().install(marker);
           assertThat(files.applied().applied()).isEqualTo(later);
           while (Files.exists(member.resolve(INSTALLED))) {
             Thread.onSpinWait();
           }
-          assertThat(files.snapshots().folder().received()).isEmpty();
+          assertThat(files.snapshots().snapshotDirectory().received()).isEmpty();
         });
   }
 
@@ -239,17 +241,18 @@ class SnapshotStartTest {
     start(
         files -> {
           StoreSnapshots state = files.snapshots();
-          Path place = snapshots.resolve("outgoing-1");
+          Path dir = snapshots.resolve("outgoing-1");
 
-          SnapshotMarker marker = state.checkpoint(place);
+          SnapshotMarker marker = state.checkpoint(dir);
 
           assertThat(marker)
-              .isEqualTo(new SnapshotMarker(new EntryId(1, 1), ClusterState.votersOf(members)));
-          state.verify(place, marker);
+              .isEqualTo(
+                  new SnapshotMarker(new EntryId(1, 1), ClusterState.configurationOf(members)));
+          state.verify(dir, marker);
           assertThatThrownBy(
-                  () -> state.verify(place, new SnapshotMarker(LAST, marker.configuration())))
+                  () -> state.verify(dir, new SnapshotMarker(LAST, marker.configuration())))
               .isInstanceOf(IOException.class);
-          SnapshotFolder.deleteTree(place);
+          SnapshotDirectory.deleteTree(dir);
         });
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.replica.kv;
 
-import static io.kvorum.replica.apply.Workbench.bytes;
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
@@ -12,7 +12,7 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -26,11 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// spec/api.md §8 by number.
 class KvCommandsTest {
   @TempDir Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   @AfterEach
@@ -41,7 +41,7 @@ class KvCommandsTest {
   /// Case 1.
   @Test
   void freshStore_firstPut_isRevisionTwo() {
-    assertThat(bench.store.head()).isEqualTo(1);
+    assertThat(bench.store.currentRevision()).isEqualTo(1);
 
     long revision = bench.put("a", "x");
 
@@ -50,7 +50,7 @@ class KvCommandsTest {
   }
 
   @Test
-  void presentKey_putAgain_keepsCreationAndCountsVersions() {
+  void existingKey_putAgain_keepsCreateRevisionAndIncrementsVersion() {
     bench.put("a", "x");
 
     bench.put("a", "x");
@@ -60,11 +60,11 @@ class KvCommandsTest {
 
   /// Case 15.
   @Test
-  void emptyValueReplaced_prevKvAsked_isPresentAndEmpty() {
+  void emptyValueReplaced_withPrevKv_isPresentAndEmpty() {
     bench.put("a", "");
 
-    PutResponse response = bench.execute(put(ask("a").setPrevKv(true)), PutResponse.class);
-    PutResponse ofNewKey = bench.execute(put(ask("b").setPrevKv(true)), PutResponse.class);
+    PutResponse response = bench.execute(put(putRequest("a").setPrevKv(true)), PutResponse.class);
+    PutResponse ofNewKey = bench.execute(put(putRequest("b").setPrevKv(true)), PutResponse.class);
 
     assertThat(response.hasPrevKv()).isTrue();
     assertThat(response.getPrevKv().getValue().isEmpty()).isTrue();
@@ -74,45 +74,45 @@ class KvCommandsTest {
 
   @Test
   void unknownLease_put_isRejectedBeforeTheMissingKey() {
-    Rejection rejection = bench.rejection(put(ask("a").setLease(7).setIgnoreValue(true)));
+    Rejection rejection = bench.rejection(put(putRequest("a").setLease(7).setIgnoreValue(true)));
 
     assertThat(rejection).isEqualTo(new Rejection.LeaseNotFound(new LeaseId(7)));
-    assertThat(bench.store.head()).isEqualTo(1);
+    assertThat(bench.store.currentRevision()).isEqualTo(1);
   }
 
   @Test
-  void absentKey_valueOrLeaseKept_isRejected() {
-    assertThat(bench.rejection(put(ask("a").setIgnoreValue(true))))
+  void missingKey_ignoreValueOrLease_isRejected() {
+    assertThat(bench.rejection(put(putRequest("a").setIgnoreValue(true))))
         .isEqualTo(new Rejection.KeyNotFound());
-    assertThat(bench.rejection(put(ask("a").setIgnoreLease(true))))
+    assertThat(bench.rejection(put(putRequest("a").setIgnoreLease(true))))
         .isEqualTo(new Rejection.KeyNotFound());
   }
 
   /// Case 14.
   @Test
-  void valueKeptWithoutLease_oldLeaseRevoked_keySurvives() {
+  void ignoreValueWithoutLease_oldLeaseRevoked_keySurvives() {
     grant(7);
     bench.put("a", "x", 7);
 
-    bench.execute(put(ask("a").setValue(bytes("")).setIgnoreValue(true)));
+    bench.execute(put(putRequest("a").setValue(bytes("")).setIgnoreValue(true)));
     bench.execute(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
 
     assertThat(bench.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
   }
 
   @Test
-  void leaseKept_valueReplaced_staysAttached() {
+  void ignoreLease_valueReplaced_staysAttached() {
     grant(7);
     bench.put("a", "x", 7);
 
-    bench.execute(put(ask("a").setValue(bytes("y")).setIgnoreLease(true)));
+    bench.execute(put(putRequest("a").setValue(bytes("y")).setIgnoreLease(true)));
 
     assertThat(bench.get("a")).contains(new KeyValue(bytes("a"), bytes("y"), 2, 3, 2, 7));
     assertThat(bench.store.attachedKeys(7)).containsExactly(bytes("a"));
   }
 
   @Test
-  void rangeDeleted_prevKvsAsked_areInKeyOrderOfOneRevision() {
+  void rangeDeleted_withPrevKv_returnsKeysInOrderInOneRevision() {
     bench.put("b", "2");
     bench.put("a", "1");
     bench.put("c", "3");
@@ -130,14 +130,14 @@ class KvCommandsTest {
     assertThat(response.getPrevKvsList())
         .extracting(pair -> pair.getKey().toStringUtf8())
         .containsExactly("a", "b");
-    assertThat(bench.store.head()).isEqualTo(5);
+    assertThat(bench.store.currentRevision()).isEqualTo(5);
     assertThat(bench.changes.getLast().changes()).hasSize(2);
     assertThat(bench.keys()).containsExactly("c");
   }
 
   /// Cases 6 and 19.
   @Test
-  void nothingDeleted_revisionStays() {
+  void nothingDeleted_revisionIsUnchanged() {
     bench.put("a", "1");
 
     long missing =
@@ -154,7 +154,7 @@ class KvCommandsTest {
 
   /// Cases 3 and 5.
   @Test
-  void compaction_repeatedOrAhead_isRejected() {
+  void compaction_repeatedOrAtFutureRevision_isRejected() {
     bench.put("a", "1");
     bench.put("a", "2");
 
@@ -181,7 +181,7 @@ class KvCommandsTest {
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60)));
   }
 
-  private static PutRequest.Builder ask(String key) {
+  private static PutRequest.Builder putRequest(String key) {
     return PutRequest.newBuilder().setKey(bytes(key));
   }
 

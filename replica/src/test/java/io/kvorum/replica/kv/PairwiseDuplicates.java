@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// A naive reference implementation of [DuplicateKeys]. Compares every pair of changes by where
-/// their paths through the nested transactions diverge.
+/// A naive reference implementation of [DuplicateKeyDetector]. Compares every pair of changes by
+/// where their paths through the nested transactions diverge.
 final class PairwiseDuplicates {
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -37,11 +37,11 @@ final class PairwiseDuplicates {
   }
 
   private static boolean conflict(Change first, Change second) {
-    int parting = 0;
-    while (first.path.get(parting).equals(second.path.get(parting))) {
-      parting++;
+    int divergence = 0;
+    while (first.path.get(divergence).equals(second.path.get(divergence))) {
+      divergence++;
     }
-    boolean mutuallyExclusiveBranches = parting % 2 == 1;
+    boolean mutuallyExclusiveBranches = divergence % 2 == 1;
     if (mutuallyExclusiveBranches || !first.operation.hasRequestPut()) {
       return false;
     }
@@ -49,8 +49,8 @@ final class PairwiseDuplicates {
     if (second.operation.hasRequestPut()) {
       return key.equals(second.operation.getRequestPut().getKey());
     }
-    boolean bothNested = first.path.size() > parting + 1 && second.path.size() > parting + 1;
-    boolean putIsEarlier = first.path.get(parting) < second.path.get(parting);
+    boolean bothNested = first.path.size() > divergence + 1 && second.path.size() > divergence + 1;
+    boolean putIsEarlier = first.path.get(divergence) < second.path.get(divergence);
     return covers(second.operation.getRequestDeleteRange(), key) && !(bothNested && putIsEarlier);
   }
 
@@ -73,19 +73,19 @@ final class PairwiseDuplicates {
     for (int i = 0; i < operations.size(); i++) {
       RequestOp operation = operations.get(i);
       if (operation.hasRequestTxn()) {
-        collect(operation.getRequestTxn().getSuccessList(), longer(path, i, 0), found);
-        collect(operation.getRequestTxn().getFailureList(), longer(path, i, 1), found);
+        collect(operation.getRequestTxn().getSuccessList(), append(path, i, 0), found);
+        collect(operation.getRequestTxn().getFailureList(), append(path, i, 1), found);
       } else if (operation.hasRequestPut() || operation.hasRequestDeleteRange()) {
-        found.add(new Change(longer(path, i), operation));
+        found.add(new Change(append(path, i), operation));
       }
     }
   }
 
-  private static List<Integer> longer(List<Integer> path, int... steps) {
-    List<Integer> longer = new ArrayList<>(path);
+  private static List<Integer> append(List<Integer> path, int... steps) {
+    List<Integer> append = new ArrayList<>(path);
     for (int step : steps) {
-      longer.add(step);
+      append.add(step);
     }
-    return longer;
+    return append;
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.replica.kv;
 
-import static io.kvorum.replica.apply.Workbench.bytes;
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
@@ -17,7 +17,7 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -32,11 +32,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// number.
 class TxnCommandTest {
   @TempDir Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   @AfterEach
@@ -45,7 +45,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void guardHolds_successBranchRuns_inOneRevision() {
+  void compareSucceeds_successBranchRuns_inOneRevision() {
     bench.put("a", "1");
 
     TxnResponse response =
@@ -59,7 +59,7 @@ class TxnCommandTest {
     assertThat(response.getSucceeded()).isTrue();
     assertThat(response.hasHeader()).isFalse();
     assertThat(response.getResponsesCount()).isEqualTo(2);
-    assertThat(bench.store.head()).isEqualTo(3);
+    assertThat(bench.store.currentRevision()).isEqualTo(3);
     assertThat(bench.changes.getLast().changes()).hasSize(2);
     assertThat(bench.keys()).containsExactly("a", "b", "c");
   }
@@ -74,16 +74,16 @@ class TxnCommandTest {
     }
     assertThat(run(touches).getResponsesCount()).isEqualTo(16);
     bench.put("key-0", "v".repeat((1 << 20) + 1));
-    long head = bench.store.head();
+    long currentRevision = bench.store.currentRevision();
 
     Rejection rejection = bench.rejection(txn(touches));
 
     assertThat(rejection).isEqualTo(new Rejection.KeptValuesTooLarge());
-    assertThat(bench.store.head()).isEqualTo(head);
+    assertThat(bench.store.currentRevision()).isEqualTo(currentRevision);
   }
 
   @Test
-  void guardFails_failureBranchRuns_andThatIsNoError() {
+  void compareFails_failureBranchRuns_withoutError() {
     TxnResponse response =
         run(
             TxnRequest.newBuilder()
@@ -97,7 +97,7 @@ class TxnCommandTest {
 
   /// Case 7.
   @Test
-  void rangesAroundAPut_seeTheStateOfTheirPlace() {
+  void rangesAroundPut_seeStateAtTheirPosition() {
     bench.put("a", "1");
 
     TxnResponse response =
@@ -115,7 +115,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void deletes_innerHeaders_areNewOnceSomethingChanged() {
+  void deletes_innerHeaders_haveNewRevisionAfterFirstChange() {
     bench.put("a", "1");
 
     TxnResponse response =
@@ -132,7 +132,7 @@ class TxnCommandTest {
 
   /// Case 6.
   @Test
-  void nothingChanged_revisionStays() {
+  void nothingChanged_revisionIsUnchanged() {
     bench.put("a", "1");
 
     var applied = bench.applied(txn(TxnRequest.newBuilder().addSuccess(delete("z"))));
@@ -141,7 +141,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void nestedGuards_seeTheStateBeforeTheOuterWrites() {
+  void nestedCompares_seeStateBeforeOuterWrites() {
     TxnResponse response =
         run(
             TxnRequest.newBuilder()
@@ -159,7 +159,7 @@ class TxnCommandTest {
     assertThat(inner.getHeader()).isEqualTo(ResponseHeader.getDefaultInstance());
     assertThat(inner.getResponses(0).getResponsePut().getHeader()).isEqualTo(only(2));
     assertThat(bench.keys()).containsExactly("a", "absent");
-    assertThat(bench.store.head()).isEqualTo(2);
+    assertThat(bench.store.currentRevision()).isEqualTo(2);
   }
 
   @Test
@@ -176,7 +176,7 @@ class TxnCommandTest {
 
   /// Case 8.
   @Test
-  void rangeOfACompactedOrFutureRevision_rejectsTheWhole() {
+  void rangeAtCompactedOrFutureRevision_rejectsWholeTxn() {
     bench.put("a", "1");
     bench.put("a", "2");
     bench.applied(
@@ -192,11 +192,11 @@ class TxnCommandTest {
     assertThat(compacted).isEqualTo(new Rejection.Compacted(new RevisionBounds(2, 3)));
     assertThat(future).isEqualTo(new Rejection.FutureRevision(new RevisionBounds(4, 3)));
     assertThat(bench.keys()).containsExactly("a");
-    assertThat(bench.store.head()).isEqualTo(3);
+    assertThat(bench.store.currentRevision()).isEqualTo(3);
   }
 
   @Test
-  void negativeRevision_isComparedAsItIs() {
+  void negativeRevision_isComparedAsIs() {
     bench.put("a", "1");
 
     Rejection rejection =
@@ -207,7 +207,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void explicitRevision_readsThePastBesideOwnWrites() {
+  void explicitRevision_readsHistoryAlongsideOwnWrites() {
     bench.put("a", "1");
     bench.put("a", "2");
 
@@ -227,7 +227,7 @@ class TxnCommandTest {
   /// Range reads are deferred until after the commit. Each still sees the state at its position in
   /// the transaction.
   @Test
-  void rangesBetweenChanges_readAfterTheCommit_seeTheStateOfTheirPlace() {
+  void rangesBetweenChanges_readAfterCommit_seeStateAtTheirPosition() {
     bench.put("a", "1");
     bench.put("b", "2");
     RequestOp all = range("a", "z");
@@ -245,13 +245,15 @@ class TxnCommandTest {
             TxnRequest.newBuilder()
                 .addSuccess(all)
                 .addSuccess(put("a", "3"))
-                .addSuccess(inNest(all))
+                .addSuccess(wrapInTxn(all))
                 .addSuccess(put("c", "4"))
                 .addSuccess(deleteWithPairs)
                 .addSuccess(all));
 
-    assertThat(pairs(response.getResponses(0).getResponseRange())).containsExactly("a=1", "b=2");
-    assertThat(pairs(response.getResponses(2).getResponseTxn().getResponses(0).getResponseRange()))
+    assertThat(keyValues(response.getResponses(0).getResponseRange()))
+        .containsExactly("a=1", "b=2");
+    assertThat(
+            keyValues(response.getResponses(2).getResponseTxn().getResponses(0).getResponseRange()))
         .containsExactly("a=3", "b=2");
     assertThat(response.getResponses(4).getResponseDeleteRange().getPrevKvsList())
         .extracting(pair -> pair.getValue().toStringUtf8())
@@ -259,7 +261,7 @@ class TxnCommandTest {
     assertThat(response.getResponses(5).getResponseRange().getCount()).isZero();
   }
 
-  private static List<String> pairs(RangeResponse range) {
+  private static List<String> keyValues(RangeResponse range) {
     return range.getKvsList().stream()
         .map(pair -> pair.getKey().toStringUtf8() + "=" + pair.getValue().toStringUtf8())
         .toList();
@@ -267,8 +269,8 @@ class TxnCommandTest {
 
   /// Large previous values are read after the commit.
   @Test
-  void previousPairs_large_areReadLateAndAnswered() {
-    String large = "x".repeat((int) LateReads.MAX_BYTES_AT_ONCE);
+  void largePrevKvs_areDeferredAndReturned() {
+    String large = "x".repeat((int) CommandReads.MAX_INLINE_BYTES);
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (String key : List.of("a", "b", "c")) {
       bench.put(key, key + large);
@@ -284,7 +286,7 @@ class TxnCommandTest {
 
   /// Case 9.
   @Test
-  void unknownLeaseOrMissingKey_onTheBranchNotTaken_isNeverLookedAt() {
+  void unknownLeaseOrMissingKey_inBranchNotTaken_isNotChecked() {
     TxnResponse response =
         run(
             TxnRequest.newBuilder()
@@ -296,7 +298,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void unknownLeaseOrMissingKey_onTheNestedPath_rejectsTheWhole() {
+  void unknownLeaseOrMissingKey_inNestedBranch_rejectsWholeTxn() {
     TxnRequest.Builder lease =
         TxnRequest.newBuilder()
             .addSuccess(put(PutRequest.newBuilder().setKey(bytes("b")).setLease(7)));
@@ -316,7 +318,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void severalOperationsToRefuse_theFirstIsNamed_andLeasesGoBeforeKeys() {
+  void severalInvalidOperations_firstIsReported_leasesBeforeKeys() {
     PutRequest.Builder leased = PutRequest.newBuilder().setKey(bytes("b")).setLease(99);
     RequestOp unknownLease = put(leased);
     RequestOp alsoMissing = put(leased.clone().setIgnoreValue(true));
@@ -324,7 +326,7 @@ class TxnCommandTest {
 
     assertThat(rejectionOf(future, unknownLease)).isInstanceOf(Rejection.FutureRevision.class);
     assertThat(rejectionOf(unknownLease, future)).isInstanceOf(Rejection.LeaseNotFound.class);
-    assertThat(rejectionOf(inNest(future), inNest(unknownLease)))
+    assertThat(rejectionOf(wrapInTxn(future), wrapInTxn(unknownLease)))
         .isInstanceOf(Rejection.FutureRevision.class);
     assertThat(rejectionOf(alsoMissing)).isInstanceOf(Rejection.LeaseNotFound.class);
   }
@@ -346,7 +348,7 @@ class TxnCommandTest {
 
   /// Case 12.
   @Test
-  void missingKey_comparedByValue_neverHolds_byCreationZeroItDoes() {
+  void missingKey_valueCompareAlwaysFails_createRevisionZeroSucceeds() {
     for (CompareResult result :
         new CompareResult[] {
           CompareResult.EQUAL, CompareResult.NOT_EQUAL, CompareResult.GREATER, CompareResult.LESS
@@ -365,7 +367,7 @@ class TxnCommandTest {
 
   /// Case 13.
   @Test
-  void rangeGuard_oneKeyUnleased_failsForAll() {
+  void rangeCompare_oneKeyUnleased_fails() {
     bench.execute(
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
     bench.put("a", "1", 7);
@@ -385,7 +387,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void rangeGuard_overManyPages_judgesEveryKey() {
+  void rangeCompare_overManyPages_checksEveryKey() {
     for (int i = 0; i < 300; i++) {
       bench.put("k%03d".formatted(i), "v");
     }
@@ -404,7 +406,7 @@ class TxnCommandTest {
   }
 
   @Test
-  void emptyRangeGuard_isLikeAMissingKey() {
+  void emptyRangeCompare_behavesLikeMissingKey() {
     assertThat(holds(created("a", 0).setRangeEnd(bytes("b")))).isTrue();
     assertThat(holds(created("a", 0).setRangeEnd(bytes("A")))).isTrue();
     assertThat(holds(created("a", 4).setRangeEnd(bytes("b")))).isFalse();
@@ -422,7 +424,7 @@ class TxnCommandTest {
     return bench.rejection(txn(TxnRequest.newBuilder().addAllSuccess(List.of(operations))));
   }
 
-  private static RequestOp inNest(RequestOp operation) {
+  private static RequestOp wrapInTxn(RequestOp operation) {
     return nested(TxnRequest.newBuilder().addSuccess(operation));
   }
 

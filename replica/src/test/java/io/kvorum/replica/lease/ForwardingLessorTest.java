@@ -7,17 +7,17 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.CallAnswers;
+import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.LeaseOutcomes;
+import io.kvorum.replica.LocalPeerHandler;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
-import io.kvorum.replica.Statuses;
-import io.kvorum.replica.membership.LeaderChanges;
-import io.kvorum.replica.peer.FixedFacts;
-import io.kvorum.replica.peer.HeldRequests;
+import io.kvorum.replica.membership.MemberChangeProposer;
+import io.kvorum.replica.peer.ManualLocalLessor;
 import io.kvorum.replica.peer.Network;
-import io.kvorum.replica.peer.PeerCalls;
-import io.kvorum.replica.peer.TakenChanges;
+import io.kvorum.replica.peer.PeerRpc;
+import io.kvorum.replica.peer.RecordingLeaderOperations;
+import io.kvorum.replica.peer.StubHashSource;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,11 +35,11 @@ class ForwardingLessorTest {
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
   private final Network network = new Network();
-  private final LeaseOutcomes<KeepAliveResult> keptAlive = new LeaseOutcomes<>();
-  private final LeaseOutcomes<TimeToLiveResult> timeLeft = new LeaseOutcomes<>();
-  private final Side one = new Side(ONE);
-  private final Side two = new Side(TWO);
-  private final Side three = new Side(THREE);
+  private final LeaseOutcomes<KeepAliveResult> keepAliveResults = new LeaseOutcomes<>();
+  private final LeaseOutcomes<TimeToLiveResult> ttlResults = new LeaseOutcomes<>();
+  private final Node one = new Node(ONE);
+  private final Node two = new Node(TWO);
+  private final Node three = new Node(THREE);
   private final ForwardingLessor lessor =
       new ForwardingLessor(
           one.member,
@@ -49,75 +49,75 @@ class ForwardingLessorTest {
           clock);
 
   /// The per-member components involved in a lease request.
-  private final class Side {
-    final Statuses status;
-    final HeldRequests member = new HeldRequests();
-    final PeerCalls calls;
+  private final class Node {
+    final FakeRaftStatus status;
+    final ManualLocalLessor member = new ManualLocalLessor();
+    final PeerRpc calls;
 
-    Side(MemberId self) {
-      status = new Statuses(self);
-      calls = new PeerCalls(self.value() << 32, network.of(self), PeerCalls.Limits.STANDARD, clock);
+    Node(MemberId self) {
+      status = new FakeRaftStatus(self);
+      calls = new PeerRpc(self.value() << 32, network.of(self), PeerRpc.Limits.DEFAULT, clock);
       network.join(
           self,
           calls,
-          new CallAnswers(
+          new LocalPeerHandler(
               member,
-              new LeaderChanges(new TakenChanges(status)),
-              new FixedFacts()::hash,
-              FixedFacts.VERSION));
+              new MemberChangeProposer(new RecordingLeaderOperations(status)),
+              new StubHashSource()::hash,
+              StubHashSource.VERSION));
     }
 
-    void answer(KeepAliveResult answer) {
-      member.keepAlives.remove().answer(answer);
+    void respond(KeepAliveResult response) {
+      member.keepAlives.remove().respond(response);
       settle();
     }
 
-    void refuse(LeaseFailure why) {
+    void reject(LeaseFailure why) {
       member.keepAlives.remove().fail(why);
       settle();
     }
   }
 
   @BeforeEach
-  void twoLeads() {
+  void electMemberTwo() {
     one.status.follow(TWO, 3);
     two.status.lead(3);
     three.status.follow(TWO, 3);
   }
 
   @Test
-  void keepAlive_atAFollower_isAnsweredByTheLeader() {
+  void keepAlive_onFollower_isForwardedToLeader() {
     keepAlive(LEASE_7);
     assertThat(two.member.keepAlives.element().lease()).isEqualTo(LEASE_7);
 
-    two.answer(renewed(60));
+    two.respond(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
-  void keepAlive_atTheLeader_isAnsweredByItself() {
+  void keepAlive_onLeader_isHandledLocally() {
     one.status.lead(4);
 
     keepAlive(LEASE_7);
-    one.answer(renewed(60));
+    one.respond(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(renewed(60));
     assertThat(network.all).isEmpty();
   }
 
   @Test
   void keepAliveOfAMissingLease_atAFollower_isGone() {
     keepAlive(LEASE_7);
-    two.answer(new KeepAliveResult.NotFound());
+    two.respond(new KeepAliveResult.NotFound());
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   @Test
-  void keepAlivesOfOneTurn_travelInOneNote() {
-    lessor.keepAlive(LEASE_7, loop, keptAlive);
-    lessor.keepAlive(LEASE_8, loop, keptAlive);
+  void keepAlives_sameLoopIteration_areBatched() {
+    lessor.keepAlive(LEASE_7, loop, keepAliveResults);
+    lessor.keepAlive(LEASE_8, loop, keepAliveResults);
     settle();
 
     assertThat(network.all).hasSize(1);
@@ -125,10 +125,10 @@ class ForwardingLessorTest {
   }
 
   @Test
-  void leaderDies_keepAliveIsAskedOfTheNextOne() {
+  void leaderDies_keepAliveIsRetriedOnNewLeader() {
     keepAlive(LEASE_7);
-    network.cut(TWO);
-    one.calls.connectionLost(TWO);
+    network.disconnect(TWO);
+    one.calls.onConnectionLost(TWO);
     loop.runAll();
 
     for (int i = 0; i < 5; i++) {
@@ -139,13 +139,13 @@ class ForwardingLessorTest {
     one.status.follow(THREE, 4);
     three.status.lead(4);
     tick(TICK);
-    three.answer(renewed(60));
+    three.respond(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
-  void leaderNeverResponds_successorElected_keepAliveIsRetriedAtOnce() {
+  void leaderNeverResponds_successorElected_keepAliveIsRetriedImmediately() {
     keepAlive(LEASE_7);
 
     one.status.follow(THREE, 4);
@@ -154,8 +154,8 @@ class ForwardingLessorTest {
     tick(TICK);
 
     assertThat(three.member.keepAlives).hasSize(1);
-    three.answer(renewed(60));
-    assertThat(keptAlive.all).containsExactly(renewed(60));
+    three.respond(renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(renewed(60));
   }
 
   @Test
@@ -166,46 +166,46 @@ class ForwardingLessorTest {
     one.status.follow(THREE, 5);
     three.status.lead(5);
     tick(TICK);
-    three.answer(renewed(60));
-    one.answer(renewed(30));
+    three.respond(renewed(60));
+    one.respond(renewed(30));
 
-    assertThat(keptAlive.all).containsExactly(renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(renewed(60));
   }
 
   @Test
-  void memberAskedIsNoLeaderAnyMore_keepAliveIsAskedOfTheNextOne() {
+  void targetNoLongerLeader_keepAliveIsRetriedOnNewLeader() {
     two.status.follow(THREE, 4);
     three.status.lead(4);
     keepAlive(LEASE_7);
-    two.refuse(LeaseFailure.NOT_PRIMARY);
-    assertThat(keptAlive.all).isEmpty();
+    two.reject(LeaseFailure.NOT_PRIMARY);
+    assertThat(keepAliveResults.all).isEmpty();
 
     one.status.follow(THREE, 4);
     tick(TICK);
-    three.answer(renewed(60));
+    three.respond(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   /// The leader was deposed before it could confirm its leadership, so the renewal is invalid.
   @Test
-  void leaderDeposedWhileItRenews_keepAliveIsAskedOfTheNextOne() {
+  void leaderDeposedDuringRenewal_keepAliveIsRetriedOnNewLeader() {
     keepAlive(LEASE_7);
-    two.refuse(LeaseFailure.LEADER_CHANGED);
-    assertThat(keptAlive.all).isEmpty();
+    two.reject(LeaseFailure.LEADER_CHANGED);
+    assertThat(keepAliveResults.all).isEmpty();
 
     one.status.follow(THREE, 4);
     three.status.lead(4);
     tick(TICK);
-    three.answer(renewed(50));
+    three.respond(renewed(50));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(50));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(50));
   }
 
   @Test
-  void leaderSilent_keepAliveIsAskedAgainAfterTheAttemptTimeout_andNotBefore() {
+  void leaderUnresponsive_keepAliveIsRetriedOnlyAfterAttemptTimeout() {
     keepAlive(LEASE_7);
-    network.lose();
+    network.dropInFlight();
     tick(Duration.ofMillis(1_999));
     assertThat(network.all).hasSize(1);
 
@@ -216,7 +216,7 @@ class ForwardingLessorTest {
   }
 
   @Test
-  void ownLeadershipLost_keepAliveIsAskedOfTheNextOne() {
+  void localLeadershipLost_keepAliveIsRetriedOnNewLeader() {
     one.status.lead(4);
     keepAlive(LEASE_7);
     one.status.follow(TWO, 5);
@@ -225,9 +225,9 @@ class ForwardingLessorTest {
     loop.runAll();
 
     tick(TICK);
-    two.answer(renewed(60));
+    two.respond(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
@@ -236,37 +236,37 @@ class ForwardingLessorTest {
     keepAlive(LEASE_7);
 
     tick(Duration.ofMillis(6_999));
-    assertThat(keptAlive.all).isEmpty();
+    assertThat(keepAliveResults.all).isEmpty();
     tick(Duration.ofMillis(1));
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.NO_LEADER);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.NO_LEADER);
     tick(TICK);
-    assertThat(keptAlive.all).hasSize(1);
+    assertThat(keepAliveResults.all).hasSize(1);
   }
 
   @Test
   void leaderSilentForTheRequestTimeout_fails() {
     keepAlive(LEASE_7);
-    network.cut(TWO);
+    network.disconnect(TWO);
 
     tick(Duration.ofSeconds(7));
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.TIMED_OUT);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TIMED_OUT);
   }
 
   @Test
-  void answerAfterTheRequestTimeout_isNotGiven() {
+  void responseAfterRequestTimeout_isDropped() {
     one.status.lead(4);
     keepAlive(LEASE_7);
     tick(Duration.ofSeconds(7));
 
-    one.answer(renewed(60));
+    one.respond(renewed(60));
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.TIMED_OUT);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TIMED_OUT);
   }
 
   @Test
-  void eventLoopMissesTicks_keepAliveIsAskedOnce() {
+  void eventLoopMissesTicks_keepAliveIsSentOnce() {
     one.status.loseLeader(3);
     keepAlive(LEASE_7);
     one.status.follow(TWO, 4);
@@ -279,52 +279,52 @@ class ForwardingLessorTest {
   }
 
   @Test
-  void tooManyRequests_nextFails_asDoesOneTheLeaderHasNoRoomFor() {
+  void tooManyRequests_locallyOrOnLeader_nextFails() {
     keepAlive(LEASE_7);
     two.member.keepAlives.remove().fail(LeaseFailure.TOO_MANY_REQUESTS);
     settle();
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
-    keptAlive.all.clear();
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
+    keepAliveResults.all.clear();
 
     for (int i = 0; i < 4; i++) {
       keepAlive(LEASE_7);
     }
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
   }
 
   @Test
-  void memberStops_waitingRequestsFail_andSoDoLaterOnes() {
+  void memberStops_pendingAndLaterRequestsFail() {
     keepAlive(LEASE_7);
 
     lessor.close();
     keepAlive(LEASE_8);
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.STOPPED, LeaseFailure.STOPPED);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.STOPPED, LeaseFailure.STOPPED);
   }
 
   @Test
-  void timeToLive_atAFollower_isTheLeaders() {
-    lessor.timeToLive(LEASE_7, loop, timeLeft);
+  void timeToLive_onFollower_comesFromLeader() {
+    lessor.timeToLive(LEASE_7, loop, ttlResults);
     settle();
-    two.member.timesToLive.remove().answer(new TimeToLiveResult.Alive(59, 60));
+    two.member.timesToLive.remove().respond(new TimeToLiveResult.Alive(59, 60));
     settle();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
+    assertThat(ttlResults.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
   }
 
   @Test
   void timeToLiveOfAMissingLease_atAFollower_isAbsent() {
-    lessor.timeToLive(LEASE_7, loop, timeLeft);
+    lessor.timeToLive(LEASE_7, loop, ttlResults);
     settle();
-    two.member.timesToLive.remove().answer(new TimeToLiveResult.NotFound());
+    two.member.timesToLive.remove().respond(new TimeToLiveResult.NotFound());
     settle();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLiveResult.NotFound());
+    assertThat(ttlResults.all).containsExactly(new TimeToLiveResult.NotFound());
   }
 
   @Test
-  void leases_areListedFromTheMembersOwnState() {
+  void leases_areListedFromLocalState() {
     LeaseOutcomes<List<ListedLease>> listed = new LeaseOutcomes<>();
 
     lessor.leases(loop, listed);
@@ -338,7 +338,7 @@ class ForwardingLessorTest {
   }
 
   private void keepAlive(LeaseId lease) {
-    lessor.keepAlive(lease, loop, keptAlive);
+    lessor.keepAlive(lease, loop, keepAliveResults);
     settle();
   }
 

@@ -1,13 +1,13 @@
 package io.kvorum.replica.lease;
 
-import static io.kvorum.replica.apply.Workbench.bytes;
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.Checkpoint;
 import io.kvorum.replica.proto.command.ExpiredLease;
@@ -24,11 +24,11 @@ class LeaseCommandsTest {
   private static final LeaseId LEASE_7 = new LeaseId(7);
 
   @TempDir Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   @AfterEach
@@ -46,7 +46,7 @@ class LeaseCommandsTest {
     assertThat(bench.rejection(grant(7, 60))).isEqualTo(new Rejection.LeaseExists(LEASE_7));
     assertThat(bench.rejection(grant(7, 9_000_000_001L)))
         .isEqualTo(new Rejection.LeaseTtlTooLarge(9_000_000_001L));
-    assertThat(bench.store.head()).isEqualTo(1);
+    assertThat(bench.store.currentRevision()).isEqualTo(1);
   }
 
   /// Case 37.
@@ -83,7 +83,7 @@ class LeaseCommandsTest {
 
   /// Case 39.
   @Test
-  void leaseWithoutKeys_revoked_keepsTheRevisionAndIsGone() {
+  void leaseWithoutKeys_revoked_isRemovedWithoutNewRevision() {
     bench.execute(grant(7, 60));
 
     assertThat(bench.applied(revoke(7)).revision()).isEqualTo(1);
@@ -113,11 +113,11 @@ class LeaseCommandsTest {
     bench.execute(grant(8, 60));
     bench.put("a", "1", 7);
     bench.put("b", "1", 8);
-    long head = bench.store.head();
+    long currentRevision = bench.store.currentRevision();
 
     bench.execute(expiry(bench.term, new long[][] {{7, 1}, {8, 2}}));
 
-    assertThat(bench.store.head()).isEqualTo(head + 2);
+    assertThat(bench.store.currentRevision()).isEqualTo(currentRevision + 2);
     assertThat(bench.keys()).isEmpty();
   }
 
@@ -131,7 +131,7 @@ class LeaseCommandsTest {
   }
 
   @Test
-  void leaseGrantedAnew_expiryOfItsFormerLife_isIgnored() {
+  void leaseRegranted_expiryOfPreviousGeneration_isIgnored() {
     bench.execute(grant(7, 60));
     bench.execute(revoke(7));
     bench.execute(grant(7, 60));
@@ -142,7 +142,7 @@ class LeaseCommandsTest {
   }
 
   @Test
-  void checkpoint_restart_keepsTheTimeNoted() {
+  void checkpoint_restart_keepsRemainingTtl() {
     bench.execute(grant(7, 60));
     bench.execute(checkpoint(bench.term, 1, 40_000));
 
@@ -179,7 +179,7 @@ class LeaseCommandsTest {
 
   private void restart() {
     bench.close();
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   private static LogCommand.Builder grant(long id, long ttlSeconds) {

@@ -9,12 +9,12 @@ import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.HeldReads;
+import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.LeaseOutcomes;
-import io.kvorum.replica.Statuses;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.ManualReadGate;
+import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.replica.read.LinearizableReads.Need;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,16 +30,16 @@ class LocalLessorTest {
   private static final MemberId SUCCESSOR = new MemberId(2);
 
   @TempDir Path directory;
-  private final Statuses status = new Statuses(Workbench.MEMBER_5);
-  private final HeldReads reads = new HeldReads();
+  private final FakeRaftStatus status = new FakeRaftStatus(ApplyFixture.MEMBER_5);
+  private final ManualReadGate reads = new ManualReadGate();
   private final LeaseOutcomes<KeepAliveResult> keptAlive = new LeaseOutcomes<>();
   private final LeaseOutcomes<TimeToLiveResult> timeLeft = new LeaseOutcomes<>();
-  private Workbench bench;
+  private ApplyFixture bench;
   private LocalLessor lessor;
 
   @BeforeEach
   void lead() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
     bench.becomeLeader(3);
     status.lead(3);
     lessor = new LocalLessor(bench.leases, bench.inbox, status, reads);
@@ -51,24 +51,26 @@ class LocalLessorTest {
   }
 
   @Test
-  void renewed_isAnsweredWhenItIsProvenThatTheMemberLedAfterwards() {
+  void renewal_isAcknowledgedAfterLeadershipIsConfirmed() {
     grant(60);
     keepAlive();
-    assertThat(reads.waiting()).as("an earlier leadership confirmation does not count").isZero();
+    assertThat(reads.pendingCount())
+        .as("an earlier leadership confirmation does not count")
+        .isZero();
 
     bench.serveRequests();
-    assertThat(reads.need()).isEqualTo(Need.LEASES);
+    assertThat(reads.requirement()).isEqualTo(Requirement.LEASES);
     confirm();
     assertThat(keptAlive.all).isEmpty();
     bench.serveRequests();
 
     assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
-    assertThat(reads.waiting()).isZero();
+    assertThat(reads.pendingCount()).isZero();
   }
 
   /// Another member applied the revoke and responded to its client before the leader applied it.
   @Test
-  void leaseRevokedButNotYetHere_keptAlive_isGone() {
+  void leaseRevokedButNotAppliedLocally_keptAlive_isGone() {
     grant(60);
     keepAlive();
     bench.serveRequests();
@@ -82,7 +84,7 @@ class LocalLessorTest {
 
   /// The next leader does not know about this renewal, so it must not be acknowledged.
   @Test
-  void deposedLeader_hasRenewed_doesNotAnswer() {
+  void deposedLeader_renewed_doesNotAcknowledge() {
     grant(60);
     keepAlive();
     bench.serveRequests();
@@ -94,7 +96,7 @@ class LocalLessorTest {
   }
 
   @Test
-  void unknownLease_isGoneWhenEverythingCommittedBeforeIsApplied() {
+  void unknownLease_isGoneOnceReadIndexIsApplied() {
     keepAlive();
     bench.serveRequests();
     assertThat(keptAlive.all).isEmpty();
@@ -104,12 +106,12 @@ class LocalLessorTest {
     bench.serveRequests();
 
     assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
-    assertThat(reads.waiting()).isZero();
+    assertThat(reads.pendingCount()).isZero();
   }
 
   /// Another member applied the grant and responded to its client before the leader applied it.
   @Test
-  void leaseGrantedButNotAppliedHere_keptAlive_isRenewed() {
+  void leaseGrantedButNotAppliedLocally_keptAlive_isRenewed() {
     keepAlive();
     bench.serveRequests();
     confirm();
@@ -123,7 +125,7 @@ class LocalLessorTest {
   }
 
   @Test
-  void timeToLive_isReadWhenEverythingCommittedBeforeIsApplied() {
+  void timeToLive_isReadOnceReadIndexIsApplied() {
     grant(60);
     lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
     bench.clock.advance(Duration.ofMillis(500));
@@ -135,7 +137,7 @@ class LocalLessorTest {
   }
 
   @Test
-  void notTheLeader_refusesWithoutAsking() {
+  void notLeader_rejectsImmediately() {
     status.follow(SUCCESSOR, 4);
 
     keepAlive();
@@ -145,24 +147,24 @@ class LocalLessorTest {
     assertThat(keptAlive.all).containsExactly(LeaseFailure.NOT_PRIMARY);
     assertThat(timeLeft.all).containsExactly(LeaseFailure.NOT_PRIMARY);
     assertThat(bench.inbox.takeTasks()).isEmpty();
-    assertThat(reads.waiting()).isZero();
+    assertThat(reads.pendingCount()).isZero();
   }
 
   @Test
-  void renewalFails_reasonIsPassedOn() {
+  void renewalFails_errorIsPropagated() {
     grant(10);
     bench.clock.advance(Duration.ofSeconds(10));
     keepAlive();
     bench.serveRequests();
 
     bench.leases.tick(bench.clock.advance(Duration.ofSeconds(7)));
-    bench.settle();
+    bench.drainLoops();
 
     assertThat(keptAlive.all).containsExactly(LeaseFailure.TIMED_OUT);
   }
 
   @Test
-  void readFails_reasonIsPassedOn() {
+  void readFails_errorIsPropagated() {
     for (ReadFailure failure : ReadFailure.values()) {
       lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
       reads.fail(failure);
@@ -178,9 +180,9 @@ class LocalLessorTest {
   }
 
   @Test
-  void threadHasNoRoomOrHasEnded_requestFails() {
+  void applyThreadFullOrStopped_requestFails() {
     LeaseOutcomes<List<ListedLease>> listed = new LeaseOutcomes<>();
-    for (int i = 0; i < Workbench.INBOX_REQUESTS + 1; i++) {
+    for (int i = 0; i < ApplyFixture.INBOX_REQUESTS + 1; i++) {
       lessor.leases(bench.loop, listed);
     }
     bench.loop.runAll();

@@ -10,7 +10,7 @@ import io.kvorum.raft.node.RaftNodeOptions;
 import org.junit.jupiter.api.Test;
 
 class HeapLimitsTest {
-  private static final RaftNodeOptions STANDARD = RaftNodeOptions.defaults(new MemberId(5));
+  private static final RaftNodeOptions DEFAULTS = RaftNodeOptions.defaults(new MemberId(5));
 
   /// What the JVM reports for `-Xmx512m` and `-Xmx128m`.
   private final HeapLimits standard = new HeapLimits(495L << 20);
@@ -18,9 +18,9 @@ class HeapLimitsTest {
   private final HeapLimits small = new HeapLimits(124L << 20);
 
   @Test
-  void defaultHeap_scaled_keepsTheStandardLimits() {
-    assertThat(raft(standard)).isEqualTo(STANDARD);
-    assertThat(standard.watches()).isEqualTo(WatchLimits.STANDARD);
+  void defaultHeap_scaled_keepsDefaultLimits() {
+    assertThat(raft(standard)).isEqualTo(DEFAULTS);
+    assertThat(standard.watches()).isEqualTo(WatchLimits.DEFAULT);
     assertThat(standard.maxLeases()).isGreaterThanOrEqualTo(500_000);
   }
 
@@ -33,18 +33,18 @@ class HeapLimitsTest {
         2 * core.limits().applyBytes()
             + core.tail().bytes()
             + core.replication().windowBytes()
-            + small.cache(StoreOptions.defaults().recentRecordsBytes())
+            + small.cache(StoreOptions.defaults().recordCacheBytes())
             + watches.ring().bytes()
-            + watches.heldBytes()
+            + watches.maxPendingBytes()
             + 2 * watches.slice().bytes()
-            + watches.large().foundBytes()
-            + watches.large().deliveries() * watches.large().pieceBytes();
+            + watches.largeRevision().bufferBytes()
+            + watches.largeRevision().maxDeliveries() * watches.largeRevision().chunkBytes();
 
     assertThat(bytes).isLessThan(40L << 20);
     assertThat(small.maxLeases()).isBetween(30_000L, 42_000L);
   }
 
   private static RaftNodeOptions raft(HeapLimits heap) {
-    return heap.raft(STANDARD.self(), STANDARD.core(), STANDARD.tick());
+    return heap.raft(DEFAULTS.self(), DEFAULTS.core(), DEFAULTS.tick());
   }
 }

@@ -11,21 +11,21 @@ class RequestSizesTest {
 
   @Test
   void largestRequestOfAnyMember_replicated_fitsAMessageToAPeer() {
-    long mostBytes = RequestSizes.mostRequestBytes(HEAP_BYTES);
+    long maxBytes = RequestSizes.maxRequestBytes(HEAP_BYTES);
 
-    PeerLimits peers = PeerLimits.standard(RequestSizes.peerMessageBytes(HEAP_BYTES));
+    PeerLimits peers = PeerLimits.defaults(RequestSizes.peerMessageBytes(HEAP_BYTES));
 
-    assertThat((long) peers.messageBytes()).isGreaterThan(mostBytes + (1 << 20));
+    assertThat((long) peers.messageBytes()).isGreaterThan(maxBytes + (1 << 20));
     assertThat(RequestSizes.peerMessageBytes(Long.MAX_VALUE))
-        .isGreaterThan(RequestSizes.MOST_REQUEST_BYTES);
+        .isGreaterThan(RequestSizes.MAX_REQUEST_BYTES);
   }
 
   @Test
-  void largestRequest_withItsOverhead_fitsTheLimitsForReadingAndWaiting() {
-    RequestSizes sizes = new RequestSizes(RequestSizes.MOST_REQUEST_BYTES);
+  void largestRequest_withOverhead_fitsReadAndQueueLimits() {
+    RequestSizes sizes = new RequestSizes(RequestSizes.MAX_REQUEST_BYTES);
 
     assertThat(sizes.decodedBytes()).isGreaterThan(sizes.requestBytes());
     assertThat(sizes.readBytes()).isGreaterThan(sizes.decodedBytes());
-    assertThat(sizes.waitingBytes()).isGreaterThan(sizes.requestBytes());
+    assertThat(sizes.maxQueuedBytes()).isGreaterThan(sizes.requestBytes());
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.replica.maintenance;
 
-import static io.kvorum.replica.apply.Workbench.bytes;
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.proto.etcd.AlarmMember;
@@ -15,7 +15,7 @@ import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -29,11 +29,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests alarms against spec/api.md §3.6. The comments cite cases of spec/api.md §8 by number.
 class AlarmCommandsTest {
   @TempDir Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   @AfterEach
@@ -42,7 +42,7 @@ class AlarmCommandsTest {
   }
 
   @Test
-  void alarm_activatedTwice_isAnsweredBothTimesAndStoredOnce() {
+  void alarm_activatedTwice_respondsBothTimesAndIsStoredOnce() {
     assertThat(alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE))
         .containsExactly(raised(5, AlarmType.NOSPACE));
     assertThat(alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE))
@@ -68,7 +68,7 @@ class AlarmCommandsTest {
   }
 
   @Test
-  void noneOrUnknown_activated_isNothing() {
+  void noneOrUnknownType_activated_isNoOp() {
     assertThat(alarm(AlarmAction.ACTIVATE, 5, AlarmType.NONE)).isEmpty();
     AlarmRequest unknown =
         AlarmRequest.newBuilder().setActionValue(9).setAlarm(AlarmType.NOSPACE).build();
@@ -80,7 +80,7 @@ class AlarmCommandsTest {
   }
 
   @Test
-  void deactivation_ofAnotherMember_isNothing() {
+  void deactivation_forAnotherMember_isNoOp() {
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE);
 
     assertThat(alarm(AlarmAction.DEACTIVATE, 0, AlarmType.NOSPACE)).isEmpty();
@@ -92,7 +92,7 @@ class AlarmCommandsTest {
 
   /// Cases 59 and 60.
   @Test
-  void noSpace_raisedForAnyMember_stopsWhatTakesSpaceAndNothingElse() {
+  void noSpace_raisedForAnyMember_blocksOnlyCommandsThatUseSpace() {
     bench.execute(grant(8));
     bench.put("a", "1");
     alarm(AlarmAction.ACTIVATE, 99, AlarmType.NOSPACE);
@@ -110,7 +110,7 @@ class AlarmCommandsTest {
 
   /// Case 61.
   @Test
-  void corrupt_raised_stopsEveryChangeAndIsJudgedFirst() {
+  void corrupt_raised_blocksAllChangesAndIsCheckedFirst() {
     bench.execute(grant(8));
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE);
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT);
@@ -126,9 +126,9 @@ class AlarmCommandsTest {
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE);
 
     bench.close();
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
 
-    assertThat(bench.batches.clusterState().alarms().isRaised(AlarmType.NOSPACE)).isTrue();
+    assertThat(bench.batches.clusterState().alarms().isActive(AlarmType.NOSPACE)).isTrue();
     assertThat(bench.rejection(put())).isEqualTo(new Rejection.NoSpace());
   }
 
@@ -173,13 +173,13 @@ class AlarmCommandsTest {
   }
 
   /// A transaction that deletes a key. The branch that does not run may contain a put.
-  private static LogCommand.Builder txn(boolean putOnTheOtherBranch) {
+  private static LogCommand.Builder txn(boolean putInOtherBranch) {
     TxnRequest.Builder txn =
         TxnRequest.newBuilder()
             .addSuccess(
                 RequestOp.newBuilder()
                     .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("z"))));
-    if (putOnTheOtherBranch) {
+    if (putInOtherBranch) {
       txn.addFailure(putOperation());
     }
     return LogCommand.newBuilder().setTxn(txn);

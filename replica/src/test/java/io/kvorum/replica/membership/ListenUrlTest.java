@@ -13,7 +13,7 @@ class ListenUrlTest {
   @Test
   void severalUrls_parsed_areSortedWithoutDuplicates() throws Exception {
     List<ListenUrl> urls =
-        ListenUrl.listOf("http://127.0.0.1:2379,http://10.0.0.7:2379, http://127.0.0.1:2379");
+        ListenUrl.parseList("http://127.0.0.1:2379,http://10.0.0.7:2379, http://127.0.0.1:2379");
 
     assertThat(urls)
         .containsExactly(
@@ -56,7 +56,7 @@ class ListenUrlTest {
     "http://h:70000, 'URL address does not have the form \"host:port\": http://h:70000'",
     "http://h:1/p, 'URL must not contain a path: http://h:1/p'",
   })
-  void badUrl_checked_isRefusedInEtcdsWords(String text, String problem) {
-    assertThat(ListenUrl.problemWith(text)).contains(problem);
+  void invalidUrl_checked_isRejectedWithEtcdMessage(String text, String problem) {
+    assertThat(ListenUrl.validateList(text)).contains(problem);
   }
 }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.apply.ToldApplied.Told;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.apply.ApplyFixture;
+import io.kvorum.replica.apply.RecordingApplyListener.Notification;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.MembershipRefusal;
+import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAddresses;
@@ -23,14 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests how configuration entries are applied (raft-M2).
 class MemberChangeTest {
   private static final MemberId LEARNER = new MemberId(70);
-  private static final MemberId FOUNDER = new MemberId(Workbench.FOUNDER.getId());
+  private static final MemberId INITIAL_MEMBER = new MemberId(ApplyFixture.INITIAL_MEMBER.getId());
 
   @TempDir Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   @AfterEach
@@ -38,7 +38,7 @@ class MemberChangeTest {
     bench.close();
   }
 
-  private static LogCommand.Builder adding(long id, String url, boolean learner) {
+  private static LogCommand.Builder addCommand(long id, String url, boolean learner) {
     return LogCommand.newBuilder()
         .setMemberChange(
             MemberChange.newBuilder()
@@ -50,23 +50,23 @@ class MemberChangeTest {
                         .setMaxLearners(1)));
   }
 
-  private static LogCommand.Builder removing(long id) {
+  private static LogCommand.Builder removeCommand(long id) {
     return LogCommand.newBuilder().setMemberChange(MemberChange.newBuilder().setRemoved(id));
   }
 
-  private static LogCommand.Builder promoting(long id) {
+  private static LogCommand.Builder promoteCommand(long id) {
     return LogCommand.newBuilder().setMemberChange(MemberChange.newBuilder().setPromoted(id));
   }
 
-  private void assertRefused(LogCommand.Builder command, MembershipRefusal refusal) {
+  private void assertRejected(LogCommand.Builder command, MembershipError rejection) {
     assertThat(bench.execute(command))
-        .isEqualTo(new ApplyResult.Rejected(new Rejection.Membership(refusal)));
+        .isEqualTo(new ApplyResult.Rejected(new Rejection.Membership(rejection)));
   }
 
   private List<Configuration> configurations() {
     return bench.listener.all.stream()
-        .filter(Told.Configured.class::isInstance)
-        .map(told -> ((Told.Configured) told).configuration())
+        .filter(Notification.Configured.class::isInstance)
+        .map(notification -> ((Notification.Configured) notification).configuration())
         .toList();
   }
 
@@ -74,40 +74,43 @@ class MemberChangeTest {
   void learner_addedPromotedRemoved_changesTheConfigurationEachTime() {
     MemberId added = new MemberId(70);
 
-    bench.applied(adding(70, "http://10.0.0.7:2380", true));
-    bench.applied(promoting(70));
-    bench.applied(removing(70));
+    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
+    bench.applied(promoteCommand(70));
+    bench.applied(removeCommand(70));
 
     assertThat(configurations())
         .containsExactly(
-            Configuration.of(List.of(FOUNDER), List.of(added)),
-            Configuration.ofVoters(List.of(FOUNDER, added)),
-            Configuration.ofVoters(List.of(FOUNDER)));
+            Configuration.of(List.of(INITIAL_MEMBER), List.of(added)),
+            Configuration.ofVoters(List.of(INITIAL_MEMBER, added)),
+            Configuration.ofVoters(List.of(INITIAL_MEMBER)));
     assertThat(bench.batches.clusterState().isRemoved(added)).isTrue();
   }
 
   @Test
-  void change_thatDoesNotFit_changesNothingAndIsReportedAllTheSame() {
-    bench.applied(adding(70, "http://10.0.0.7:2380", true));
-    bench.applied(removing(70));
+  void invalidChange_changesNothingButIsStillReported() {
+    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
+    bench.applied(removeCommand(70));
     var before = bench.batches.clusterState();
 
-    assertRefused(
-        adding(FOUNDER.value(), "http://10.0.0.8:2380", false), MembershipRefusal.MEMBER_EXISTS);
-    assertRefused(adding(70, "http://10.0.0.7:2380", false), MembershipRefusal.MEMBER_EXISTS);
-    assertRefused(
-        adding(71, Workbench.FOUNDER.getPeerUrls(0), false), MembershipRefusal.PEER_URL_EXISTS);
-    assertRefused(removing(70), MembershipRefusal.MEMBER_NOT_FOUND);
-    assertRefused(removing(FOUNDER.value()), MembershipRefusal.NOT_ENOUGH_STARTED);
-    assertRefused(promoting(FOUNDER.value()), MembershipRefusal.NOT_A_LEARNER);
-    assertRefused(promoting(99), MembershipRefusal.MEMBER_NOT_FOUND);
+    assertRejected(
+        addCommand(INITIAL_MEMBER.value(), "http://10.0.0.8:2380", false),
+        MembershipError.MEMBER_EXISTS);
+    assertRejected(addCommand(70, "http://10.0.0.7:2380", false), MembershipError.MEMBER_EXISTS);
+    assertRejected(
+        addCommand(71, ApplyFixture.INITIAL_MEMBER.getPeerUrls(0), false),
+        MembershipError.PEER_URL_EXISTS);
+    assertRejected(removeCommand(70), MembershipError.MEMBER_NOT_FOUND);
+    assertRejected(removeCommand(INITIAL_MEMBER.value()), MembershipError.NOT_ENOUGH_STARTED);
+    assertRejected(promoteCommand(INITIAL_MEMBER.value()), MembershipError.NOT_A_LEARNER);
+    assertRejected(promoteCommand(99), MembershipError.MEMBER_NOT_FOUND);
 
     assertThat(bench.batches.clusterState()).isEqualTo(before);
     assertThat(configurations()).hasSize(2 + 7);
-    assertThat(configurations().getLast()).isEqualTo(Configuration.ofVoters(List.of(FOUNDER)));
+    assertThat(configurations().getLast())
+        .isEqualTo(Configuration.ofVoters(List.of(INITIAL_MEMBER)));
   }
 
-  private static LogCommand.Builder leavingAlone(long id, String url) {
+  private static LogCommand.Builder forceSoleMemberCommand(long id, String url) {
     return LogCommand.newBuilder()
         .setMemberChange(
             MemberChange.newBuilder()
@@ -115,56 +118,56 @@ class MemberChangeTest {
   }
 
   @Test
-  void learner_leftAlone_votes_andTheOthersNeverComeBack() {
-    bench.applied(adding(70, "http://10.0.0.7:2380", true));
-    bench.applied(adding(71, "http://10.0.0.8:2380", false));
+  void learner_forcedAsSoleMember_becomesVoter_andOthersStayRemoved() {
+    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
+    bench.applied(addCommand(71, "http://10.0.0.8:2380", false));
 
-    bench.applied(leavingAlone(70, "http://elsewhere:2380"));
+    bench.applied(forceSoleMemberCommand(70, "http://elsewhere:2380"));
 
     ClusterState state = bench.batches.clusterState();
     assertThat(configurations().getLast()).isEqualTo(Configuration.ofVoters(List.of(LEARNER)));
     assertThat(state.membership().getMembers(0).getPeerUrlsList())
         .containsExactly("http://10.0.0.7:2380");
-    assertThat(state.membership().getRemovedList()).containsExactly(FOUNDER.value(), 71L);
-    assertRefused(adding(71, "http://10.0.0.9:2380", false), MembershipRefusal.MEMBER_EXISTS);
+    assertThat(state.membership().getRemovedList()).containsExactly(INITIAL_MEMBER.value(), 71L);
+    assertRejected(addCommand(71, "http://10.0.0.9:2380", false), MembershipError.MEMBER_EXISTS);
 
-    bench.applied(leavingAlone(70, "http://elsewhere:2380"));
+    bench.applied(forceSoleMemberCommand(70, "http://elsewhere:2380"));
     assertThat(bench.batches.clusterState()).as("again").isEqualTo(state);
   }
 
   @Test
-  void removedMember_leftAlone_belongsAgain() {
-    bench.applied(adding(70, "http://10.0.0.7:2380", false));
-    bench.applied(removing(70));
+  void removedMember_forcedAsSoleMember_isMemberAgain() {
+    bench.applied(addCommand(70, "http://10.0.0.7:2380", false));
+    bench.applied(removeCommand(70));
 
-    bench.applied(leavingAlone(70, "http://10.0.0.70:2380"));
+    bench.applied(forceSoleMemberCommand(70, "http://10.0.0.70:2380"));
 
     ClusterState state = bench.batches.clusterState();
     assertThat(configurations().getLast()).isEqualTo(Configuration.ofVoters(List.of(LEARNER)));
     assertThat(state.membership().getMembers(0).getPeerUrlsList())
         .containsExactly("http://10.0.0.70:2380");
-    assertThat(state.membership().getRemovedList()).containsExactly(FOUNDER.value());
+    assertThat(state.membership().getRemovedList()).containsExactly(INITIAL_MEMBER.value());
   }
 
   @Test
-  void secondLearner_addedWhereOneIsAllowed_isRefused() {
-    bench.applied(adding(70, "http://10.0.0.7:2380", true));
+  void secondLearner_exceedsLimit_isRejected() {
+    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
 
-    assertRefused(adding(71, "http://10.0.0.8:2380", true), MembershipRefusal.TOO_MANY_LEARNERS);
+    assertRejected(addCommand(71, "http://10.0.0.8:2380", true), MembershipError.TOO_MANY_LEARNERS);
   }
 
   @Test
-  void addresses_changed_areToldAndSurviveRestart() {
+  void addresses_changed_areReportedAndSurviveRestart() {
     bench.applied(
         LogCommand.newBuilder()
             .setMemberAddresses(
                 MemberAddresses.newBuilder()
-                    .setMemberId(FOUNDER.value())
+                    .setMemberId(INITIAL_MEMBER.value())
                     .addPeerUrls("http://10.0.0.99:2380")));
 
-    assertThat(bench.listener.all).hasAtLeastOneElementOfType(Told.Membership.class);
+    assertThat(bench.listener.all).hasAtLeastOneElementOfType(Notification.Membership.class);
     bench.close();
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
     assertThat(bench.batches.clusterState().membership().getMembers(0).getPeerUrlsList())
         .containsExactly("http://10.0.0.99:2380");
   }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 /// Tests member and cluster IDs against values captured from etcd.
 class MemberIdsTest {
   @Test
-  void peerUrlAndToken_hashed_giveTheIdsOfEtcd() {
-    MemberId member = MemberIds.ofFounder(List.of("http://127.0.0.1:32380"), "etcd-cluster");
+  void peerUrlAndToken_hashed_matchEtcdIds() {
+    MemberId member = MemberIds.ofInitialMember(List.of("http://127.0.0.1:32380"), "etcd-cluster");
     long cluster = MemberIds.ofCluster(List.of(member));
 
     assertThat(member).hasToString("628170c800dbcee");
@@ -18,9 +18,10 @@ class MemberIdsTest {
   }
 
   @Test
-  void severalUrls_inAnyOrder_giveOneId() {
+  void severalUrls_inAnyOrder_yieldSameId() {
     List<String> urls = List.of("http://10.0.0.2:2380", "http://10.0.0.1:2380");
 
-    assertThat(MemberIds.ofFounder(urls, "t")).isEqualTo(MemberIds.ofFounder(urls.reversed(), "t"));
+    assertThat(MemberIds.ofInitialMember(urls, "t"))
+        .isEqualTo(MemberIds.ofInitialMember(urls.reversed(), "t"));
   }
 }

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.replica.apply.Workbench;
+import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.FeatureLevel;
-import io.kvorum.replica.command.ProgramOutdated;
+import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.proto.command.ClusterVersion;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.replica.state.StoredFact;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MembershipCommandsTest {
   @TempDir Path directory;
-  private Workbench bench;
+  private ApplyFixture bench;
 
   @BeforeEach
   void open() {
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
   }
 
   @AfterEach
@@ -37,7 +37,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void member_tellsItsAttributes_areListedAndSurviveRestart() {
+  void member_publishesAttributes_areListedAndSurviveRestart() {
     bench.applied(attributes(5));
 
     Member expected =
@@ -50,17 +50,17 @@ class MembershipCommandsTest {
     assertThat(bench.batches.clusterState().membership().getMembersList())
         .containsExactly(expected);
     bench.close();
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
     assertThat(bench.batches.clusterState().membership().getMembersList())
         .containsExactly(expected);
   }
 
   @Test
-  void stranger_tellsItsAttributes_isNotHeard() {
+  void nonMember_publishesAttributes_isIgnored() {
     bench.applied(attributes(6));
 
     assertThat(bench.batches.clusterState().membership().getMembersList())
-        .containsExactly(Workbench.FOUNDER);
+        .containsExactly(ApplyFixture.INITIAL_MEMBER);
   }
 
   @Test
@@ -72,56 +72,56 @@ class MembershipCommandsTest {
             .setClusterVersion(ClusterVersion.newBuilder().setVersion("3.7.0").setFeatureLevel(1)));
 
     bench.close();
-    bench = new Workbench(directory);
+    bench = new ApplyFixture(directory);
     var version = bench.batches.clusterState().version().orElseThrow();
     assertThat(version.getClusterVersion()).isEqualTo("3.7.0");
     assertThat(version.getFeatureLevel()).isEqualTo(1);
   }
 
   @Test
-  void clusterVersion_lowerVersionOrLevelSet_nothingFalls() {
+  void clusterVersion_lowerVersionOrLevelSet_neverDecreases() {
     bench.applied(version("3.9.0", 1));
 
     bench.applied(version("3.10.0", 0));
-    assertReached("3.10.0", 1);
+    assertClusterVersion("3.10.0", 1);
     bench.applied(version("3.9.0", 1));
-    assertReached("3.10.0", 1);
+    assertClusterVersion("3.10.0", 1);
     bench.applied(version("whatever", 1));
-    assertReached("3.10.0", 1);
+    assertClusterVersion("3.10.0", 1);
   }
 
   @Test
-  void levelOfANewerProgram_set_stopsTheMember() {
-    var _ = bench.propose(version("3.7.0", FeatureLevel.newest() + 1));
+  void unsupportedLevel_set_stopsMember() {
+    var _ = bench.propose(version("3.7.0", FeatureLevel.latest() + 1));
 
     assertThatThrownBy(bench::applyAll)
-        .isInstanceOf(ProgramOutdated.class)
-        .hasMessageContaining("feature level " + (FeatureLevel.newest() + 1));
+        .isInstanceOf(IncompatibleVersionException.class)
+        .hasMessageContaining("feature level " + (FeatureLevel.latest() + 1));
   }
 
   @Test
-  void levelOfANewerProgram_stored_isRefused() {
+  void unsupportedLevel_stored_isRejected() {
     Map<String, ByteString> facts =
         Map.of(
-            StoredFact.MEMBERSHIP.key(),
+            ClusterMetaKey.MEMBERSHIP.key(),
             Membership.newBuilder()
                 .setVersion(1)
-                .addMembers(Workbench.FOUNDER)
+                .addMembers(ApplyFixture.INITIAL_MEMBER)
                 .build()
                 .toByteString(),
-            StoredFact.CLUSTER_VERSION.key(),
+            ClusterMetaKey.CLUSTER_VERSION.key(),
             io.kvorum.replica.proto.storage.ClusterVersion.newBuilder()
                 .setVersion(1)
                 .setClusterVersion("3.7.0")
-                .setFeatureLevel(FeatureLevel.newest() + 1)
+                .setFeatureLevel(FeatureLevel.latest() + 1)
                 .build()
                 .toByteString());
 
-    assertThatThrownBy(() -> ClusterState.stored(name -> Optional.ofNullable(facts.get(name))))
-        .isInstanceOf(ProgramOutdated.class);
+    assertThatThrownBy(() -> ClusterState.load(name -> Optional.ofNullable(facts.get(name))))
+        .isInstanceOf(IncompatibleVersionException.class);
   }
 
-  private void assertReached(String version, int level) {
+  private void assertClusterVersion(String version, int level) {
     var reached = bench.batches.clusterState().version().orElseThrow();
     assertThat(reached.getClusterVersion()).isEqualTo(version);
     assertThat(reached.getFeatureLevel()).isEqualTo(level);

@@ -7,8 +7,8 @@ import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
-import io.kvorum.replica.peer.CallFailure.Refusal;
-import io.kvorum.replica.peer.PeerAnswer.Change.Obstacle;
+import io.kvorum.replica.peer.CallFailure.RejectionReason;
+import io.kvorum.replica.peer.PeerResponse.Change.ChangeError;
 import io.kvorum.replica.proto.peer.Answer;
 import io.kvorum.replica.proto.peer.HashAnswer;
 import io.kvorum.replica.proto.peer.KeepAliveAnswer;
@@ -22,86 +22,86 @@ class CallCodecTest {
   private static final LeaseId LEASE = new LeaseId(Long.MIN_VALUE);
 
   @Test
-  void everyQuestion_encodedAndRead_isTheSame() {
-    for (PeerQuestion<?> question :
+  void everyRequest_roundTrips() {
+    for (PeerRequest<?> question :
         List.of(
-            new PeerQuestion.KeepAlive(LEASE),
-            new PeerQuestion.TimeToLive(LEASE),
-            new PeerQuestion.Change(ByteString.copyFromUtf8("command")),
-            new PeerQuestion.Hash(4711),
-            new PeerQuestion.Version())) {
-      Question wire = CallCodec.question(17, question);
+            new PeerRequest.KeepAlive(LEASE),
+            new PeerRequest.TimeToLive(LEASE),
+            new PeerRequest.Change(ByteString.copyFromUtf8("command")),
+            new PeerRequest.Hash(4711),
+            new PeerRequest.Version())) {
+      Question wire = CallCodec.encodeRequest(17, question);
 
       assertThat(wire.getToken()).isEqualTo(17);
-      assertThat(CallCodec.read(wire).orElseThrow()).isEqualTo(question);
+      assertThat(CallCodec.decode(wire).orElseThrow()).isEqualTo(question);
     }
   }
 
   @Test
-  void everyAnswer_encodedAndRead_isTheSame() {
-    for (PeerAnswer answer :
+  void everyResponse_roundTrips() {
+    for (PeerResponse response :
         List.of(
-            new PeerAnswer.KeepAlive(new KeepAliveResult.Renewed(60)),
-            new PeerAnswer.KeepAlive(new KeepAliveResult.NotFound()),
-            new PeerAnswer.TimeToLive(new TimeToLiveResult.Alive(0, 60)),
-            new PeerAnswer.TimeToLive(new TimeToLiveResult.NotFound()),
-            new PeerAnswer.Change(Obstacle.NONE),
-            new PeerAnswer.Change(Obstacle.FOR_NOW),
-            new PeerAnswer.Change(Obstacle.LEARNER_NOT_READY),
-            new PeerAnswer.Change(Obstacle.ILLEGAL),
-            new PeerAnswer.Hashed(new HashResult(-17, -1, 4711), 4712),
-            new PeerAnswer.FutureRevision(4000),
-            new PeerAnswer.CompactedRevision(5000),
-            new PeerAnswer.Version("3.7.0", 2))) {
-      Answer wire = CallCodec.answer(17, answer);
+            new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60)),
+            new PeerResponse.KeepAlive(new KeepAliveResult.NotFound()),
+            new PeerResponse.TimeToLive(new TimeToLiveResult.Alive(0, 60)),
+            new PeerResponse.TimeToLive(new TimeToLiveResult.NotFound()),
+            new PeerResponse.Change(ChangeError.NONE),
+            new PeerResponse.Change(ChangeError.RETRYABLE),
+            new PeerResponse.Change(ChangeError.LEARNER_NOT_READY),
+            new PeerResponse.Change(ChangeError.ILLEGAL),
+            new PeerResponse.Hashed(new HashResult(-17, -1, 4711), 4712),
+            new PeerResponse.FutureRevision(4000),
+            new PeerResponse.CompactedRevision(5000),
+            new PeerResponse.Version("3.7.0", 2))) {
+      Answer wire = CallCodec.encodeResponse(17, response);
 
       assertThat(wire.getToken()).isEqualTo(17);
-      assertThat(CallCodec.read(wire)).contains(answer);
+      assertThat(CallCodec.decode(wire)).contains(response);
     }
   }
 
   @Test
-  void everyRefusal_encodedAndRead_isTheSame() {
-    for (Refusal why : Refusal.values()) {
-      Answer wire = CallCodec.refusal(17, why);
+  void everyRejection_roundTrips() {
+    for (RejectionReason reason : RejectionReason.values()) {
+      Answer wire = CallCodec.encodeRejection(17, reason);
 
-      assertThat(CallCodec.read(wire)).isEmpty();
-      assertThat(CallCodec.failure(wire)).isEqualTo(new CallFailure.Refused(why));
+      assertThat(CallCodec.decode(wire)).isEmpty();
+      assertThat(CallCodec.decodeFailure(wire)).isEqualTo(new CallFailure.Rejected(reason));
     }
   }
 
   @Test
-  void whatOnlyALaterVersionKnows_read_isAbsent() {
-    assertThat(CallCodec.read(Question.getDefaultInstance())).isEmpty();
-    assertThat(CallCodec.read(Answer.getDefaultInstance())).isEmpty();
-    assertThat(CallCodec.failure(Answer.getDefaultInstance()))
-        .isEqualTo(new CallFailure.NoAnswer());
-    assertThat(CallCodec.failure(Answer.newBuilder().setRefusalValue(77).build()))
-        .isEqualTo(new CallFailure.Refused(Refusal.OTHER));
+  void messagesFromNewerVersion_decodeToEmpty() {
+    assertThat(CallCodec.decode(Question.getDefaultInstance())).isEmpty();
+    assertThat(CallCodec.decode(Answer.getDefaultInstance())).isEmpty();
+    assertThat(CallCodec.decodeFailure(Answer.getDefaultInstance()))
+        .isEqualTo(new CallFailure.NoResponse());
+    assertThat(CallCodec.decodeFailure(Answer.newBuilder().setRefusalValue(77).build()))
+        .isEqualTo(new CallFailure.Rejected(RejectionReason.OTHER));
   }
 
   @Test
-  void answersThatNoMemberGives_read_areAbsent() {
+  void invalidResponses_decodeToEmpty() {
     for (Answer wire :
         List.of(
             Answer.newBuilder().setHash(HashAnswer.newBuilder().setRevision(5).setHead(4)).build(),
             Answer.newBuilder().setHash(HashAnswer.getDefaultInstance()).build(),
             Answer.newBuilder().setHash(HashAnswer.newBuilder().setObstacleValue(9)).build(),
             Answer.newBuilder().setVersion(VersionAnswer.getDefaultInstance()).build())) {
-      assertThat(CallCodec.read(wire)).isEmpty();
+      assertThat(CallCodec.decode(wire)).isEmpty();
     }
   }
 
   @Test
-  void timesBeyondTheSignedRange_read_areAbsent() {
+  void timesOutsideSignedRange_decodeToEmpty() {
     assertThat(
-            CallCodec.read(
+            CallCodec.decode(
                 Answer.newBuilder()
                     .setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(-1))
                     .build()))
         .isEmpty();
     assertThat(
-            CallCodec.read(
+            CallCodec.decode(
                 Answer.newBuilder()
                     .setTimeToLive(
                         TimeToLiveAnswer.newBuilder().setRemainingSeconds(-1).setGrantedSeconds(3))

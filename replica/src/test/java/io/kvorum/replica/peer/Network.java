@@ -15,8 +15,8 @@ import java.util.TreeMap;
 
 /// An in-memory network that delivers peer messages on demand.
 public final class Network {
-  private final Map<MemberId, Joined> members = new TreeMap<>();
-  private final Queue<Sent> underWay = new ArrayDeque<>();
+  private final Map<MemberId, Endpoint> members = new TreeMap<>();
+  private final Queue<Sent> inFlight = new ArrayDeque<>();
   private final Set<MemberId> unreachable = new HashSet<>();
 
   /// Every message sent, delivered or not.
@@ -32,43 +32,43 @@ public final class Network {
     }
   }
 
-  private record Joined(PeerCalls calls, PeerHandler answers) {}
+  private record Endpoint(PeerRpc calls, PeerHandler handler) {}
 
-  /// @param answers handles incoming peer requests
-  public void join(MemberId member, PeerCalls calls, PeerHandler answers) {
-    members.put(member, new Joined(calls, answers));
+  /// @param handler handles incoming peer requests
+  public void join(MemberId member, PeerRpc calls, PeerHandler handler) {
+    members.put(member, new Endpoint(calls, handler));
   }
 
   /// Returns the outbound transport of a member.
-  public PeerCalls.Transport of(MemberId from) {
+  public PeerRpc.Transport of(MemberId from) {
     return (to, bytes) -> {
       if (unreachable.contains(to)) {
         return false;
       }
       Sent sent = new Sent(from, to, bytes);
       all.add(sent);
-      underWay.add(sent);
+      inFlight.add(sent);
       return true;
     };
   }
 
   /// Makes a member unreachable and drops the messages in flight to it.
-  public void cut(MemberId to) {
+  public void disconnect(MemberId to) {
     unreachable.add(to);
-    underWay.removeIf(sent -> sent.to().equals(to));
+    inFlight.removeIf(sent -> sent.to().equals(to));
   }
 
   /// Drops all in-flight messages.
-  public void lose() {
-    underWay.clear();
+  public void dropInFlight() {
+    inFlight.clear();
   }
 
   public void deliver() {
-    while (!underWay.isEmpty()) {
-      Sent next = underWay.remove();
-      Joined receiver = members.get(next.to());
+    while (!inFlight.isEmpty()) {
+      Sent next = inFlight.remove();
+      Endpoint receiver = members.get(next.to());
       if (receiver != null) {
-        receiver.calls().noted(next.from(), next.bytes(), receiver.answers());
+        receiver.calls().onMessage(next.from(), next.bytes(), receiver.handler());
       }
     }
   }

@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Records the responses and failures of peer requests.
-final class Outcomes<A extends PeerAnswer> implements PeerCalls.Callback<A> {
+final class Outcomes<A extends PeerResponse> implements PeerRpc.Callback<A> {
   final List<Object> all = new ArrayList<>();
 
   @Override
-  public void answered(A answer) {
-    all.add(answer);
+  public void onResponse(A response) {
+    all.add(response);
   }
 
   @Override
-  public void failed(CallFailure failure) {
+  public void onFailure(CallFailure failure) {
     all.add(failure);
   }
 }

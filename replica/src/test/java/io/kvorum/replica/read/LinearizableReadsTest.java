@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
-import io.kvorum.replica.proposal.LoopTasks;
-import io.kvorum.replica.read.LinearizableReads.Need;
+import io.kvorum.replica.proposal.CallbackBatch;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,20 +20,20 @@ class LinearizableReadsTest {
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
   private final AppliedIndex applied = new AppliedIndex(10);
-  private final List<Long> asked = new ArrayList<>();
+  private final List<Long> sentTokens = new ArrayList<>();
   private final LinearizableReads reads =
       new LinearizableReads(
-          asked::add, applied, ReadLimits.of(Duration.ofSeconds(7)), clock, 1_000);
+          sentTokens::add, applied, ReadLimits.of(Duration.ofSeconds(7)), clock, 1_000);
 
   LinearizableReadsTest() {
-    reads.leaderChanged(MEMBER_5);
+    reads.onLeaderChanged(MEMBER_5);
   }
 
   @Test
   void roundConfirmedAtAnAppliedIndex_readIsReady() {
     Outcome read = read();
 
-    reads.readIndexReady(1_000, 10);
+    reads.onReadIndex(1_000, 10);
     loop.runAll();
 
     assertThat(read.events).containsExactly("ready");
@@ -43,7 +43,7 @@ class LinearizableReadsTest {
   void roundConfirmedAheadOfApplied_readWaitsUntilItIsReached() {
     Outcome read = read();
 
-    reads.readIndexReady(1_000, 12);
+    reads.onReadIndex(1_000, 12);
     advanceTo(11);
     assertThat(read.events).isEmpty();
     advanceTo(12);
@@ -54,12 +54,12 @@ class LinearizableReadsTest {
   @Test
   void entriesScannedButNotApplied_roundConfirmed_onlyCoveredLeaseRequestsAreReady() {
     advanceLookaheadTo(12);
-    Outcome covered = read(Need.LEASES);
-    reads.readIndexReady(1_000, 12);
-    Outcome range = read(Need.EFFECT);
-    reads.readIndexReady(1_001, 12);
-    Outcome beyond = read(Need.LEASES);
-    reads.readIndexReady(1_002, 13);
+    Outcome covered = read(Requirement.LEASES);
+    reads.onReadIndex(1_000, 12);
+    Outcome range = read(Requirement.APPLIED);
+    reads.onReadIndex(1_001, 12);
+    Outcome beyond = read(Requirement.LEASES);
+    reads.onReadIndex(1_002, 13);
     loop.runAll();
 
     assertThat(covered.events).containsExactly("ready");
@@ -72,12 +72,12 @@ class LinearizableReadsTest {
 
   @Test
   void waitingReads_lookaheadAdvances_onlyCoveredLeaseRequestsAreReady() {
-    Outcome range = read(Need.EFFECT);
-    reads.readIndexReady(1_000, 11);
-    Outcome covered = read(Need.LEASES);
-    reads.readIndexReady(1_001, 12);
-    Outcome beyond = read(Need.LEASES);
-    reads.readIndexReady(1_002, 13);
+    Outcome range = read(Requirement.APPLIED);
+    reads.onReadIndex(1_000, 11);
+    Outcome covered = read(Requirement.LEASES);
+    reads.onReadIndex(1_001, 12);
+    Outcome beyond = read(Requirement.LEASES);
+    reads.onReadIndex(1_002, 13);
 
     advanceLookaheadTo(12);
 
@@ -91,29 +91,29 @@ class LinearizableReadsTest {
     Outcome first = read();
     Outcome second = read();
     Outcome third = read();
-    assertThat(asked).containsExactly(1_000L);
+    assertThat(sentTokens).containsExactly(1_000L);
 
-    reads.readIndexReady(1_000, 10);
+    reads.onReadIndex(1_000, 10);
     loop.runAll();
 
     assertThat(first.events).containsExactly("ready");
     assertThat(second.events).isEmpty();
-    assertThat(asked).containsExactly(1_000L, 1_001L);
-    reads.readIndexReady(1_001, 10);
-    assertThat(loop.waitingTasks()).isEqualTo(1);
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
+    reads.onReadIndex(1_001, 10);
+    assertThat(loop.pendingTasks()).isEqualTo(1);
     loop.runAll();
     assertThat(second.events).containsExactly("ready");
     assertThat(third.events).containsExactly("ready");
   }
 
   @Test
-  void onlyMember_afterTheFirstConfirmedRead_asksNobody() {
-    reads.clusterHas(1);
+  void singleMember_afterFirstConfirmedRead_skipsReadIndex() {
+    reads.setClusterSize(1);
     Outcome first = read();
-    reads.readIndexReady(1_000, 12);
+    reads.onReadIndex(1_000, 12);
     Outcome second = read();
     advanceTo(12);
-    reads.readIndexReady(1_001, 12);
+    reads.onReadIndex(1_001, 12);
     loop.runAll();
     assertThat(List.of(first.events, second.events)).containsOnly(List.of("ready"));
 
@@ -121,33 +121,33 @@ class LinearizableReadsTest {
     loop.runAll();
 
     assertThat(third.events).containsExactly("ready");
-    assertThat(asked).containsExactly(1_000L, 1_001L);
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
   }
 
   @Test
-  void onlyMember_clusterHadOthersBefore_asksForEveryRead() {
-    reads.clusterHas(1);
-    reads.clusterHas(2);
-    reads.clusterHas(1);
+  void singleMember_previouslyHadPeers_usesReadIndexForEveryRead() {
+    reads.setClusterSize(1);
+    reads.setClusterSize(2);
+    reads.setClusterSize(1);
     read();
-    reads.readIndexReady(1_000, 10);
+    reads.onReadIndex(1_000, 10);
 
     Outcome second = read();
     loop.runAll();
 
     assertThat(second.events).isEmpty();
-    assertThat(asked).containsExactly(1_000L, 1_001L);
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
   }
 
   @Test
-  void answerIsLost_roundIsRepeatedUnderANewToken_oldAnswerIsIgnored() {
+  void responseLost_roundIsRetriedWithNewToken_staleResponseIsIgnored() {
     Outcome read = read();
 
     reads.tick(clock.advance(Duration.ofMillis(500)));
-    reads.readIndexReady(1_000, 10);
+    reads.onReadIndex(1_000, 10);
     loop.runAll();
 
-    assertThat(asked).containsExactly(1_000L, 1_001L);
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
     assertThat(read.events).isEmpty();
   }
 
@@ -156,22 +156,22 @@ class LinearizableReadsTest {
     Outcome first = read();
     Outcome second = read();
 
-    reads.leaderChanged(MEMBER_9);
+    reads.onLeaderChanged(MEMBER_9);
     loop.runAll();
 
     assertThat(first.events).containsExactly(ReadFailure.LEADER_CHANGED);
     assertThat(second.events).isEmpty();
-    assertThat(asked).containsExactly(1_000L, 1_001L);
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
   }
 
   @Test
   void noLeader_roundAborted_readWaitsForOne() {
-    reads.leaderChanged(Optional.empty());
+    reads.onLeaderChanged(Optional.empty());
     Outcome read = read();
-    reads.readIndexAborted(1_000);
+    reads.onReadIndexAborted(1_000);
 
-    reads.leaderChanged(MEMBER_9);
-    reads.readIndexReady(1_001, 10);
+    reads.onLeaderChanged(MEMBER_9);
+    reads.onReadIndex(1_001, 10);
     loop.runAll();
 
     assertThat(read.events).containsExactly("ready");
@@ -179,9 +179,9 @@ class LinearizableReadsTest {
 
   @Test
   void noLeader_requestTimeoutPasses_readTimesOut() {
-    reads.leaderChanged(Optional.empty());
+    reads.onLeaderChanged(Optional.empty());
     Outcome read = read();
-    reads.readIndexAborted(1_000);
+    reads.onReadIndexAborted(1_000);
 
     reads.tick(clock.advance(Duration.ofMillis(6_999)));
     loop.runAll();
@@ -195,7 +195,7 @@ class LinearizableReadsTest {
   @Test
   void appliedIndexDoesNotAdvance_requestTimeoutPasses_readTimesOutOnce() {
     Outcome read = read();
-    reads.readIndexReady(1_000, 12);
+    reads.onReadIndex(1_000, 12);
 
     reads.tick(clock.advance(Duration.ofSeconds(7)));
     advanceTo(12);
@@ -204,10 +204,10 @@ class LinearizableReadsTest {
   }
 
   @Test
-  void limitOfWaitingReads_reached_nextOneIsRefusedUntilOneIsDone() {
+  void limitOfWaitingReads_reached_nextOneIsRejectedUntilOneIsDone() {
     LinearizableReads one =
         new LinearizableReads(
-            asked::add,
+            sentTokens::add,
             applied,
             new ReadLimits(1, Duration.ofSeconds(7), Duration.ofMillis(500)),
             clock,
@@ -217,9 +217,9 @@ class LinearizableReadsTest {
     Outcome admitted = new Outcome();
 
     one.whenReady(loop, refused);
-    one.readIndexReady(1_000, 10);
+    one.onReadIndex(1_000, 10);
     one.whenReady(loop, admitted);
-    one.readIndexReady(1_001, 10);
+    one.onReadIndex(1_001, 10);
     loop.runAll();
 
     assertThat(refused.events).containsExactly(ReadFailure.TOO_MANY_REQUESTS);
@@ -241,24 +241,24 @@ class LinearizableReadsTest {
   }
 
   private Outcome read() {
-    return read(Need.EFFECT);
+    return read(Requirement.APPLIED);
   }
 
-  private Outcome read(Need need) {
+  private Outcome read(Requirement requirement) {
     Outcome outcome = new Outcome();
-    reads.whenReady(loop, need, outcome);
+    reads.whenReady(loop, requirement, outcome);
     return outcome;
   }
 
   private void advanceLookaheadTo(long index) {
-    LoopTasks tasks = new LoopTasks();
+    CallbackBatch tasks = new CallbackBatch();
     applied.advanceLookaheadTo(index, tasks);
     tasks.dispatch();
     loop.runAll();
   }
 
   private void advanceTo(long index) {
-    LoopTasks tasks = new LoopTasks();
+    CallbackBatch tasks = new CallbackBatch();
     applied.advanceTo(index, tasks);
     tasks.dispatch();
     loop.runAll();
@@ -273,7 +273,7 @@ class LinearizableReadsTest {
     }
 
     @Override
-    public void failed(ReadFailure failure) {
+    public void onFailure(ReadFailure failure) {
       events.add(failure);
     }
   }

@@ -1,0 +1,155 @@
+package io.kvorum.backup;
+
+import io.kvorum.raft.log.PrivateFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Manages one member's backups in a directory.
+///
+/// Files are named after the member, the UTC time and the latest revision, as in
+/// `n1-20261222T011935Z-4711.db`. Several members can share a directory. Files with other names are
+/// never touched.
+public final class BackupDirectory {
+  private static final DateTimeFormatter TIMESTAMP_FORMAT =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private final Path directory;
+  private final String member;
+  private final int retentionCount;
+  private final Pattern namePattern;
+
+  /// @param retentionCount the number of backups to retain
+  public BackupDirectory(Path directory, String member, int retentionCount) {
+    this.directory = directory;
+    this.member = member.replaceAll("[^A-Za-z0-9._-]", "_");
+    this.retentionCount = retentionCount;
+    this.namePattern =
+        Pattern.compile(Pattern.quote(this.member) + "-([0-9]{8}T[0-9]{6}Z)-[0-9]+\\.db");
+  }
+
+  /// A complete backup.
+  public record Backup(Path file, Instant writtenAt, long bytes) {}
+
+  /// Returns the temporary path for an in-progress backup. On return, the directory exists and the
+  /// file does not.
+  Path prepareTempFile() throws IOException {
+    PrivateFiles.createDirectories(directory);
+    Path draft = directory.resolve(member + ".db.part");
+    Files.deleteIfExists(draft);
+    return draft;
+  }
+
+  /// Renames a completed backup to its final name and deletes the oldest others beyond the
+  /// retention count.
+  Backup commit(Path draft, Instant writtenAt, long revision) throws IOException {
+    String name = "%s-%s-%d.db".formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision);
+    Path file = Files.move(draft, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    sync();
+    List<Backup> others = list(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
+    for (Backup old : allButLast(retentionCount - 1, others)) {
+      Files.deleteIfExists(old.file());
+    }
+    return new Backup(file, writtenAt, Files.size(file));
+  }
+
+  /// Frees `bytes` by deleting the oldest backups, but never the latest one. If that would not free
+  /// enough, only those beyond the retention count are deleted.
+  ///
+  /// @return the deleted backups
+  List<Backup> makeRoom(long bytes, Instant now) throws IOException {
+    List<Backup> all = list(now);
+    List<Backup> expendable = new ArrayList<>();
+    for (Backup old : allButLast(1, all)) {
+      if (!isHardLinked(old.file())) {
+        expendable.add(old);
+      }
+    }
+    int count = 0;
+    long freed = 0;
+    while (count < expendable.size() && freed < bytes) {
+      freed += expendable.get(count++).bytes();
+    }
+    List<Backup> deleted =
+        freed >= bytes ? expendable.subList(0, count) : allButLast(retentionCount, all);
+    for (Backup old : deleted) {
+      Files.deleteIfExists(old.file());
+    }
+    return deleted;
+  }
+
+  /// Deleting a hard-linked file frees no space.
+  private static boolean isHardLinked(Path file) throws IOException {
+    return file.getFileSystem().supportedFileAttributeViews().contains("unix")
+        && (int) Files.getAttribute(file, "unix:nlink") > 1;
+  }
+
+  private static List<Backup> allButLast(int count, List<Backup> backups) {
+    return backups.subList(0, Math.max(0, backups.size() - count));
+  }
+
+  private void sync() throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  /// Returns the latest backup that is not dated after `now`.
+  Optional<Backup> latest(Instant now) throws IOException {
+    return Files.isDirectory(directory)
+        ? list(now).stream()
+            .filter(it -> !it.writtenAt().isAfter(now))
+            .reduce((first, later) -> later)
+        : Optional.empty();
+  }
+
+  /// Lists this member's backups, oldest first. Those dated after `now` sort first: the clock has
+  /// been set back, and they would otherwise outlive every later backup.
+  private List<Backup> list(Instant now) throws IOException {
+    List<Path> files;
+    try (Stream<Path> entries = Files.list(directory)) {
+      files = entries.toList();
+    } catch (UncheckedIOException e) { // I/O error while listing the directory
+      throw e.getCause();
+    }
+    List<Backup> backups = new ArrayList<>();
+    for (Path file : files) {
+      Optional<Instant> time = parseTimestamp(file.getFileName().toString());
+      if (time.isPresent()) {
+        backups.add(new Backup(file, time.get(), Files.size(file)));
+      }
+    }
+    backups.sort(
+        Comparator.comparing((Backup backup) -> !backup.writtenAt().isAfter(now))
+            .thenComparing(Backup::writtenAt)
+            .thenComparing(Backup::file));
+    return backups;
+  }
+
+  private Optional<Instant> parseTimestamp(String name) {
+    Matcher matcher = namePattern.matcher(name);
+    try {
+      return matcher.matches()
+          ? Optional.of(TIMESTAMP_FORMAT.parse(matcher.group(1), Instant::from))
+          : Optional.empty();
+    } catch (DateTimeParseException e) {
+      return Optional.empty(); // not a valid timestamp, so not one of our files
+    }
+  }
+}

@@ -1,0 +1,18 @@
+package io.kvorum.backup;
+
+import java.io.IOException;
+
+/// Thrown when the target disk does not have enough free space for a backup.
+final class BackupDiskFullException extends IOException {
+  private final long missingBytes;
+
+  BackupDiskFullException(String message, long missingBytes) {
+    super(message);
+    this.missingBytes = missingBytes;
+  }
+
+  /// Returns a lower bound on the space that must be freed before a retry can succeed.
+  long missingBytes() {
+    return missingBytes;
+  }
+}

@@ -1,0 +1,147 @@
+package io.kvorum.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Periodically writes and verifies a backup. The first one runs shortly after startup if the
+/// latest existing backup is old enough.
+///
+/// If the disk is full, the oldest backups are deleted to make room. If the backup still fails, the
+/// member keeps serving and retries after a delay.
+///
+/// [#tick] runs on the `clock` thread. Backups run in the background, one at a time.
+public final class BackupScheduler {
+  private static final Logger log = LoggerFactory.getLogger(BackupScheduler.class);
+  private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(5);
+
+  private final Duration interval;
+  private final BackupDirectory files;
+  private final BackupSource source;
+  private final Verifier verifier;
+  private final Executor background;
+  private final InstantSource clock;
+  private final AtomicBoolean isRunning = new AtomicBoolean();
+  private final AtomicLong failures = new AtomicLong();
+  private volatile OptionalLong dueNanos = OptionalLong.empty(); // empty means due now
+  private volatile Optional<BackupDirectory.Backup> latest = Optional.empty();
+
+  /// @param clock the wall clock, used for file names
+  public BackupScheduler(
+      Duration interval,
+      BackupDirectory files,
+      BackupSource source,
+      Verifier verifier,
+      Executor background,
+      InstantSource clock) {
+    this.interval = interval;
+    this.files = files;
+    this.source = source;
+    this.verifier = verifier;
+    this.background = background;
+    this.clock = clock;
+  }
+
+  /// Reads a whole backup and throws if it is not restorable.
+  @FunctionalInterface
+  public interface Verifier {
+    BackupSummary verify(Path file) throws IOException;
+  }
+
+  /// Starts a backup if one is due.
+  public void tick(long nowNanos) {
+    OptionalLong due = dueNanos;
+    boolean isDue = due.isEmpty() || nowNanos - due.getAsLong() >= 0;
+    if (isDue && isRunning.compareAndSet(false, true)) {
+      background.execute(() -> run(nowNanos));
+    }
+  }
+
+  private void run(long startNanos) {
+    Duration delay = interval;
+    try {
+      latest = files.latest(clock.instant());
+      Duration remaining = untilDue();
+      if (remaining.isPositive()) {
+        delay = remaining;
+      } else {
+        write();
+      }
+    } catch (IOException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        return; // shutting down
+      }
+      failures.incrementAndGet();
+      delay = interval.compareTo(MAX_RETRY_DELAY) < 0 ? interval : MAX_RETRY_DELAY;
+      log.atError().setCause(e).addKeyValue("next-attempt-in", delay).log("cannot write a backup");
+    }
+    dueNanos = OptionalLong.of(startNanos + delay.toNanos());
+    isRunning.set(false);
+  }
+
+  /// Returns the time until the next backup is due.
+  private Duration untilDue() {
+    return latest
+        .map(backup -> Duration.between(backup.writtenAt(), clock.instant()))
+        .map(interval::minus)
+        .orElse(Duration.ZERO);
+  }
+
+  private void write() throws IOException {
+    Instant now = clock.instant();
+    Path tempFile = files.prepareTempFile();
+    try {
+      writeWithRetry(tempFile, now);
+      BackupDirectory.Backup backup =
+          files.commit(tempFile, now, verifier.verify(tempFile).revision());
+      latest = Optional.of(backup);
+      log.atInfo()
+          .addKeyValue("path", backup.file())
+          .addKeyValue("bytes", backup.bytes())
+          .log("wrote a backup");
+    } finally {
+      Files.deleteIfExists(tempFile);
+    }
+  }
+
+  /// Retries only once, because some file systems report freed space with a delay.
+  private void writeWithRetry(Path tempFile, Instant now) throws IOException {
+    try {
+      source.writeTo(tempFile);
+    } catch (BackupDiskFullException full) {
+      List<BackupDirectory.Backup> deleted = files.makeRoom(full.missingBytes(), now);
+      if (deleted.isEmpty()) {
+        throw full;
+      }
+      log.atWarn()
+          .addKeyValue("paths", deleted.stream().map(BackupDirectory.Backup::file).toList())
+          .log("deleted old backups to make room for a new one");
+      source.writeTo(tempFile);
+    }
+  }
+
+  public Duration interval() {
+    return interval;
+  }
+
+  /// Returns the latest complete backup, including one written by an earlier process.
+  public Optional<BackupDirectory.Backup> latest() {
+    return latest;
+  }
+
+  /// Returns the number of failed backups.
+  public long failures() {
+    return failures.get();
+  }
+}

@@ -1,0 +1,61 @@
+package io.kvorum.backup;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+
+/// Verifies that a backup can be restored by reading it in full. Memory use does not depend on the
+/// backup's size.
+public final class BackupVerifier {
+  private final BackupFile file;
+  private final long compacted;
+  private final RevisionSequenceValidator validator;
+  private final CRC32C hash = new CRC32C();
+  private long revision;
+  private long keyCount;
+
+  BackupVerifier(BackupFile file) throws CorruptBackupException {
+    this.file = file;
+    this.compacted = file.compactedRevision();
+    this.validator = new RevisionSequenceValidator(compacted);
+  }
+
+  /// Verifies a file's digest, page tree and revision order, and returns a summary of its contents.
+  ///
+  /// @throws CorruptBackupException if the file is corrupt; the message gives the location
+  public static BackupSummary verify(Path path, DigestPolicy rule) throws IOException {
+    try (BackupFile file = BackupFile.open(path, rule)) {
+      file.awaitDigestCheck();
+      return new BackupVerifier(file).summarize();
+    }
+  }
+
+  BackupSummary summarize() throws CorruptBackupException {
+    String keyBucket = BackupFile.nameOf(Bucket.KEY);
+    for (String bucket : file.buckets()) {
+      hash.update(bucket.getBytes(StandardCharsets.ISO_8859_1));
+      BoltCursor rows = file.rows(bucket);
+      while (rows.next()) {
+        hash.update(rows.key());
+        hash.update(rows.value());
+        if (bucket.equals(keyBucket)) {
+          count(validator.next(rows.key(), rows.value()));
+        }
+      }
+    }
+    return new BackupSummary(
+        revision, keyCount, file.bytes(), (int) hash.getValue(), file.storageVersion());
+  }
+
+  /// Counts live keys without storing them. Up to the compacted revision, there is one row per key.
+  private void count(StoredChange change) {
+    revision = change.revision().main();
+    boolean isCompacted = revision <= compacted;
+    if (change.isDelete()) {
+      keyCount -= isCompacted ? 0 : 1;
+    } else if (isCompacted || change.kv().version() == 1) {
+      keyCount++;
+    }
+  }
+}

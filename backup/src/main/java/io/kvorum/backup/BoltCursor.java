@@ -1,0 +1,148 @@
+package io.kvorum.backup;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+
+/// Iterates over the rows of one bucket and checks that the keys are in ascending order. Not
+/// thread-safe.
+///
+/// No page is visited twice, so iteration terminates even on a corrupt tree.
+final class BoltCursor {
+  private static final byte[] EMPTY = {};
+
+  /// Bounds the pages that a corrupt tree can pin in memory. No real B+tree comes close.
+  private static final int MAX_DEPTH = 64;
+
+  private final BoltFile file;
+  private final int step;
+  private final BitSet visited = new BitSet();
+  private final Deque<Frame> stack = new ArrayDeque<>();
+  private byte[] key = EMPTY;
+  private byte[] value = EMPTY;
+  private boolean isBucket;
+  private boolean hasPrevious;
+
+  /// A page and the index of its next unread element.
+  private static final class Frame {
+    private final BoltPage page;
+    private int next;
+
+    private Frame(BoltPage page) {
+      this.page = page;
+    }
+  }
+
+  private BoltCursor(BoltFile file, int step) {
+    this.file = file;
+    this.step = step;
+  }
+
+  /// Returns a cursor over the root bucket, which maps bucket names to bucket headers.
+  static BoltCursor ofRoot(BoltFile file) throws CorruptBackupException {
+    BoltCursor rows = new BoltCursor(file, 1);
+    rows.descend(file.root());
+    return rows;
+  }
+
+  /// Returns a cursor over a bucket. An inline bucket stores its single page in the value.
+  ///
+  /// @param step 1 to visit all rows, or `n` to visit only every `n`th page
+  static BoltCursor of(BoltFile file, byte[] bucket, int step) throws CorruptBackupException {
+    BoltCursor rows = new BoltCursor(file, step);
+    if (bucket.length < BoltFormat.BUCKET_HEADER_BYTES) {
+      throw new CorruptBackupException("a bucket header has only " + bucket.length + " bytes");
+    }
+    ByteBuffer header = ByteBuffer.wrap(bucket).order(ByteOrder.LITTLE_ENDIAN);
+    long root = header.getLong();
+    if (root == 0) {
+      ByteBuffer inline =
+          header.position(BoltFormat.BUCKET_HEADER_BYTES).slice().order(header.order());
+      BoltPage inlinePage = new BoltPage(file, file.root(), inline, inline.limit());
+      if (!inlinePage.isLeaf()) {
+        throw new CorruptBackupException("an inline bucket is not a leaf page");
+      }
+      rows.stack.addLast(new Frame(inlinePage));
+    } else {
+      rows.descend(root);
+    }
+    return rows;
+  }
+
+  private void descend(long id) throws CorruptBackupException {
+    BoltPage page = file.page(id);
+    if (visited.get(Math.toIntExact(id))) {
+      throw new CorruptBackupException("page " + id + " is referenced twice in a tree");
+    }
+    if (stack.size() == MAX_DEPTH) {
+      throw new CorruptBackupException("a tree is deeper than " + MAX_DEPTH + " pages");
+    }
+    visited.set(Math.toIntExact(id));
+    stack.addLast(new Frame(page));
+  }
+
+  /// Advances to the next row. Returns false at the end.
+  boolean next() throws CorruptBackupException {
+    while (!stack.isEmpty()) {
+      Frame frame = stack.getLast();
+      if (frame.next == frame.page.count()) {
+        stack.removeLast();
+        skipAfter(frame.page);
+      } else if (frame.page.isLeaf()) {
+        loadRow(frame.page, frame.next++);
+        return true;
+      } else {
+        descend(frame.page.child(frame.next++));
+      }
+    }
+    return false;
+  }
+
+  private void skipAfter(BoltPage page) {
+    if (page.isLeaf() && !stack.isEmpty()) {
+      Frame parent = stack.getLast();
+      parent.next = Math.min(parent.next + step - 1, parent.page.count());
+    }
+  }
+
+  /// Returns the bucket's last key, or an empty array if it has no rows. Must be called before
+  /// [#next].
+  byte[] lastKey() throws CorruptBackupException {
+    BoltPage page = stack.getLast().page;
+    while (!page.isLeaf() && page.count() > 0) {
+      descend(page.child(page.count() - 1));
+      page = stack.getLast().page;
+    }
+    return page.count() == 0 ? EMPTY : page.key(page.count() - 1);
+  }
+
+  private void loadRow(BoltPage page, int element) throws CorruptBackupException {
+    byte[] previousKey = key;
+    key = page.key(element);
+    value = page.value(element);
+    isBucket = page.isBucket(element);
+    if (hasPrevious && Arrays.compareUnsigned(previousKey, key) >= 0) {
+      throw new CorruptBackupException(
+          "page " + page.id() + " is damaged: its keys are out of order");
+    }
+    hasPrevious = true;
+  }
+
+  /// Returns the current key. Callers must not modify it.
+  byte[] key() {
+    return key;
+  }
+
+  /// Returns the current value. Callers must not modify it.
+  byte[] value() {
+    return value;
+  }
+
+  /// Returns whether the current value is a bucket.
+  boolean isBucket() {
+    return isBucket;
+  }
+}

@@ -1,0 +1,215 @@
+package io.kvorum.backup;
+
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.replica.data.DataDirectory;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.data.StoreIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Imports a data directory created by `etcdutl snapshot restore`, and rejects any other etcd data
+/// directory (decision 45). After a crash, the next start resumes at the same step:
+///
+/// 1. etcd's `snap` directory and then its WAL are moved to `member/importing`.
+/// 2. Kvorum's files are created from them. They become valid only when the identity file marks
+///    them complete.
+/// 3. `importing` is renamed to `etcd-original` and never read again.
+///
+/// All files stay under `member`, because it could be a mount point, and because it is the only
+/// directory that recovery scripts delete before restoring again.
+public final class EtcdImporter {
+  private static final Logger log = LoggerFactory.getLogger(EtcdImporter.class);
+
+  static final String IN_PROGRESS = "importing";
+  static final String ORIGINAL = "etcd-original";
+
+  private static final String SNAP = "snap";
+  private static final String DATABASE = SNAP + "/db";
+  private static final String WAL = "wal";
+
+  private final Path dataDirectory;
+  private final Path member;
+  private final Path source;
+  private final Optional<Path> logDirectory;
+
+  private EtcdImporter(Path dataDirectory, Optional<Path> logDirectory) {
+    this.dataDirectory = dataDirectory;
+    this.member = dataDirectory.resolve(DataDirectory.MEMBER);
+    this.source = member.resolve(IN_PROGRESS);
+    this.logDirectory = logDirectory;
+  }
+
+  /// Converts a data directory that etcdutl has restored. Does nothing for any other directory.
+  ///
+  /// @param logDirectory the directory of the Raft log, if it is outside the data directory
+  /// @throws DataDirectoryException if the directory is etcd's and cannot be converted
+  public static void convertIfPresent(
+      Path dataDirectory, Optional<Path> logDirectory, LogOptions logOptions)
+      throws DataDirectoryException {
+    try {
+      new EtcdImporter(dataDirectory, logDirectory).run(logOptions);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDirectory, e);
+    } catch (StoreOpenException | StorageException e) {
+      throw new DataDirectoryException(e);
+    }
+  }
+
+  private void run(LogOptions logOptions) throws IOException, DataDirectoryException {
+    if (isEtcdDirectory()) {
+      validateAndStage();
+    }
+    if (!isInProgress()) {
+      return;
+    }
+    moveLog(wal());
+    try (DataDirectory directory =
+        DataDirectory.open(dataDirectory, logDirectory, this::readBootstrap)) {
+      Optional<Foundation> bootstrap = directory.bootstrap();
+      if (bootstrap.isPresent()) {
+        log.atInfo().log("importing a data directory that etcdutl has restored");
+        try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestPolicy.IGNORED)) {
+          BackupRestore.restoreStore(directory, bootstrap.get(), backup, 0, ignored -> {});
+        }
+        BackupRestore.createLog(directory, bootstrap.get(), logOptions);
+      }
+      archiveOriginal();
+    }
+  }
+
+  private boolean isInProgress() {
+    return Files.isDirectory(source.resolve(SNAP));
+  }
+
+  /// etcd files are ignored if Kvorum's are also present, because accidentally starting etcd on a
+  /// Kvorum directory leaves an empty `snap/db` behind (decision 41).
+  private boolean isEtcdDirectory() throws IOException {
+    if (Files.exists(member.resolve(StoreIdentity.FILE_NAME))
+        || Files.exists(member.resolve("db"))
+        || isInProgress()) {
+      return false;
+    }
+    return Files.exists(member.resolve(DATABASE))
+        || !etcdLogs(member.resolve(WAL)).isEmpty()
+        || !etcdLogs(wal()).isEmpty();
+  }
+
+  private Path wal() {
+    return logDirectory.orElse(member.resolve(WAL));
+  }
+
+  private static List<Path> etcdLogs(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries
+          .filter(path -> path.toString().endsWith(".wal"))
+          .filter(path -> !path.endsWith(DataDirectory.ETCD_GUARD))
+          .toList();
+    }
+  }
+
+  private void validateAndStage() throws IOException, DataDirectoryException {
+    Path file = wal().resolve(EtcdWalReader.FILE_NAME);
+    List<Path> logs = etcdLogs(wal());
+    if (logs.isEmpty()) {
+      throw cannotImport("there is no log in " + wal() + " (is --wal-dir right?)");
+    }
+    if (!Files.exists(member.resolve(DATABASE))) {
+      throw cannotImport(member.resolve(DATABASE) + " is missing");
+    }
+    try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
+      DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd holds a lock on its WAL
+      if (!logs.equals(List.of(file))
+          || hasSecondLog()
+          || EtcdWalReader.read(Channels.newInputStream(channel)).isEmpty()) {
+        throw cannotImport(
+            "etcd has run on it, so its log may hold writes that its database lacks");
+      }
+      BackupVerifier.verify(member.resolve(DATABASE), DigestPolicy.IGNORED);
+      PrivateFiles.createDirectories(source);
+      DataDirectory.syncDirectory(member);
+      Files.move(member.resolve(SNAP), source.resolve(SNAP), StandardCopyOption.ATOMIC_MOVE);
+      DataDirectory.syncDirectory(source);
+      DataDirectory.syncDirectory(member);
+    }
+  }
+
+  /// Returns whether there is an etcd WAL in the default location even though `--wal-dir` points
+  /// elsewhere.
+  private boolean hasSecondLog() throws IOException {
+    Path defaultWal = member.resolve(WAL);
+    return !etcdLogs(defaultWal).isEmpty() && !Files.isSameFile(defaultWal, wal());
+  }
+
+  private DataDirectoryException cannotImport(String reason) {
+    return new DataDirectoryException(
+        "data directory "
+            + dataDirectory
+            + " belongs to etcd and cannot be imported: "
+            + reason
+            + ". To migrate, start etcd on it, run 'etcdctl snapshot save', and then 'kvorum"
+            + " snapshot restore' into an empty directory; or copy the running etcd with 'kvorum"
+            + " mirror'. If only member/snap/db is left, restore that file with --skip-hash-check");
+  }
+
+  /// Moves etcd's WAL out of the log directory, which could be on another file system.
+  private void moveLog(Path directory) throws IOException {
+    Path file = directory.resolve(EtcdWalReader.FILE_NAME);
+    if (!Files.exists(file)) {
+      return;
+    }
+    Path target = source.resolve(WAL);
+    PrivateFiles.createDirectories(target);
+    Path copy =
+        Files.copy(
+            file, target.resolve(EtcdWalReader.FILE_NAME), StandardCopyOption.REPLACE_EXISTING);
+    try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    DataDirectory.syncDirectory(target);
+    DataDirectory.syncDirectory(source);
+    for (String preallocated : List.of("0.tmp", "1.tmp")) {
+      Files.deleteIfExists(directory.resolve(preallocated));
+    }
+    Files.delete(file);
+    DataDirectory.syncDirectory(directory);
+  }
+
+  private Foundation readBootstrap() throws DataDirectoryException {
+    Path file = source.resolve(WAL).resolve(EtcdWalReader.FILE_NAME);
+    try (InputStream in = Files.newInputStream(file)) {
+      return EtcdWalReader.read(in).orElseThrow(() -> cannotImport(file + " has changed"));
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDirectory, e);
+    }
+  }
+
+  private void archiveOriginal() throws IOException {
+    Path original = member.resolve(ORIGINAL);
+    for (int number = 2; Files.exists(original); number++) {
+      original = member.resolve(ORIGINAL + "." + number);
+    }
+    Files.move(source, original, StandardCopyOption.ATOMIC_MOVE);
+    DataDirectory.syncDirectory(member);
+    log.atInfo()
+        .addKeyValue("original", original)
+        .log("imported etcd's data directory; the original is no longer needed");
+  }
+}

@@ -1,0 +1,230 @@
+package io.kvorum.backup;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.checkpoint.CheckpointReader;
+import io.kvorum.mvcc.checkpoint.IncrementalSync;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+
+/// Writes backups of a live store (decision 36). Thread-safe; the methods block.
+///
+/// A backup takes two passes. The first only computes the file's header and size, and the second
+/// streams the bytes. First passes run one at a time because they may need to sort.
+///
+/// Backups are taken from a checkpoint, so the store keeps serving and compacting. Files left
+/// behind when the process exits are deleted on the next startup.
+public final class OnlineBackupSource implements BackupSource {
+  /// Free space that a backup never uses. The log needs it, and a member stops if its log cannot
+  /// grow.
+  private static final long RESERVED_BYTES = 256L << 20;
+
+  private static final int CHUNK_BYTES = 256 << 10;
+
+  private final MvccStore store;
+  private final Path tempDirectory;
+  private final Semaphore permits = new Semaphore(1, true);
+
+  /// @param tempDirectory a directory on the store's disk that is emptied on every startup
+  public OnlineBackupSource(MvccStore store, Path tempDirectory) {
+    this.store = store;
+    this.tempDirectory = tempDirectory;
+  }
+
+  /// Receives a backup. An exception from any method aborts the backup.
+  public interface Target {
+    /// Called periodically, including before [#begin], so that the target can abort.
+    void check() throws IOException;
+
+    /// Called before the first chunk.
+    ///
+    /// @param sizeBytes the total size of all chunks
+    /// @param version the storage version, such as `3.7.0`; empty until the cluster has one
+    default void begin(long sizeBytes, String version) {}
+
+    /// Writes the next chunk: a few hundred KiB, or one page with large values. May block.
+    void take(ByteString chunk) throws IOException;
+  }
+
+  @Override
+  public void writeTo(Path file) throws IOException {
+    Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+    TargetDisk disk = new TargetDisk(directory, Files.getFileStore(directory));
+    disk.requireRoom(estimateRequiredBytes());
+    try (FileChannel channel =
+        PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      try {
+        OutputStream out = IncrementalSync.newOutputStream(channel);
+        ByteString digest = sendTo(new FileTarget(out, disk));
+        digest.writeTo(out);
+        out.flush();
+        channel.force(true);
+        DirectoryFiles.at(directory).forceDirectory();
+      } catch (Throwable failure) {
+        Files.delete(file);
+        throw failure;
+      }
+    }
+  }
+
+  private record TargetDisk(Path directory, FileStore disk) {
+    void requireRoom(long neededBytes) throws IOException {
+      long usable = disk.getUsableSpace();
+      if (usable < neededBytes) {
+        throw new BackupDiskFullException(
+            "%s has %d bytes left, and a backup needs %d".formatted(directory, usable, neededBytes),
+            neededBytes - usable);
+      }
+    }
+  }
+
+  private record FileTarget(OutputStream out, TargetDisk disk) implements Target {
+    @Override
+    public void check() throws IOException {
+      disk.requireRoom(RESERVED_BYTES);
+    }
+
+    @Override
+    public void take(ByteString chunk) throws IOException {
+      chunk.writeTo(out);
+    }
+  }
+
+  /// Streams a backup of the latest applied state to `target` and returns its SHA-256.
+  public ByteString sendTo(Target target) throws IOException {
+    try (Permit permit = new Permit()) {
+      target.check();
+      requireFreeSpace(Files.getFileStore(tempDirectory), estimateRequiredBytes());
+      Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
+      try (CheckpointReader checkpoint = checkpointIn(workDirectory)) {
+        BoltWriter sizingWriter = new BoltWriter(chunkedStream(target, bytes -> {}));
+        BoltWriter.Header header = new BackupWriter(checkpoint, sizingWriter).write();
+        permit.release(); // the second pass runs at the target's pace
+        return send(checkpoint, header, target);
+      } finally {
+        SnapshotDirectory.deleteTree(workDirectory);
+      }
+    } catch (StorageException | StoreOpenException e) {
+      store.checkpointFailed(e);
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  private CheckpointReader checkpointIn(Path workDirectory) {
+    Path directory = workDirectory.resolve("checkpoint");
+    store.checkpoint(directory);
+    return CheckpointReader.open(directory, workDirectory);
+  }
+
+  /// A permit to take a checkpoint and run its first pass. The constructor blocks until one is
+  /// available.
+  private final class Permit implements AutoCloseable {
+    private boolean isReleased;
+
+    Permit() throws InterruptedIOException {
+      try {
+        permits.acquire();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while waiting for another backup");
+      }
+    }
+
+    void release() {
+      if (!isReleased) {
+        isReleased = true;
+        permits.release();
+      }
+    }
+
+    @Override
+    public void close() {
+      release();
+    }
+  }
+
+  private ByteString send(CheckpointReader checkpoint, BoltWriter.Header header, Target target)
+      throws IOException {
+    MessageDigest sha256 = sha256();
+    OutputStream out =
+        chunkedStream(
+            target,
+            chunk -> {
+              sha256.update(chunk.duplicate());
+              target.take(ByteString.copyFrom(chunk));
+            });
+    BackupWriter content = new BackupWriter(checkpoint, new BoltWriter(out));
+    target.begin(header.fileBytes(), content.version());
+    header.metaPages().writeTo(out);
+    if (!content.write().equals(header)) {
+      throw new IOException("the checkpoint changed during the backup");
+    }
+    return ByteString.copyFrom(sha256.digest());
+  }
+
+  /// Returns a stream that buffers output into chunks and checks before each one whether the backup
+  /// can continue.
+  private OutputStream chunkedStream(
+      Target target, CheckpointReader.IoConsumer<ByteBuffer> ioConsumer) throws IOException {
+    FileStore disk = Files.getFileStore(tempDirectory);
+    OutputStream checked =
+        new OutputStream() {
+          @Override
+          public void write(int b) throws IOException {
+            write(new byte[] {(byte) b}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int from, int length) throws IOException {
+            if (Thread.currentThread().isInterrupted()) {
+              throw new InterruptedIOException("interrupted while writing a backup");
+            }
+            target.check();
+            requireFreeSpace(
+                disk, RESERVED_BYTES); // the checkpoint pins files that the store has deleted
+            ioConsumer.accept(ByteBuffer.wrap(bytes, from, length));
+          }
+        };
+    return new BufferedOutputStream(checked, CHUNK_BYTES);
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-256", e);
+    }
+  }
+
+  /// The quota size approximates both the file size and the space needed for sorting.
+  private long estimateRequiredBytes() {
+    return store.sizeBytes() + RESERVED_BYTES;
+  }
+
+  /// Checks the store's disk. Deleting older backups does not help with a failure here.
+  private static void requireFreeSpace(FileStore disk, long neededBytes) throws IOException {
+    long usable = disk.getUsableSpace();
+    if (usable < neededBytes) {
+      throw new IOException(
+          "the disk of the store has %d bytes left, and a backup needs %d"
+              .formatted(usable, neededBytes));
+    }
+  }
+}

@@ -1,0 +1,211 @@
+package io.kvorum.backup;
+
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnknownFieldSet;
+import io.kvorum.lease.Lease;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.BulkLoader;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.proto.auth.Role;
+import io.kvorum.proto.auth.User;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.proto.storage.AuthStatus;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongConsumer;
+
+/// Builds a store from a backup (decision 33): first the keys as of the compacted revision, then
+/// every later change in order, then leases, users and roles.
+///
+/// Changes go through the same code as changes from the log, so the store hashes the same as one
+/// that applied the same history. Not thread-safe.
+public final class StoreRestorer {
+  private static final int PAGE_STEP = 64;
+  private static final int KEY_STEP = 8;
+  private static final byte[] ENABLED = {1};
+  private static final Parser<UnknownFieldSet> ANY_MESSAGE =
+      UnknownFieldSet.getDefaultInstance().getParserForType();
+
+  private final BackupFile file;
+  private final MvccStore store;
+  private ApplyBatch batch;
+
+  private StoreRestorer(BackupFile file, MvccStore store) {
+    this.file = file;
+    this.store = store;
+    this.batch = store.newBatch();
+  }
+
+  /// Creates and opens the store in `directory`, with an applied index of 0.
+  ///
+  /// @param compacted the store's compacted revision: either the file's, or a revision beyond the
+  ///   file's latest one, at which the store then starts
+  /// @param grantIndex the log index to record as the grant index of all leases
+  /// @param progress periodically receives the number of bytes restored
+  /// @throws CorruptBackupException if the file is inconsistent, in which case the directory is
+  ///   unusable
+  public static MvccStore create(
+      Path directory,
+      StoreOptions options,
+      BackupFile file,
+      long compacted,
+      long grantIndex,
+      LongConsumer progress)
+      throws CorruptBackupException {
+    MvccStore store;
+    try (BulkLoader load = new BulkLoader(directory, options, compacted, sampleKeys(file))) {
+      restoreKeys(file, load, compacted, progress);
+      store = load.finish();
+    }
+    try {
+      StoreRestorer restorer = new StoreRestorer(file, store);
+      restorer.restoreLeases(grantIndex);
+      restorer.restoreUsers();
+      restorer.commit();
+      return store;
+    } catch (Throwable failure) {
+      store.close();
+      throw failure;
+    }
+  }
+
+  /// Samples about one key in 500. Adjacent keys can share a page, so it reads many pages and takes
+  /// few keys from each.
+  private static NavigableSet<byte[]> sampleKeys(BackupFile file) throws CorruptBackupException {
+    NavigableSet<byte[]> candidates = new TreeSet<>(Arrays::compareUnsigned);
+    BoltCursor rows = file.sampleChanges(PAGE_STEP);
+    while (rows.next()) {
+      candidates.add(StoredChange.of(rows.key(), rows.value()).kv().key().toByteArray());
+    }
+    NavigableSet<byte[]> samples = new TreeSet<>(Arrays::compareUnsigned);
+    int position = 0;
+    for (byte[] key : candidates) {
+      if (++position % KEY_STEP == 0) {
+        samples.add(key);
+      }
+    }
+    return samples;
+  }
+
+  private static void restoreKeys(
+      BackupFile file, BulkLoader load, long compacted, LongConsumer progress)
+      throws CorruptBackupException {
+    long bytes = 0;
+    try (ChangeStream changes = new ChangeStream(file)) {
+      for (List<StoredChange> next = changes.next(); !next.isEmpty(); next = changes.next()) {
+        for (StoredChange change : next) {
+          if (change.revision().main() > compacted) {
+            replay(change, load);
+          } else if (change.isDelete()) {
+            load.restoreDelete(change.kv().key(), change.revision().main());
+          } else if (!change.isRevisionBump()) {
+            load.restore(change.kv());
+          }
+          bytes += change.kv().key().size() + change.kv().value().size();
+        }
+        progress.accept(bytes);
+      }
+    }
+  }
+
+  /// Replays a change and verifies that it produces the recorded result.
+  private static void replay(StoredChange change, BulkLoader load) throws CorruptBackupException {
+    KeyValue kv = change.kv();
+    long revision = change.revision().main();
+    if (change.isDelete()) {
+      if (!load.delete(change.revision(), kv.key())) {
+        throw new CorruptBackupException(
+            "revision " + revision + " deletes a key that does not exist");
+      }
+      return;
+    }
+    KeyValue result = load.put(change.revision(), kv.key(), kv.value(), kv.lease());
+    if (result.version() != kv.version() || result.createRevision() != kv.createRevision()) {
+      throw new CorruptBackupException(
+          "revision %d has version %d of a key created at %d, and not %d of one created at %d"
+              .formatted(
+                  revision,
+                  kv.version(),
+                  kv.createRevision(),
+                  result.version(),
+                  result.createRevision()));
+    }
+  }
+
+  private void commitIfLarge() {
+    if (batch.isLarge()) {
+      commit();
+      batch = store.newBatch();
+    }
+  }
+
+  private void commit() {
+    batch.commit(0, 0);
+  }
+
+  /// Restores the leases. Each row is a `leasepb.Lease`.
+  private void restoreLeases(long grantIndex) throws CorruptBackupException {
+    file.forEach(
+        Bucket.LEASE,
+        (key, value) -> {
+          UnknownFieldSet lease = BackupFile.parse(value, ANY_MESSAGE);
+          long id = varintField(lease, 1);
+          long ttlSeconds = varintField(lease, 2);
+          long remainingSeconds = varintField(lease, 3);
+          if (id == 0 || ttlSeconds < 1 || ttlSeconds > Lease.MAX_TTL_SECONDS) {
+            throw new CorruptBackupException(
+                "lease %x cannot have a TTL of %d s".formatted(id, ttlSeconds));
+          }
+          boolean isReduced = remainingSeconds > 0 && remainingSeconds < ttlSeconds;
+          batch.putLease(
+              new LeaseRecord(id, ttlSeconds, isReduced ? 1000 * remainingSeconds : 0, grantIndex));
+          commitIfLarge();
+        });
+  }
+
+  /// Returns the last value of an integer field, or 0 if it is absent.
+  private static long varintField(UnknownFieldSet fields, int field) {
+    List<Long> values = fields.getField(field).getVarintList();
+    return values.isEmpty() ? 0 : values.getLast();
+  }
+
+  private void restoreUsers() throws CorruptBackupException {
+    file.forEach(
+        Bucket.AUTH_USERS,
+        (key, value) -> {
+          User user = BackupFile.parse(value, User.parser());
+          batch.putAuth(AuthState.userKey(user.getName().toStringUtf8()), user.toByteString());
+        });
+    file.forEach(
+        Bucket.AUTH_ROLES,
+        (key, value) -> {
+          Role role = BackupFile.parse(value, Role.parser());
+          batch.putAuth(AuthState.roleKey(role.getName().toStringUtf8()), role.toByteString());
+        });
+    restoreAuthStatus();
+  }
+
+  private void restoreAuthStatus() throws CorruptBackupException {
+    AuthStatus initial = AuthState.of(new TreeMap<>(KEY_ORDER)).status();
+    byte[] revision = file.value(Bucket.AUTH, "authRevision");
+    long storedRevision = revision.length == Long.BYTES ? ByteBuffer.wrap(revision).getLong() : 0;
+    AuthStatus status =
+        initial.toBuilder()
+            .setEnabled(Arrays.equals(file.value(Bucket.AUTH, "authEnabled"), ENABLED))
+            .setRevision(Math.max(initial.getRevision(), storedRevision))
+            .build();
+    if (!status.equals(initial)) { // a new cluster has no status record
+      batch.putAuth(AuthState.statusKey(), status.toByteString());
+    }
+  }
+}

@@ -1,0 +1,241 @@
+package io.kvorum.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.replica.ManualClock;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests when backups are written and deleted, using a manual clock and executor.
+class BackupSchedulerTest {
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  @TempDir private Path directory;
+  private final ManualClock clock = new ManualClock();
+  private final Queue<Runnable> background = new ArrayDeque<>();
+  private Instant now = Instant.parse("2026-12-22T01:19:35Z");
+  private long revision = 4711;
+  private String problem = "";
+  private long diskBytes = Long.MAX_VALUE;
+
+  private BackupScheduler schedule(Path backupDirectory) {
+    return new BackupScheduler(
+        HOUR,
+        new BackupDirectory(backupDirectory, "n1", 3),
+        this::write,
+        this::check,
+        background::add,
+        () -> now);
+  }
+
+  private void write(Path file) throws IOException {
+    long neededBytes = ("revision " + revision).length();
+    for (String name : names()) {
+      neededBytes += Files.size(directory.resolve(name));
+    }
+    if (neededBytes > diskBytes) {
+      throw new BackupDiskFullException("the disk is full", neededBytes - diskBytes);
+    }
+    Files.writeString(file, "revision " + revision);
+    if (problem.equals("No space left on device")) {
+      throw new IOException(problem);
+    }
+  }
+
+  private BackupSummary check(Path file) throws IOException {
+    if (problem.equals("damaged")) {
+      throw new IOException(problem);
+    }
+    return new BackupSummary(revision, 1, Files.size(file), 0, "3.7.0");
+  }
+
+  /// Advances the clock and runs the work that is due.
+  private void tick(BackupScheduler backups, Duration by) {
+    now = now.plus(by);
+    backups.tick(clock.advance(by));
+    background.forEach(Runnable::run);
+    background.clear();
+  }
+
+  private List<String> names() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
+    }
+  }
+
+  @Test
+  void firstTick_withoutFiles_writesABackupAndThenOnePerHour() throws IOException {
+    BackupScheduler backups = schedule(directory);
+
+    tick(backups, Duration.ZERO);
+    tick(backups, Duration.ofMinutes(59));
+    revision = 4800;
+    tick(backups, Duration.ofMinutes(1));
+
+    assertThat(names())
+        .containsExactly("n1-20261222T011935Z-4711.db", "n1-20261222T021935Z-4800.db");
+    assertThat(directory.resolve(names().getLast())).hasContent("revision 4800");
+    assertThat(backups.latest().orElseThrow().writtenAt()).isEqualTo(now);
+  }
+
+  @Test
+  void firstTick_withRecentFileFromEarlierProcess_waitsUntilItIsAnHourOld() throws IOException {
+    tick(schedule(directory), Duration.ZERO);
+    BackupScheduler next = schedule(directory);
+
+    tick(next, Duration.ofMinutes(20));
+    int atFirst = names().size();
+    tick(next, Duration.ofMinutes(39));
+    int beforeTheHour = names().size();
+    tick(next, Duration.ofMinutes(1));
+
+    assertThat(List.of(atFirst, beforeTheHour, names().size())).containsExactly(1, 1, 2);
+  }
+
+  @Test
+  void futureDatedFile_afterClockCorrection_isIgnored() throws IOException {
+    Files.createFile(directory.resolve("n1-20361222T000000Z-1.db"));
+
+    tick(schedule(directory), Duration.ZERO);
+
+    assertThat(names()).contains("n1-20261222T011935Z-4711.db");
+  }
+
+  @Test
+  void retentionExceeded_onlyOwnOldestBackupsAreDeleted() throws IOException {
+    List<String> foreign =
+        List.of("n1-20261222T000000Z-1.db.old", "n1-20269999T000000Z-1.db", "n2-1.db", "notes.txt");
+    for (String name : foreign) {
+      Files.createFile(directory.resolve(name));
+    }
+    BackupScheduler backups = schedule(directory);
+
+    for (int i = 0; i < 5; i++) {
+      tick(backups, HOUR);
+    }
+
+    assertThat(names()).hasSize(3 + foreign.size()).containsAll(foreign);
+    assertThat(names()).contains("n1-20261222T061935Z-4711.db", "n1-20261222T041935Z-4711.db");
+  }
+
+  @Test
+  void fullDiskOrCorruptFile_isCleanedUpCountedAndRetriedSoon() throws IOException {
+    BackupScheduler backups = schedule(directory);
+
+    problem = "No space left on device";
+    tick(backups, Duration.ZERO);
+    problem = "damaged";
+    tick(backups, Duration.ofMinutes(5));
+    List<String> afterFailures = names();
+    problem = "";
+    tick(backups, Duration.ofMinutes(5));
+
+    assertThat(afterFailures).isEmpty();
+    assertThat(backups.failures()).isEqualTo(2);
+    assertThat(names()).containsExactly("n1-20261222T012935Z-4711.db");
+  }
+
+  @Test
+  void directoryThatIsAFile_isAFailure() throws IOException {
+    BackupScheduler backups = schedule(Files.createFile(directory.resolve("file")));
+
+    tick(backups, Duration.ZERO);
+
+    assertThat(backups.failures()).isOne();
+  }
+
+  @Test
+  void slowBackup_nextIsDue_doesNotOverlap() {
+    BackupScheduler backups = schedule(directory);
+
+    backups.tick(clock.advance(HOUR));
+    backups.tick(clock.advance(HOUR));
+
+    assertThat(background).hasSize(1);
+  }
+
+  @Test
+  void hardLinkedBackup_deletedByRetention_leavesTheCopyIntact(@TempDir Path archive)
+      throws IOException {
+    int bytes = 8 << 20;
+    Path old = Files.write(directory.resolve("n1-20261221T000000Z-1.db"), new byte[bytes]);
+    Path copy = Files.createLink(archive.resolve("weekly.db"), old);
+    BackupScheduler backups = schedule(directory);
+
+    for (int i = 0; i < 20; i++) {
+      tick(backups, HOUR);
+    }
+
+    assertThat(old).doesNotExist();
+    assertThat(copy).hasSize(bytes);
+  }
+
+  @Test
+  void retentionFilledWithFutureDates_backupsWritten_theyReplaceThoseFiles() throws IOException {
+    for (int year = 2036; year < 2039; year++) {
+      Files.createFile(directory.resolve("n1-" + year + "1222T000000Z-1.db"));
+    }
+    BackupScheduler backups = schedule(directory);
+
+    tick(backups, Duration.ZERO);
+    tick(backups, HOUR);
+
+    assertThat(names())
+        .containsExactly(
+            "n1-20261222T011935Z-4711.db",
+            "n1-20261222T021935Z-4711.db",
+            "n1-20381222T000000Z-1.db");
+    assertThat(backups.failures()).isZero();
+  }
+
+  @Test
+  void diskWithRoomForTwoBackups_thirdIsDue_theOldestMakesRoom() throws IOException {
+    diskBytes = 2L * "revision 4711".length();
+    BackupScheduler backups = schedule(directory);
+
+    for (int i = 0; i < 3; i++) {
+      tick(backups, HOUR);
+    }
+
+    assertThat(names())
+        .containsExactly("n1-20261222T031935Z-4711.db", "n1-20261222T041935Z-4711.db");
+    assertThat(backups.failures()).isZero();
+  }
+
+  @Test
+  void oldestBackupIsHardLinked_diskIsFull_itIsNotDeletedForSpace(@TempDir Path archive)
+      throws IOException {
+    diskBytes = 2L * "revision 4711".length();
+    BackupScheduler backups = schedule(directory);
+    tick(backups, HOUR);
+    Path oldest = directory.resolve(names().getFirst());
+    Files.createLink(archive.resolve("weekly.db"), oldest);
+    tick(backups, HOUR);
+
+    tick(backups, HOUR);
+
+    assertThat(oldest).exists();
+  }
+
+  @Test
+  void deletingAllBackupsWouldBeNeeded_backupIsDue_deletesNothing() throws IOException {
+    BackupScheduler backups = schedule(directory);
+    tick(backups, HOUR);
+    tick(backups, HOUR);
+    diskBytes = "revision 4711".length();
+
+    tick(backups, HOUR);
+
+    assertThat(names()).hasSize(2);
+    assertThat(backups.failures()).isOne();
+  }
+}

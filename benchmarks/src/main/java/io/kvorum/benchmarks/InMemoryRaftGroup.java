@@ -1,0 +1,121 @@
+package io.kvorum.benchmarks;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.raft.Ballot;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.Envelope;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Input;
+import io.kvorum.raft.RaftCore;
+import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.Ready;
+import io.kvorum.raft.StartState;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+
+/// A single-threaded Raft group with instantaneous storage, network and state machines, which
+/// isolates the cost of the Raft cores.
+final class InMemoryRaftGroup {
+  private static final EntryId BASE = new EntryId(1, 1);
+
+  private final RaftCore[] cores;
+  private final Deque<Envelope> network = new ArrayDeque<>();
+  private long steps;
+  private long tokens;
+  private long entriesSinceTrim;
+
+  InMemoryRaftGroup(int members) {
+    List<MemberId> ids = LongStream.rangeClosed(1, members).mapToObj(MemberId::new).toList();
+    Configuration configuration = Configuration.ofVoters(ids);
+    cores = new RaftCore[members];
+    for (int i = 0; i < members; i++) {
+      StartState start =
+          new StartState(
+              new HardState(new Ballot(1, Optional.empty()), 1),
+              BASE,
+              List.of(),
+              BASE,
+              BASE,
+              List.of(),
+              configuration);
+      RaftOptions options = RaftOptions.defaults().withTail(new RaftOptions.Tail(100, 1 << 20));
+      cores[i] = new RaftCore(ids.get(i), options, start, new SplittableRandom(i));
+    }
+    for (int i = 0; i < 40 && cores[0].currentRole().leader().isEmpty(); i++) {
+      step(0, new Input.Tick());
+      runUntilIdle();
+    }
+  }
+
+  /// Proposes a batch of commands and commits them on every member.
+  void commit(int commands, ByteString payload) {
+    for (int i = 0; i < commands; i++) {
+      step(0, new Input.Propose(++tokens, payload));
+    }
+    runUntilIdle();
+    entriesSinceTrim += commands;
+    if (entriesSinceTrim >= 1000) {
+      entriesSinceTrim = 0;
+      for (int i = 0; i < cores.length; i++) {
+        step(i, new Input.StateDurable(cores[i].appliedIndex()));
+      }
+      runUntilIdle();
+    }
+  }
+
+  /// Performs one linearizable read on the leader.
+  void read() {
+    step(0, new Input.ReadIndex(++tokens));
+    runUntilIdle();
+  }
+
+  long commitIndex() {
+    return cores[cores.length - 1].commitIndex();
+  }
+
+  /// The total number of inputs processed by all members.
+  long steps() {
+    return steps;
+  }
+
+  private void step(int member, Input input) {
+    steps++;
+    cores[member].step(input);
+  }
+
+  private void runUntilIdle() {
+    boolean progressed;
+    do {
+      progressed = false;
+      for (int i = 0; i < cores.length; i++) {
+        progressed |= drain(i);
+      }
+      while (!network.isEmpty()) {
+        Envelope envelope = network.removeFirst();
+        step((int) envelope.to().value() - 1, new Input.Received(envelope));
+        progressed = true;
+      }
+    } while (progressed);
+  }
+
+  private boolean drain(int member) {
+    Ready ready = cores[member].drain();
+    if (ready.isEmpty()) {
+      return false;
+    }
+    network.addAll(ready.messages());
+    if (ready.persist().isPresent()) {
+      step(member, new Input.Persisted(ready.persist().get().sequence()));
+    }
+    if (!ready.committed().isEmpty()) {
+      step(member, new Input.Applied(ready.committed().getLast().index()));
+    }
+    return true;
+  }
+}

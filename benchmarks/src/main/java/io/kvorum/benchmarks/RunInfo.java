@@ -1,0 +1,44 @@
+package io.kvorum.benchmarks;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+
+/// Describes the date, commit and machine of a benchmark run.
+public final class RunInfo {
+  private RunInfo() {}
+
+  /// Returns `date, commit, cores, memory, Java version`.
+  public static String summary() throws IOException {
+    return "%s, %s, %s".formatted(LocalDate.now(ZoneOffset.UTC), commit(), machine());
+  }
+
+  private static String commit() throws IOException {
+    String output = firstLineOf("git", "-C", root().toString(), "rev-parse", "--short", "HEAD");
+    return output.matches("[0-9a-f]+") ? output : "unknown commit";
+  }
+
+  /// Runs a command and returns the first line of its output.
+  public static String firstLineOf(String... command) throws IOException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return output.lines().findFirst().orElse("");
+  }
+
+  /// The root directory of the checkout.
+  public static Path root() {
+    return Path.of(System.getProperty("kvorum.root", "."));
+  }
+
+  private static String machine() throws IOException {
+    String memory = Files.readAllLines(Path.of("/proc/meminfo")).getFirst().replaceAll("\\D", "");
+    return "%d cores, %d GB, Java %s"
+        .formatted(
+            Runtime.getRuntime().availableProcessors(),
+            Math.ceilDiv(Long.parseLong(memory), 1L << 20),
+            Runtime.version().feature());
+  }
+}

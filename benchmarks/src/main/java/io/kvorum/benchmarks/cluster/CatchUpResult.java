@@ -1,0 +1,56 @@
+package io.kvorum.benchmarks.cluster;
+
+import io.kvorum.benchmarks.load.ProcessUsage;
+import io.kvorum.e2e.cluster.ClusterMember;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Locale;
+
+/// The cost of bringing one member up to date.
+///
+/// @param time the time from its start until it serves reads at the leader's revision
+/// @param leader the leader's CPU time and memory during that period
+/// @param joiner the same for the member that caught up
+record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
+
+  /// Starts or resumes a member.
+  @FunctionalInterface
+  interface Starter {
+    void run() throws IOException;
+  }
+
+  static CatchUpResult measure(ClusterMember leader, ClusterMember joiner, Starter starter)
+      throws IOException, InterruptedException {
+    long revision = RevisionPoller.revisionOf(leader);
+
+    ProcessUsage.resetPeak(leader.pid());
+    double leaderBefore = ProcessUsage.of(leader.pid()).cpuSeconds();
+    double joinerBefore = joiner.isRunning() ? ProcessUsage.of(joiner.pid()).cpuSeconds() : 0;
+    long startNanos = System.nanoTime();
+    starter.run();
+    RevisionPoller.await(joiner, revision, TIMEOUT);
+    Duration time = Duration.ofNanos(System.nanoTime() - startNanos);
+    Thread.sleep(SETTLE_TIME);
+    return new CatchUpResult(
+        time,
+        ProcessUsage.of(leader.pid()).since(leaderBefore),
+        ProcessUsage.of(joiner.pid()).since(joinerBefore));
+  }
+
+  /// Formats this result as a row of the [CatchUpReport] table, without the leading columns.
+  String row() {
+    return String.format(
+        Locale.ROOT, "%.2f | %s | %s", time.toMillis() / 1e3, row(joiner), row(leader));
+  }
+
+  private static String row(ProcessUsage cost) {
+    return String.format(
+        Locale.ROOT,
+        "%.1f | %d | %d",
+        cost.cpuSeconds(),
+        cost.peakBytes() >> 20,
+        cost.residentBytes() >> 20);
+  }
+}

@@ -1,0 +1,28 @@
+package io.kvorum.benchmarks.compare;
+
+import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.e2e.cluster.Cluster;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/// A benchmark case. The two servers take turns running it in each round.
+interface BenchmarkCase {
+  String name();
+
+  /// The required ratios, in table order.
+  List<Threshold> thresholds();
+
+  /// Warms up a server by running the same workload before the measurement.
+  ///
+  /// @return the per-second results
+  default List<SecondStats> warmUp(Cluster cluster, Duration time)
+      throws IOException, InterruptedException {
+    return List.of();
+  }
+
+  /// Runs the case once against one server.
+  Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+      throws IOException, InterruptedException;
+}

@@ -1,0 +1,37 @@
+package io.kvorum.benchmarks.compare;
+
+/// A metric to compare, and whether higher is better.
+enum BenchmarkMetric {
+  THROUGHPUT("operations per second", true),
+  EVENTS("events per second", true),
+  CPU("µs of server CPU per operation", false),
+  P50("p50, ms", false),
+  P99("p99, ms", false),
+  LOADER_CPU("µs of client CPU per operation", false),
+  LIST("median list of 50 keys, ms", false),
+  KEEP_ALIVE("median keep-alive, ms", false),
+  FAILED_LISTS("% of lists failed", false),
+  FAILED_KEEP_ALIVES("% of keep-alives failed", false),
+  GREEDY_THROUGHPUT("greedy operations per second", true),
+  GREEDY_ERRORS("greedy errors", false),
+  ADDED_CPU("µs of server CPU per operation added by auth", false),
+  ADDED_MEMORY("MiB added", false),
+  RESIDENT("MiB resident", false),
+  SECONDS("seconds until ready", false),
+  START_CPU("s of CPU until ready", false),
+  FIRST_10("operations in the first 10 s", true),
+  FIRST_20("operations in the first 20 s", true),
+  SECOND_1("operations in second 1", true),
+  SECOND_3("operations in second 3", true),
+  SECOND_5("operations in second 5", true),
+  SECOND_20("operations in second 20", true),
+  COMPILING("s of JIT CPU in the first 10 s", false);
+
+  final String label;
+  final boolean higherIsBetter;
+
+  BenchmarkMetric(String label, boolean higherIsBetter) {
+    this.label = label;
+    this.higherIsBetter = higherIsBetter;
+  }
+}

@@ -1,0 +1,96 @@
+package io.kvorum.benchmarks.compare;
+
+import io.kvorum.benchmarks.load.LoadGenerator;
+import io.kvorum.benchmarks.load.LoadPlan;
+import io.kvorum.benchmarks.load.LoadResult;
+import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.ProcessUsage;
+import io.kvorum.benchmarks.load.ProgressBar;
+import io.kvorum.benchmarks.load.Workload;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/// Measures the first 30 seconds of a single member that starts with an empty data directory and is
+/// put under load immediately.
+record ColdStartCase(
+    String name, Workload load, int connections, int inFlight, List<Threshold> thresholds)
+    implements BenchmarkCase {
+  private static final Duration FIRST_PHASE = Duration.ofSeconds(10);
+  private static final Duration SECOND_PHASE = Duration.ofSeconds(20);
+
+  ColdStartCase(
+      String name, Workload load, int connections, int inFlight, Threshold... thresholds) {
+    this(name, load, connections, inFlight, List.of(thresholds));
+  }
+
+  /// Warms up only the load generator. The member under test must be cold.
+  @Override
+  public List<SecondStats> warmUp(Cluster cluster, Duration time)
+      throws IOException, InterruptedException {
+    var _ = run(cluster.member(0), Duration.ZERO, time);
+    return List.of();
+  }
+
+  @Override
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+      throws IOException, InterruptedException {
+    ClusterMember member = cluster.member(0);
+    member.wipe();
+    long startNanos = System.nanoTime();
+    cluster.start();
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
+
+    long pid = member.pid();
+    double startCpu = ProcessUsage.of(pid).cpuSeconds();
+    double startJitCpu = jitCpuSeconds(ProcessUsage.threads(pid));
+    LoadResult result = run(member, FIRST_PHASE, SECOND_PHASE);
+    double firstCpu = ProcessUsage.of(pid).cpuSeconds() - startCpu - result.servers().cpuSeconds();
+    double firstJitCpu =
+        jitCpuSeconds(ProcessUsage.threads(pid))
+            - startJitCpu
+            - jitCpuSeconds(result.serverThreads());
+
+    List<SecondStats> timeline = result.timeline();
+    Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
+    metrics.put(BenchmarkMetric.SECONDS, seconds);
+    metrics.put(BenchmarkMetric.START_CPU, startCpu);
+    metrics.put(BenchmarkMetric.FIRST_10, operations(timeline, 10));
+    metrics.put(BenchmarkMetric.FIRST_20, operations(timeline, 20));
+    metrics.put(BenchmarkMetric.SECOND_1, (double) timeline.get(0).operations());
+    metrics.put(BenchmarkMetric.SECOND_3, (double) timeline.get(2).operations());
+    metrics.put(BenchmarkMetric.SECOND_5, (double) timeline.get(4).operations());
+    metrics.put(BenchmarkMetric.SECOND_20, (double) timeline.get(19).operations());
+    metrics.put(BenchmarkMetric.CPU, firstCpu * 1e6 / operations(timeline, 10));
+    metrics.put(BenchmarkMetric.COMPILING, firstJitCpu);
+    metrics.put(BenchmarkMetric.RESIDENT, result.servers().peakBytes() / (double) (1 << 20));
+    return metrics;
+  }
+
+  private static double operations(List<SecondStats> timeline, int seconds) {
+    return timeline.stream().limit(seconds).mapToLong(SecondStats::operations).sum();
+  }
+
+  /// Returns the CPU seconds of the JIT compiler threads. etcd has none.
+  private static double jitCpuSeconds(Map<String, Double> secondsByThread) {
+    return secondsByThread.entrySet().stream()
+        .filter(thread -> thread.getKey().matches("C[12] .*"))
+        .mapToDouble(Map.Entry::getValue)
+        .sum();
+  }
+
+  private LoadResult run(ClusterMember member, Duration warmUpTime, Duration time)
+      throws IOException, InterruptedException {
+    LoadPlan plan =
+        LoadPlan.closedLoop(List.of(member.endpoint()), connections, inFlight)
+            .withDurations(warmUpTime, time)
+            .withServerPids(List.of(member.pid()));
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
+      return generator.run(load);
+    }
+  }
+}

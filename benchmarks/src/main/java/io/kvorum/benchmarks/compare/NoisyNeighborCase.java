@@ -1,0 +1,108 @@
+package io.kvorum.benchmarks.compare;
+
+import io.kvorum.benchmarks.load.ConnectionSecurity;
+import io.kvorum.benchmarks.load.GreedyClient;
+import io.kvorum.benchmarks.load.GreedyWorkload;
+import io.kvorum.benchmarks.load.LatencyProbe;
+import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.ProcessUsage;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Measures the median latency of a well-behaved client alongside a greedy one. Auth is enabled,
+/// and they run as different users.
+///
+/// @param load the greedy client's workload; empty for the baseline
+record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> load)
+    implements BenchmarkCase {
+  private static final int PER_SECOND = 20;
+  private static final int WARM_UP_PER_SECOND = 2_000;
+  private static final int TARGET_MILLIS = 25;
+  private static final Duration PUT_WARM_UP = Duration.ofSeconds(20);
+  private static final Duration RAMP_UP = Duration.ofSeconds(1);
+
+  private static final Duration IDLE_WINDOW = Duration.ofMillis(250);
+  private static final double IDLE_CPU_SECONDS = 0.035;
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
+
+  @Override
+  public String name() {
+    return load.map(greedyWorkload -> "beside " + greedyWorkload.description()).orElse("alone");
+  }
+
+  @Override
+  public List<Threshold> thresholds() {
+    return List.of(
+        Threshold.atMostEtcdOr(BenchmarkMetric.LIST, TARGET_MILLIS),
+        Threshold.atMost(BenchmarkMetric.KEEP_ALIVE, TARGET_MILLIS));
+  }
+
+  /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,
+  /// because a single request can take etcd many seconds.
+  @Override
+  public List<SecondStats> warmUp(Cluster cluster, Duration time)
+      throws IOException, InterruptedException {
+    if (load.equals(Optional.of(GreedyWorkload.PUTS))) {
+      var _ = measure(cluster, PUT_WARM_UP);
+    }
+    try (AuthFixture user = new AuthFixture(cluster.member(0));
+        LatencyProbe probe = probe(cluster.member(0), user)) {
+      var _ = probe.run(WARM_UP_PER_SECOND, time);
+    }
+    return List.of();
+  }
+
+  @Override
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+      throws IOException, InterruptedException {
+    ClusterMember member = cluster.member(0);
+    Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
+    try (AuthFixture user = new AuthFixture(member);
+        LatencyProbe probe = probe(member, user)) {
+      if (load.isPresent()) {
+        String token = user.neighborToken();
+        awaitIdle(member);
+        greedy.start(load.get(), member.endpoint(), token);
+        Thread.sleep(RAMP_UP);
+      }
+      LatencyProbe.Result latencies = probe.run(PER_SECOND, time);
+      metrics.put(BenchmarkMetric.LIST, latencies.lists().median());
+      metrics.put(BenchmarkMetric.KEEP_ALIVE, latencies.keepAlives().median());
+      metrics.put(BenchmarkMetric.FAILED_LISTS, latencies.lists().failedPercent());
+      metrics.put(BenchmarkMetric.FAILED_KEEP_ALIVES, latencies.keepAlives().failedPercent());
+      if (load.isPresent()) {
+        GreedyClient.Result achieved = greedy.stop();
+        metrics.put(BenchmarkMetric.GREEDY_THROUGHPUT, achieved.operationsPerSecond());
+        metrics.put(BenchmarkMetric.GREEDY_ERRORS, (double) achieved.errors());
+        probe.awaitWritable(IDLE_TIMEOUT);
+      }
+      awaitIdle(member);
+    }
+    return metrics;
+  }
+
+  private static LatencyProbe probe(ClusterMember member, AuthFixture user) {
+    return new LatencyProbe(
+        member.endpoint(), ConnectionSecurity.withToken(user.token()), GreedyWorkload.KEYS);
+  }
+
+  /// Waits until the server has finished its background work. In particular, it may keep working on
+  /// requests that have timed out, which would take CPU time from the other server's round.
+  private static void awaitIdle(ClusterMember member) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + IDLE_TIMEOUT.toNanos();
+    while (System.nanoTime() - deadline < 0) {
+      double before = ProcessUsage.of(member.pid()).cpuSeconds();
+      Thread.sleep(IDLE_WINDOW);
+      if (ProcessUsage.of(member.pid()).cpuSeconds() - before < IDLE_CPU_SECONDS) {
+        return;
+      }
+    }
+    throw new IOException("the server is still busy long after its clients have stopped");
+  }
+}

@@ -1,0 +1,48 @@
+package io.kvorum.benchmarks.load;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.nio.charset.StandardCharsets;
+
+/// A set of numbered keys. Each is a prefix followed by 20 digits, so keys sort numerically.
+///
+/// @param prefix the common prefix
+/// @param count the number of keys
+public record BenchmarkKeys(String prefix, int count) {
+  private static final int DIGITS = 20;
+
+  /// 20 bytes long, which makes 40-byte keys.
+  private static final String PREFIX = "/registry/benchmark/";
+
+  public BenchmarkKeys {
+    if (count < 1) {
+      throw new IllegalArgumentException("key count must be positive: " + count);
+    }
+  }
+
+  public static BenchmarkKeys of(int count) {
+    return new BenchmarkKeys(PREFIX, count);
+  }
+
+  /// Returns the key with this number. `count` is allowed as an exclusive range end.
+  public ByteString key(long number) {
+    byte[] start = prefix.getBytes(StandardCharsets.US_ASCII);
+    byte[] name = new byte[start.length + DIGITS];
+    System.arraycopy(start, 0, name, 0, start.length);
+    long rest = number;
+    for (int i = name.length - 1; i >= start.length; i--) {
+      name[i] = (byte) ('0' + rest % 10);
+      rest /= 10;
+    }
+    return UnsafeByteOperations.unsafeWrap(name);
+  }
+
+  public ByteString first() {
+    return key(0);
+  }
+
+  /// The exclusive end of the key range.
+  public ByteString end() {
+    return key(count);
+  }
+}

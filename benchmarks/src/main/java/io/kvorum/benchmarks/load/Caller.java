@@ -1,8 +1,0 @@
-package io.kvorum.benchmarks.load;
-
-/// Executes operations sequentially. Confined to its connection's event loop.
-@FunctionalInterface
-interface Caller {
-  /// Starts the next operation. Called only after the previous one has completed.
-  void begin(Completion done);
-}

@@ -1,0 +1,8 @@
+package io.kvorum.benchmarks.load;
+
+/// Executes operations sequentially. Confined to its connection's event loop.
+@FunctionalInterface
+interface LoadWorker {
+  /// Starts the next operation. Called only after the previous one has completed.
+  void startOperation(OperationCallback done);
+}

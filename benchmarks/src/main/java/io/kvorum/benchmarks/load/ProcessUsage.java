@@ -1,0 +1,96 @@
+package io.kvorum.benchmarks.load;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// The CPU time and memory usage of a process, as reported by Linux.
+///
+/// @param cpuSeconds CPU time since the process started
+/// @param residentBytes the current RSS
+/// @param peakBytes the peak RSS since the last [#resetPeak] or process start
+public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes) {
+  private static final double TICKS_PER_SECOND = 100; // USER_HZ, which is 100 on all common systems
+  private static final int USER_TICKS = 11; // index in `stat`, after the command name
+  private static final int SYSTEM_TICKS = 12;
+
+  public static ProcessUsage of(long pid) throws IOException {
+    Path procDirectory = Path.of("/proc", Long.toString(pid));
+    return new ProcessUsage(
+        cpuSeconds(Files.readString(procDirectory.resolve("stat"))),
+        bytes(procDirectory, "VmRSS:"),
+        bytes(procDirectory, "VmHWM:"));
+  }
+
+  /// Returns CPU seconds by thread name, summing threads whose names differ only in a numeric
+  /// suffix.
+  public static Map<String, Double> threads(long pid) throws IOException {
+    List<Path> threads;
+    try (Stream<Path> tasks = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
+      threads = tasks.toList();
+    }
+    Map<String, Double> seconds = new TreeMap<>();
+    for (Path thread : threads) {
+      try {
+        String stat = Files.readString(thread.resolve("stat"));
+        String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+        seconds.merge(name.replaceAll("[-#]?\\d+$", ""), cpuSeconds(stat), Double::sum);
+      } catch (NoSuchFileException e) {
+        // The thread just exited.
+      }
+    }
+    return seconds;
+  }
+
+  private static double cpuSeconds(String stat) {
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    return (Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]))
+        / TICKS_PER_SECOND;
+  }
+
+  /// Returns a copy with the earlier CPU time subtracted.
+  public ProcessUsage since(double cpuSecondsBefore) {
+    return new ProcessUsage(cpuSeconds - cpuSecondsBefore, residentBytes, peakBytes);
+  }
+
+  /// Returns the combined usage of two processes.
+  public ProcessUsage plus(ProcessUsage other) {
+    return new ProcessUsage(
+        cpuSeconds + other.cpuSeconds,
+        residentBytes + other.residentBytes,
+        peakBytes + other.peakBytes);
+  }
+
+  private static long bytes(Path procDirectory, String name) throws IOException {
+    for (String line : Files.readAllLines(procDirectory.resolve("status"))) {
+      if (line.startsWith(name)) {
+        return Long.parseLong(line.replaceAll("\\D", "")) << 10;
+      }
+    }
+    throw new IOException("no " + name + " in " + procDirectory);
+  }
+
+  /// Resets the peak to the current RSS.
+  public static void resetPeak(long pid) throws IOException {
+    Files.writeString(Path.of("/proc", Long.toString(pid), "clear_refs"), "5");
+  }
+
+  /// Returns the combined usage of several processes.
+  public static ProcessUsage of(List<Long> pids) {
+    ProcessUsage all = new ProcessUsage(0, 0, 0);
+    for (long pid : pids) {
+      try {
+        all = all.plus(of(pid));
+      } catch (IOException e) {
+        throw new UncheckedIOException("process " + pid + " cannot be measured", e);
+      }
+    }
+    return all;
+  }
+}

@@ -1,0 +1,45 @@
+package io.kvorum.benchmarks.load;
+
+import io.grpc.MethodDescriptor;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.SplittableRandom;
+
+/// Writes several keys in one unconditional transaction. The keys are consecutive from a random
+/// start, because a transaction must not write a key twice.
+public record TxnPutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator, int puts)
+    implements Workload {
+  private static final MethodDescriptor<TxnRequest, byte[]> TXN =
+      RawResponses.of(KVGrpc.getTxnMethod());
+
+  public TxnPutWorkload {
+    if (puts < 1 || puts > benchmarkKeys.count()) {
+      throw new IllegalArgumentException(
+          "put count %d must be between 1 and the key count %d"
+              .formatted(puts, benchmarkKeys.count()));
+    }
+  }
+
+  @Override
+  public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
+    return done ->
+        connection.call(
+            TXN, request(random), done::onFailure, _ -> done.onSuccess("txn-put", puts));
+  }
+
+  private TxnRequest request(SplittableRandom random) {
+    int first = random.nextInt(benchmarkKeys.count() - puts + 1);
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = first; i < first + puts; i++) {
+      txn.addSuccess(
+          RequestOp.newBuilder()
+              .setRequestPut(
+                  PutRequest.newBuilder()
+                      .setKey(benchmarkKeys.key(i))
+                      .setValue(valueGenerator.next(random))));
+    }
+    return txn.build();
+  }
+}

@@ -1,0 +1,76 @@
+package io.kvorum.benchmarks.steady;
+
+import io.kvorum.benchmarks.Median;
+import io.kvorum.benchmarks.load.LoadResult;
+import io.kvorum.benchmarks.load.PutWorkload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Runs puts at half load for five minutes. Reports the maximum latency, measured from each put's
+/// scheduled time, and the longest pause in the JVM's safepoint log.
+final class JvmPauseImpact {
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(5);
+  private static final Duration DURATION = Duration.ofMinutes(5);
+  private static final double LIMIT_MILLIS = 50;
+
+  /// Matches the duration in a `-Xlog:safepoint` line.
+  private static final Pattern NANOS = Pattern.compile("Total: +(\\d+) ns");
+
+  private JvmPauseImpact() {}
+
+  static List<MeasurementResult> measure(SingleMemberFixture server)
+      throws IOException, InterruptedException {
+    Path log = Path.of(System.getProperty("kvorum.safepoints"));
+    long before = pauses(log).size();
+    LoadResult result =
+        server.runAt(
+            server.halfLoad(),
+            new PutWorkload(SingleMemberFixture.SMALL_KEYSPACE, SingleMemberFixture.VALUES),
+            SETTLE_TIME,
+            DURATION);
+    List<Double> pauses = pauses(log).stream().skip(before).sorted().toList();
+    if (pauses.isEmpty()) {
+      throw new IOException("no JVM pauses found in " + log);
+    }
+    return List.of(
+        new MeasurementResult(
+            "max put latency over five minutes at half load",
+            String.format(
+                Locale.ROOT,
+                "%,.0f puts per s, p50 %.2f, p99 %.2f, p99.9 %.2f, p99.99 %.2f ms",
+                result.operationsPerSecond(),
+                result.millisAt(50),
+                result.millisAt(99),
+                result.millisAt(99.9),
+                result.millisAt(99.99)),
+            result.millisAt(100),
+            LIMIT_MILLIS,
+            " ms"),
+        new MeasurementResult(
+            "max JVM pause in the same period",
+            String.format(
+                Locale.ROOT,
+                "%,d pauses, median %.2f ms, total %.1f s",
+                pauses.size(),
+                Median.of(pauses),
+                pauses.stream().mapToDouble(Double::doubleValue).sum() / 1e3),
+            pauses.getLast(),
+            LIMIT_MILLIS,
+            " ms"));
+  }
+
+  /// The duration of each pause in milliseconds.
+  private static List<Double> pauses(Path log) throws IOException {
+    return Files.readAllLines(log).stream()
+        .map(NANOS::matcher)
+        .filter(Matcher::find)
+        .map(found -> Long.parseLong(found.group(1)) / 1e6)
+        .toList();
+  }
+}

@@ -1,0 +1,93 @@
+package io.kvorum.benchmarks.steady;
+
+import io.kvorum.benchmarks.Median;
+import io.kvorum.benchmarks.load.LoadGenerator;
+import io.kvorum.benchmarks.load.LoadPlan;
+import io.kvorum.benchmarks.load.LoadResult;
+import io.kvorum.benchmarks.load.ProgressBar;
+import io.kvorum.benchmarks.load.PutWorkload;
+import io.kvorum.benchmarks.load.UnsyncedWatchWorkload;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/// Compares put throughput with and without a series of unsynced watchers that each replay 500,000
+/// revisions.
+final class UnsyncedWatchImpact {
+  private static final int ROUNDS = 3;
+  private static final int LAG_REVISIONS = 500_000;
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
+  private static final Duration WINDOW = Duration.ofSeconds(6);
+
+  private UnsyncedWatchImpact() {}
+
+  static List<MeasurementResult> measure(SingleMemberFixture server)
+      throws IOException, InterruptedException {
+    long from = server.revision() + 1;
+    server.fill(SingleMemberFixture.SMALL_KEYSPACE, LAG_REVISIONS, 1);
+    return List.of(
+        measure(server, from, server.halfLoad(), "at half load"),
+        measure(server, from, 0, "at full load, where puts and watchers share the cores"));
+  }
+
+  /// Measures at one rate.
+  ///
+  /// @param rate puts per second, or 0 for a closed loop
+  private static MeasurementResult measure(
+      SingleMemberFixture server, long from, double rate, String loadLevel)
+      throws IOException, InterruptedException {
+    List<Double> rates = new ArrayList<>();
+    StringBuilder details = new StringBuilder("puts per s, p50 ms, result is the median:");
+    for (int round = 0; round < ROUNDS; round++) {
+      LoadResult baseline = puts(server, rate);
+      CompletableFuture<LoadResult> watching =
+          CompletableFuture.supplyAsync(
+              () -> watch(server, from), SingleMemberFixture.THREAD_PER_TASK);
+      LoadResult withWatchers = puts(server, rate);
+      LoadResult watchResult = watching.join();
+      rates.add(baseline.operationsPerSecond() / withWatchers.operationsPerSecond());
+      details.append(
+          String.format(
+              Locale.ROOT,
+              " %,.0f, %.2f → %,.0f, %.2f beside %,.0f events per s;",
+              baseline.operationsPerSecond(),
+              baseline.millisAt(50),
+              withWatchers.operationsPerSecond(),
+              withWatchers.millisAt(50),
+              watchResult.unitsPerSecond()));
+    }
+    details.setLength(details.length() - 1);
+    return new MeasurementResult(
+        "puts without watchers, divided by puts while watchers read 500,000 old revisions, %s"
+            .formatted(loadLevel),
+        details.toString(),
+        Median.of(rates),
+        1.1,
+        "×");
+  }
+
+  private static LoadResult puts(SingleMemberFixture server, double rate)
+      throws IOException, InterruptedException {
+    return server.runAt(
+        rate,
+        new PutWorkload(SingleMemberFixture.SMALL_KEYSPACE, SingleMemberFixture.VALUES),
+        SETTLE_TIME,
+        WINDOW);
+  }
+
+  private static LoadResult watch(SingleMemberFixture server, long from) {
+    LoadPlan plan =
+        LoadPlan.closedLoop(List.of(server.member().endpoint()), 1, 1)
+            .withDurations(SETTLE_TIME, WINDOW);
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
+      return generator.run(
+          new UnsyncedWatchWorkload(SingleMemberFixture.SMALL_KEYSPACE, from, LAG_REVISIONS));
+    } catch (IOException | InterruptedException e) {
+      throw new CompletionException(e);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.server.ConfigException;
+import io.kvorum.server.JwtOptions;
+import io.kvorum.server.KvorumServerBuilder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Translates `--auth-token`, `--auth-token-ttl`, and `--bcrypt-cost`.
+final class AuthConfigParser {
+  private static final Set<String> JWT_OPTIONS =
+      Set.of("sign-method", "pub-key", "priv-key", "ttl");
+
+  private AuthConfigParser() {}
+
+  static void apply(FlagValues flagValues, KvorumServerBuilder builder, List<Notice> notices)
+      throws Refusal {
+    String[] parts = flagValues.getString("auth-token").split(",", -1);
+    switch (parts[0]) {
+      case "simple", "" -> {
+        int ttlSeconds = flagValues.getInt("auth-token-ttl");
+        if (ttlSeconds > 0) {
+          builder.simpleTokens(Duration.ofSeconds(ttlSeconds));
+        }
+      }
+      case "jwt" -> builder.jwtTokens(jwt(options(parts, notices)));
+      default -> throw invalidOptions();
+    }
+    try {
+      builder.bcryptCost(flagValues.getInt("bcrypt-cost"));
+    } catch (ConfigException outOfRange) {
+      notices.add(
+          Notice.warn(
+              "use default bcrypt cost instead of the invalid given cost",
+              Notice.field("given-cost", Long.toString(flagValues.getLong("bcrypt-cost"))),
+              Notice.field("default-cost", flagValues.defaultOf("bcrypt-cost"))));
+    }
+  }
+
+  private static Map<String, String> options(String[] parts, List<Notice> notices) throws Refusal {
+    Map<String, String> options = new TreeMap<>();
+    for (int i = 1; i < parts.length; i++) {
+      String[] option = parts[i].split("=", -1);
+      if (option.length != 2 || options.put(option[0], option[1]) != null) {
+        throw invalidOptions();
+      }
+    }
+    Set<String> unknown = new TreeSet<>(options.keySet());
+    unknown.removeAll(JWT_OPTIONS);
+    if (!unknown.isEmpty()) {
+      notices.add(
+          Notice.warn("unknown JWT options", Notice.field("keys", String.join(",", unknown))));
+    }
+    return options;
+  }
+
+  private static JwtOptions jwt(Map<String, String> options) throws Refusal {
+    JwtOptions jwt = JwtOptions.of(options.getOrDefault("sign-method", ""));
+    String ttl = options.get("ttl");
+    if (ttl != null) {
+      jwt = jwt.withTtl(GoDuration.parse(ttl).orElseThrow(AuthConfigParser::invalidOptions));
+    }
+    String publicKey = options.getOrDefault("pub-key", "");
+    if (!publicKey.isEmpty()) {
+      jwt = jwt.withPublicKey(FlagValues.toPath("auth-token", publicKey));
+    }
+    String privateKey = options.getOrDefault("priv-key", "");
+    return privateKey.isEmpty()
+        ? jwt
+        : jwt.withPrivateKey(FlagValues.toPath("auth-token", privateKey));
+  }
+
+  private static Refusal invalidOptions() {
+    return Refusal.invalid("auth: invalid auth options");
+  }
+}

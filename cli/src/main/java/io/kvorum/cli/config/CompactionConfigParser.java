@@ -1,0 +1,46 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.server.KvorumServerBuilder;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.util.Optional;
+
+/// Translates the auto-compaction flags. The retention is a duration or a number of hours in
+/// `periodic` mode, and a number of revisions in `revision` mode.
+final class CompactionConfigParser {
+  /// The longest retention that fits into a Go duration.
+  private static final long MAX_HOURS = Duration.ofNanos(Long.MAX_VALUE).toHours();
+
+  private CompactionConfigParser() {}
+
+  static void apply(FlagValues flagValues, KvorumServerBuilder builder) throws Refusal {
+    String retention = flagValues.getString("auto-compaction-retention");
+    switch (flagValues.getString("auto-compaction-mode")) {
+      case "periodic", "" ->
+          builder.periodicCompaction(
+              number(retention, MAX_HOURS)
+                  .map(Duration::ofHours)
+                  .or(() -> GoDuration.parse(retention))
+                  .filter(duration -> !duration.isNegative())
+                  .orElseThrow(() -> invalid("time: invalid duration \"" + retention + "\"")));
+      case "revision" ->
+          builder.revisionCompaction(
+              number(retention, Long.MAX_VALUE)
+                  .orElseThrow(() -> invalid("not a number of revisions: " + retention)));
+      case String mode -> throw Refusal.invalid("unknown auto-compaction-mode \"" + mode + "\"");
+    }
+  }
+
+  /// Returns the retention as a plain number, unless it is something else or exceeds `max`.
+  private static Optional<Long> number(String retention, long max) throws Refusal {
+    Optional<BigInteger> number = Flag.Kind.integer(retention);
+    if (number.isPresent() && number.get().signum() < 0) {
+      throw invalid("negative: " + retention);
+    }
+    return number.filter(n -> n.compareTo(BigInteger.valueOf(max)) <= 0).map(BigInteger::longValue);
+  }
+
+  private static Refusal invalid(String reason) {
+    return Refusal.invalid("error parsing CompactionRetention: " + reason);
+  }
+}

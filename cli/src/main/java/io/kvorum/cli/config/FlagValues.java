@@ -1,0 +1,177 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.cli.config.Flag.Policy;
+import io.kvorum.replica.membership.ListenUrl;
+import java.math.BigInteger;
+import java.net.URI;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// The value of every flag, either explicitly set or defaulted. Values are already type-checked, so
+/// the accessors cannot fail.
+final class FlagValues {
+  private static final String GATES = "feature-gates";
+
+  private final FlagTable table;
+  private final NavigableMap<String, String> given;
+
+  private FlagValues(FlagTable table, NavigableMap<String, String> given) {
+    this.table = table;
+    this.given = Collections.unmodifiableNavigableMap(given);
+  }
+
+  /// Resolves the values in `given`. A deprecated alias sets its replacement, unless the
+  /// replacement is also set.
+  ///
+  /// @param notices collects a warning for each ignored or deprecated flag
+  /// @throws Refusal if an unsupported flag is set
+  static FlagValues of(Map<String, String> given, FlagTable table, List<Notice> notices)
+      throws Refusal {
+    NavigableMap<String, String> counting = new TreeMap<>();
+    NavigableMap<String, String> gates = new TreeMap<>();
+    for (Map.Entry<String, String> entry : new TreeMap<>(given).entrySet()) {
+      Flag flag = table.find(entry.getKey()).orElseThrow();
+      String text = entry.getValue();
+      switch (flag.policy()) {
+        case Policy.Effective effective -> counting.put(flag.name(), text);
+        case Policy.Ignored(var reason) -> ignore(flag, text, reason, notices);
+        case Policy.Unsupported(var reason) -> requireDefault(flag, text, reason);
+        case Policy.ReplacedByGate(var gate) -> {
+          notices.add(deprecationWarning(flag, GATES + "=" + gate));
+          gates.put(gate, text);
+        }
+        case Policy.RenamedTo(var name) -> {
+          Flag replacement = table.find(name).orElseThrow();
+          if (replacement.policy() instanceof Policy.Ignored(var reason)) {
+            ignore(replacement, text, reason, notices);
+          } else {
+            notices.add(deprecationWarning(flag, name));
+            if (!given.containsKey(name)) {
+              counting.put(name, text);
+            }
+          }
+        }
+      }
+    }
+    gates.forEach(
+        (gate, text) ->
+            counting.merge(GATES, gate + "=" + text, (first, second) -> first + "," + second));
+    return new FlagValues(table, counting);
+  }
+
+  private static void ignore(Flag flag, String text, String reason, List<Notice> notices) {
+    if (!text.equals(flag.defaultValue())) {
+      notices.add(
+          Notice.warn(
+              "flag has no effect",
+              Notice.field("flag", flag.name()),
+              Notice.field("reason", reason)));
+    }
+  }
+
+  private static void requireDefault(Flag flag, String text, String reason) throws Refusal {
+    if (!text.equals(flag.defaultValue())) {
+      throw Refusal.invalid("--" + flag.name() + " is refused: " + reason);
+    }
+  }
+
+  private static Notice deprecationWarning(Flag flag, String replacement) {
+    return Notice.warn(
+        "deprecated flag", Notice.field("flag", flag.name()), Notice.field("use", replacement));
+  }
+
+  boolean isSet(String name) {
+    return given.containsKey(name);
+  }
+
+  String getString(String name) {
+    String value = given.get(name);
+    return value != null ? value : defaultOf(name);
+  }
+
+  String defaultOf(String name) {
+    return table.find(name).orElseThrow().defaultValue();
+  }
+
+  boolean getBoolean(String name) {
+    return Flag.Kind.parseBool(getString(name)).orElseThrow();
+  }
+
+  /// Returns an integer value, saturating at [Long#MAX_VALUE].
+  long getLong(String name) {
+    BigInteger value = Flag.Kind.integer(getString(name)).orElseThrow();
+    return value.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
+  }
+
+  int getInt(String name) {
+    return Math.clamp(getLong(name), Integer.MIN_VALUE, Integer.MAX_VALUE);
+  }
+
+  Duration getDuration(String name) {
+    return GoDuration.parse(getString(name)).orElseThrow();
+  }
+
+  Duration getMillis(String name) {
+    return Duration.ofMillis(getLong(name));
+  }
+
+  /// Returns the URLs in a comma-separated value, sorted and without duplicates.
+  URI[] getUrls(String name) throws Refusal {
+    try {
+      return uris(ListenUrl.parseList(getString(name))).toArray(URI[]::new);
+    } catch (ListenUrl.InvalidUrlException e) {
+      throw Refusal.invalid("--" + name + ": " + e.getMessage());
+    }
+  }
+
+  static List<URI> uris(List<ListenUrl> getUrls) {
+    return getUrls.stream().map(url -> URI.create(url.text())).toList();
+  }
+
+  /// Returns the flag's value as a path, if it is set.
+  Optional<Path> getPath(String name) throws Refusal {
+    return getString(name).isEmpty()
+        ? Optional.empty()
+        : Optional.of(toPath(name, getString(name)));
+  }
+
+  record KeyPair(Path certificate, Path key) {}
+
+  /// Returns the certificate and key files from two flags, which must be set together.
+  Optional<KeyPair> getKeyPair(String certificate, String key) throws Refusal {
+    Optional<Path> certificateFile = getPath(certificate);
+    Optional<Path> keyFile = getPath(key);
+    if (certificateFile.isPresent() != keyFile.isPresent()) {
+      throw Refusal.invalid("--%s and --%s must both be set".formatted(certificate, key));
+    }
+    return certificateFile.map(file -> new KeyPair(file, keyFile.orElseThrow()));
+  }
+
+  /// Converts `text`, the value of flag `name`, to a path. File names are limited to the characters
+  /// in the locale's encoding.
+  static Path toPath(String name, String text) throws Refusal {
+    try {
+      return Path.of(text);
+    } catch (InvalidPathException e) {
+      throw Refusal.invalid(
+          "--%s cannot be a path (%s): %s; if it is not all ASCII, start with LC_ALL=C.UTF-8"
+              .formatted(name, e.getReason(), text));
+    }
+  }
+
+  /// Splits a comma-separated value. An empty value yields an empty list.
+  List<String> getList(String name) {
+    return Arrays.stream(getString(name).split(",", -1))
+        .map(String::strip)
+        .filter(part -> !part.isEmpty())
+        .toList();
+  }
+}

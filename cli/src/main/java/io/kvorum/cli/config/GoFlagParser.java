@@ -1,0 +1,99 @@
+package io.kvorum.cli.config;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/// Parses arguments the way Go's `flag` package does. `-name` and `--name` are equivalent. Values
+/// are written `--name=value` or `--name value`; booleans accept only the first form. If a flag is
+/// repeated, the last value wins. Parsing stops at `--` or at the first non-flag argument.
+final class GoFlagParser {
+  private GoFlagParser() {}
+
+  /// The result of parsing.
+  sealed interface Result {
+    /// The validated flag values, in order of first appearance.
+    record Parsed(SequencedMap<String, String> values) implements Result {}
+
+    /// Help was requested with `-h` or `--help`.
+    record HelpRequested() implements Result {}
+
+    /// A flag is unknown or has an invalid value. The process prints usage and exits with code 2.
+    record UsageError(String message) implements Result {}
+
+    /// An unexpected non-flag argument was found.
+    record UnexpectedArgument(String argument) implements Result {}
+  }
+
+  /// A flag as written on the command line. `value` is empty if there was no `=`.
+  private record RawFlag(String name, Optional<String> value) {}
+
+  static Result parse(List<String> arguments, FlagTable table) {
+    SequencedMap<String, String> values = new LinkedHashMap<>();
+    int position = 0;
+    while (position < arguments.size()) {
+      String argument = arguments.get(position);
+      position++;
+      if (argument.length() < 2 || argument.charAt(0) != '-') {
+        return new Result.UnexpectedArgument(argument);
+      }
+      if (argument.equals("--")) {
+        return position < arguments.size()
+            ? new Result.UnexpectedArgument(arguments.get(position))
+            : new Result.Parsed(values);
+      }
+      RawFlag raw = split(argument);
+      if (raw.name().isEmpty() || raw.name().startsWith("-")) {
+        return new Result.UsageError("bad flag syntax: " + argument);
+      }
+      Optional<Flag> flag = table.find(raw.name());
+      if (flag.isEmpty()) {
+        return notDefined(raw.name());
+      }
+      String value;
+      if (raw.value().isPresent()) {
+        value = raw.value().get();
+      } else if (flag.get().kind() == Flag.Kind.BOOL) {
+        value = "true";
+      } else if (position < arguments.size()) {
+        value = arguments.get(position);
+        position++;
+      } else {
+        return new Result.UsageError("flag needs an argument: -" + raw.name());
+      }
+      Optional<String> error = validate(flag.get(), value);
+      if (error.isPresent()) {
+        return new Result.UsageError(error.get());
+      }
+      values.put(raw.name(), value);
+    }
+    return new Result.Parsed(values);
+  }
+
+  private static Result notDefined(String name) {
+    return name.equals("h") || name.equals("help")
+        ? new Result.HelpRequested()
+        : new Result.UsageError("flag provided but not defined: -" + name);
+  }
+
+  private static RawFlag split(String argument) {
+    String bare = argument.substring(argument.startsWith("--") ? 2 : 1);
+    int equals = bare.indexOf('=');
+    return equals <= 0
+        ? new RawFlag(equals == 0 ? "" : bare, Optional.empty())
+        : new RawFlag(bare.substring(0, equals), Optional.of(bare.substring(equals + 1)));
+  }
+
+  /// Returns Go's error message if `value` is not a valid value for `flag`.
+  static Optional<String> validate(Flag flag, String value) {
+    Optional<String> reason = flag.kind().validate(value);
+    if (reason.isEmpty() && !flag.choices().isEmpty() && !flag.choices().contains(value)) {
+      reason = Optional.of("invalid value \"" + value + "\"");
+    }
+    String prefix = flag.kind() == Flag.Kind.BOOL ? "invalid boolean value" : "invalid value";
+    String separator = flag.kind() == Flag.Kind.BOOL ? " for -" : " for flag -";
+    return reason.map(
+        detail -> prefix + " \"" + value + "\"" + separator + flag.name() + ": " + detail);
+  }
+}

@@ -1,0 +1,129 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.cli.logging.LogConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+
+/// Turns the logging flags into a [LogConfig].
+final class LoggingConfigParser {
+  private static final int DEFAULT_MEGABYTES = 100;
+
+  private LoggingConfigParser() {}
+
+  static LogConfig parse(FlagValues flagValues) throws Refusal {
+    if (!flagValues.getString("logger").equals("zap")) {
+      throw Refusal.invalid("unknown logger option \"" + flagValues.getString("logger") + "\"");
+    }
+    List<LogConfig.LogOutput> outputs = outputs(flagValues.getList("log-outputs"));
+    return new LogConfig(
+        level(flagValues.getString("log-level")),
+        format(flagValues.getString("log-format")),
+        outputs,
+        rotation(flagValues, outputs));
+  }
+
+  private static LogConfig.LogLevel level(String text) throws Refusal {
+    return switch (text) {
+      case "debug" -> LogConfig.LogLevel.DEBUG;
+      case "info", "" -> LogConfig.LogLevel.INFO;
+      case "warn", "warning" -> LogConfig.LogLevel.WARN;
+      case "error", "panic", "fatal", "dpanic" -> LogConfig.LogLevel.ERROR;
+      default -> throw Refusal.invalid("unrecognized level: \"" + text + "\"");
+    };
+  }
+
+  private static LogConfig.LogFormat format(String text) throws Refusal {
+    return switch (text) {
+      case "json", "" -> LogConfig.LogFormat.JSON;
+      case "console" -> LogConfig.LogFormat.CONSOLE;
+      default -> throw Refusal.invalid("unknown log format: \"" + text + "\"");
+    };
+  }
+
+  /// `systemd/journal` maps to stderr, which the journal captures.
+  private static List<LogConfig.LogOutput> outputs(List<String> names) throws Refusal {
+    if (names.contains("default") && names.size() > 1) {
+      throw Refusal.invalid("multi logoutput for \"default\" is not supported yet");
+    }
+    if (names.contains("/dev/null")) {
+      return List.of();
+    }
+    List<LogConfig.LogOutput> outputs = new ArrayList<>();
+    for (String name : names) {
+      LogConfig.LogOutput output =
+          switch (name) {
+            case "default", "stderr", "systemd/journal" -> new LogConfig.LogOutput.StandardError();
+            case "stdout" -> new LogConfig.LogOutput.StandardOutput();
+            default -> new LogConfig.LogOutput.File(FlagValues.toPath("log-outputs", name));
+          };
+      if (!outputs.contains(output)) {
+        outputs.add(output);
+      }
+    }
+    return outputs.isEmpty() ? List.of(new LogConfig.LogOutput.StandardError()) : outputs;
+  }
+
+  private static Optional<LogConfig.LogRotation> rotation(
+      FlagValues flagValues, List<LogConfig.LogOutput> outputs) throws Refusal {
+    if (!flagValues.getBoolean("enable-log-rotation")) {
+      return Optional.empty();
+    }
+    boolean oneFile = outputs.size() == 1 && outputs.getFirst() instanceof LogConfig.LogOutput.File;
+    if (!oneFile) {
+      throw Refusal.invalid(
+          "--log-outputs requires a single file path when --enable-log-rotation is set");
+    }
+    return Optional.of(rotation(flagValues.getString("log-rotation-config-json")));
+  }
+
+  /// Parses the rotation config. JSON is a subset of YAML, so the YAML parser is used.
+  private static LogConfig.LogRotation rotation(String json) throws Refusal {
+    Object tree;
+    try {
+      tree = new Load(LoadSettings.builder().build()).loadFromString(json);
+    } catch (YamlEngineException e) {
+      throw Refusal.invalid("improper log rotation JSON: " + firstLine(e));
+    }
+    if (!(tree instanceof Map<?, ?> map)) {
+      throw Refusal.invalid("improper log rotation JSON: not an object");
+    }
+    int megabytes = number(map, "maxsize");
+    return new LogConfig.LogRotation(
+        megabytes == 0 ? DEFAULT_MEGABYTES : megabytes,
+        number(map, "maxage"),
+        number(map, "maxbackups"),
+        bool(map, "localtime"),
+        bool(map, "compress"));
+  }
+
+  private static int number(Map<?, ?> map, String key) throws Refusal {
+    Object value = map.get(key);
+    if (value == null) {
+      return 0;
+    }
+    if (value instanceof Integer number && number >= 0) {
+      return number;
+    }
+    throw Refusal.invalid("invalid log rotation value: " + key);
+  }
+
+  private static boolean bool(Map<?, ?> map, String key) throws Refusal {
+    Object value = map.get(key);
+    if (value == null) {
+      return false;
+    }
+    if (value instanceof Boolean on) {
+      return on;
+    }
+    throw Refusal.invalid("invalid log rotation value: " + key);
+  }
+
+  private static String firstLine(YamlEngineException e) {
+    return String.valueOf(e.getMessage()).lines().findFirst().orElse("unreadable");
+  }
+}

@@ -1,0 +1,66 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.TlsOptions;
+import java.util.List;
+import java.util.Optional;
+
+/// Translates the TLS flags into [TlsOptions].
+final class TlsConfigParser {
+  private TlsConfigParser() {}
+
+  static void apply(FlagValues flagValues, KvorumServerBuilder builder, List<Notice> notices)
+      throws Refusal {
+    builder
+        .tlsVersions(
+            version(flagValues.getString("tls-min-version"), TlsOptions.Version.TLS_1_2),
+            version(flagValues.getString("tls-max-version"), TlsOptions.Version.TLS_1_3))
+        .clientTls(options(flagValues, "", "client", notices))
+        .peerTls(
+            options(flagValues, "peer-", "peer", notices)
+                .withAllowedCommonNames(flagValues.getList("peer-cert-allowed-cn"))
+                .withSanVerification(!flagValues.getBoolean("peer-skip-client-san-verification")))
+        .cipherSuites(flagValues.getList("cipher-suites"));
+  }
+
+  /// Reads the flags that exist for both clients and peers.
+  ///
+  /// @param prefix what most of this side's flags start with
+  /// @param side what its other flags start with
+  private static TlsOptions options(
+      FlagValues flagValues, String prefix, String side, List<Notice> notices) throws Refusal {
+    Optional<FlagValues.KeyPair> server =
+        flagValues.getKeyPair(prefix + "cert-file", prefix + "key-file");
+    Optional<FlagValues.KeyPair> client =
+        flagValues.getKeyPair(prefix + "client-cert-file", prefix + "client-key-file");
+    boolean autoTls = flagValues.getBoolean(prefix + "auto-tls");
+    TlsOptions tls = TlsOptions.defaults();
+    if (server.isPresent()) {
+      tls = TlsOptions.of(server.get().certificate(), server.get().key());
+      if (autoTls) {
+        notices.add(Notice.warn("ignoring %s auto TLS since certs given".formatted(side)));
+      }
+    } else if (autoTls) {
+      tls = TlsOptions.selfSigned(flagValues.getInt("self-signed-cert-validity"));
+    }
+    if (client.isPresent()) {
+      tls = tls.withClientCertificate(client.get().certificate(), client.get().key());
+    }
+    tls = flagValues.getPath(prefix + "trusted-ca-file").map(tls::withTrustedCa).orElse(tls);
+    tls = flagValues.getPath(side + "-crl-file").map(tls::withCrl).orElse(tls);
+    return tls.withClientCertAuth(flagValues.getBoolean(prefix + "client-cert-auth"))
+        .withAllowedHostnames(flagValues.getList(side + "-cert-allowed-hostname"));
+  }
+
+  private static TlsOptions.Version version(String name, TlsOptions.Version ifEmpty)
+      throws Refusal {
+    return switch (name) {
+      case "" -> ifEmpty;
+      case "TLS1.2" -> TlsOptions.Version.TLS_1_2;
+      case "TLS1.3" -> TlsOptions.Version.TLS_1_3;
+      default ->
+          throw Refusal.invalid(
+              "unexpected TLS version \"%s\" (must be one of: TLS1.2, TLS1.3)".formatted(name));
+    };
+  }
+}

@@ -1,0 +1,45 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.server.KvorumServerBuilder;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/// Translates the flags for listen and advertised URLs. Unlike the builder, and like etcd, they do
+/// not derive the advertised URLs from the listen URLs.
+final class UrlConfigParser {
+  private UrlConfigParser() {}
+
+  /// Applies the flags.
+  ///
+  /// @param defaultHost the address of this machine's default route. It replaces `localhost` in the
+  ///   default advertised peer URL if the member listens on all interfaces
+  static void apply(
+      FlagValues flagValues,
+      KvorumServerBuilder builder,
+      Optional<String> defaultHost,
+      List<Notice> notices)
+      throws Refusal {
+    if (flagValues.isSet("listen-client-urls") && !flagValues.isSet("advertise-client-urls")) {
+      throw Refusal.invalid(
+          "--advertise-client-urls is required when --listen-client-urls is set explicitly");
+    }
+    URI[] listenPeerUrls = flagValues.getUrls("listen-peer-urls");
+    URI[] peerUrls = flagValues.getUrls("initial-advertise-peer-urls");
+    if (!flagValues.isSet("initial-advertise-peer-urls")
+        && defaultHost.isPresent()
+        && Arrays.stream(listenPeerUrls).anyMatch(url -> "0.0.0.0".equals(url.getHost()))) {
+      String host = defaultHost.get();
+      notices.add(Notice.info("detected default host for advertise", Notice.field("host", host)));
+      peerUrls[0] = URI.create(peerUrls[0].toString().replace("localhost", host));
+    }
+    builder
+        .advertiseClientUrls(flagValues.getUrls("advertise-client-urls"))
+        .initialAdvertisePeerUrls(peerUrls)
+        .listenPeerUrls(listenPeerUrls)
+        .listenClientUrls(flagValues.getUrls("listen-client-urls"))
+        .listenClientHttpUrls(flagValues.getUrls("listen-client-http-urls"))
+        .listenMetricsUrls(flagValues.getUrls("listen-metrics-urls"));
+  }
+}

@@ -1,8 +1,0 @@
-package io.kvorum.cli.logging;
-
-/// Thrown if a log file is not writable. The message names the file and the cause.
-public final class LogFailure extends Exception {
-  LogFailure(String message, Throwable cause) {
-    super(message, cause);
-  }
-}

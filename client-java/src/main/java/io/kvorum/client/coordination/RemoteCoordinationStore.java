@@ -1,0 +1,85 @@
+package io.kvorum.client.coordination;
+
+import io.grpc.Status;
+import io.grpc.SynchronizationContext;
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.CompactedException;
+import io.kvorum.client.Get;
+import io.kvorum.client.Txn;
+import io.kvorum.client.WatchListener;
+import io.kvorum.client.WatchSpec;
+import io.kvorum.client.Watcher;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.Event;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// A [CoordinationStore] backed by a [Client]. Serial tasks run on the client's executor.
+final class RemoteCoordinationStore implements CoordinationStore {
+  private final Client client;
+  private final SynchronizationContext syncContext =
+      new SynchronizationContext(
+          (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
+
+  RemoteCoordinationStore(Client client) {
+    this.client = client;
+  }
+
+  @Override
+  public CompletableFuture<TxnResponse> txn(Txn txn) {
+    return client.kv().txn(txn);
+  }
+
+  @Override
+  public CompletableFuture<RangeResponse> get(Get get) {
+    return client.kv().get(get);
+  }
+
+  @Override
+  public CompletableFuture<Long> awaitChange(List<WatchSpec> watches) {
+    CompletableFuture<Long> first = new CompletableFuture<>();
+    WatchListener listener =
+        new WatchListener() {
+          @Override
+          public void onEvents(List<Event> events) {
+            first.complete(events.get(0).getKv().getModRevision());
+          }
+
+          @Override
+          public void onError(ClientException reason) {
+            if (reason instanceof CompactedException) {
+              first.complete(0L);
+            } else {
+              first.completeExceptionally(reason);
+            }
+          }
+        };
+    List<Watcher> watchers =
+        watches.stream().map(spec -> client.watch().watch(spec, listener)).toList();
+    var unused = first.whenComplete((revision, failure) -> watchers.forEach(Watcher::close));
+    return first;
+  }
+
+  /// The client has already retried the request until its deadline, if that was safe.
+  @Override
+  public boolean isRetryable(Throwable failure) {
+    return failure instanceof ClientException clientException
+        && !client.isClosed()
+        && (clientException.outcome() != Outcome.NOT_DONE
+            || clientException.code() == Status.Code.UNAVAILABLE
+            || clientException.code() == Status.Code.DEADLINE_EXCEEDED
+            || "etcdserver: too many requests".equals(clientException.getMessage()));
+  }
+
+  @Override
+  public Executor serialExecutor() {
+    return task -> {
+      syncContext.executeLater(task);
+      client.executor().execute(syncContext::drain);
+    };
+  }
+}

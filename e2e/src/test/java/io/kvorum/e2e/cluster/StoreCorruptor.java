@@ -1,0 +1,76 @@
+package io.kvorum.e2e.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.DBOptions;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteOptions;
+
+/// Corrupts a stopped member's database as a faulty disk or a bug would: the data is wrong but all
+/// checksums are valid.
+final class StoreCorruptor {
+  private StoreCorruptor() {}
+
+  /// Replaces `original` with `replacement`, which has the same length, in every row value.
+  ///
+  /// @return the number of rows changed
+  static int replace(Path database, String original, String replacement) throws RocksDBException {
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    int changed = 0;
+    try (DBOptions options = new DBOptions();
+        WriteOptions noWal = new WriteOptions().setDisableWAL(true);
+        FlushOptions flush = new FlushOptions().setWaitForFlush(true);
+        RocksDB db = RocksDB.open(options, database.toString(), families(database), handles)) {
+      for (ColumnFamilyHandle family : handles) {
+        changed += replace(db, family, noWal, original, replacement);
+      }
+      db.flush(flush, handles);
+      handles.forEach(ColumnFamilyHandle::close);
+    }
+    return changed;
+  }
+
+  private static List<ColumnFamilyDescriptor> families(Path database) throws RocksDBException {
+    try (Options options = new Options()) {
+      return RocksDB.listColumnFamilies(options, database.toString()).stream()
+          .map(ColumnFamilyDescriptor::new)
+          .toList();
+    }
+  }
+
+  private static int replace(
+      RocksDB db,
+      ColumnFamilyHandle family,
+      WriteOptions options,
+      String original,
+      String replacement)
+      throws RocksDBException {
+    int changed = 0;
+    try (RocksIterator rows = db.newIterator(family)) {
+      for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+        int at = indexOf(rows.value(), original.getBytes(UTF_8));
+        if (at >= 0) {
+          byte[] value = rows.value();
+          System.arraycopy(replacement.getBytes(UTF_8), 0, value, at, original.length());
+          db.put(family, options, rows.key(), value);
+          changed++;
+        }
+      }
+    }
+    return changed;
+  }
+
+  private static int indexOf(byte[] bytes, byte[] part) {
+    return new String(bytes, ISO_8859_1).indexOf(new String(part, ISO_8859_1)); // compares bytes
+  }
+}

@@ -1,0 +1,218 @@
+package io.kvorum.e2e.nemesis;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.Client;
+import io.kvorum.client.Delete;
+import io.kvorum.client.Get;
+import io.kvorum.client.Guard;
+import io.kvorum.client.KeyRange;
+import io.kvorum.client.Op;
+import io.kvorum.client.Put;
+import io.kvorum.client.Txn;
+import io.kvorum.e2e.history.Change;
+import io.kvorum.e2e.history.ObservedKeyValue;
+import io.kvorum.e2e.history.Outcome.Done;
+import io.kvorum.e2e.history.Request;
+import io.kvorum.proto.etcd.Compare.CompareResult;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/// A client that makes sequential calls: puts, transactions, deletes, and linearizable and
+/// serializable reads. All workers share the same few keys.
+final class KvWorker {
+  private static final String PREFIX = "k/";
+  private static final String PREFIX_END = "k0";
+  private static final int KEYS = 8;
+  private static final int MAX_PAUSE_MILLIS = 12;
+  private static final int MAX_REVISIONS_BACK = 100;
+
+  private final String name;
+  private final Client client;
+  private final Recorder recorder;
+  private final SplittableRandom random;
+
+  /// The latest mod revision this worker has seen for each key.
+  private final Map<String, Long> lastSeen = new HashMap<>();
+
+  private int writes;
+
+  /// Creates a worker.
+  ///
+  /// @param name the prefix of every value it writes
+  KvWorker(String name, Client client, Recorder recorder, SplittableRandom random) {
+    this.name = name;
+    this.client = client;
+    this.recorder = recorder;
+    this.random = random;
+  }
+
+  /// Makes calls until `isStopped` returns true.
+  void run(BooleanSupplier isStopped) throws InterruptedException {
+    while (!isStopped.getAsBoolean()) {
+      callOnce();
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
+    }
+  }
+
+  private void callOnce() {
+    String key = key();
+    int roll = random.nextInt(100);
+    if (roll < 25) {
+      put(key);
+    } else if (roll < 40) {
+      compareAndPut(key);
+    } else if (roll < 47) {
+      putAll();
+    } else if (roll < 57) {
+      delete(key);
+    } else if (roll < 62) {
+      readHistorical(key);
+    } else if (roll < 87) {
+      read(random.nextInt(3) == 0 ? allKeys(false) : Request.Range.ofKey(key));
+    } else {
+      read(allKeys(true));
+    }
+  }
+
+  private String key() {
+    return PREFIX + random.nextInt(KEYS);
+  }
+
+  private String value() {
+    return name + "-" + ++writes;
+  }
+
+  private static Request.Range allKeys(boolean isSerializable) {
+    return new Request.Range(PREFIX, PREFIX_END, isSerializable);
+  }
+
+  private void put(String key) {
+    String value = value();
+    recorder
+        .call(
+            name,
+            new Request.Put(key, value),
+            () -> client.kv().put(key, value),
+            response -> Done.write(response.getHeader().getRevision()))
+        .ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
+  }
+
+  /// Writes a key if it is unchanged since this worker last saw it. Often reads the key first, so
+  /// that the compare usually succeeds.
+  private void compareAndPut(String key) {
+    if (random.nextInt(3) > 0) {
+      read(Request.Range.ofKey(key));
+    }
+    String value = value();
+    long expected = lastSeen.getOrDefault(key, 0L);
+    Guard guard = Guard.modRevision(KeyRange.key(key), CompareResult.EQUAL, expected);
+    recorder
+        .call(
+            name,
+            new Request.CompareAndPut(key, expected, value),
+            () -> client.kv().txn(Txn.when(guard).then(Put.of(key, value))),
+            KvWorker::txnOutcome)
+        .filter(TxnResponse::getSucceeded)
+        .ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
+  }
+
+  private void putAll() {
+    int first = random.nextInt(KEYS - 1);
+    String value = value();
+    List<Change> changes =
+        List.of(
+            Change.put(PREFIX + first, value),
+            Change.put(PREFIX + random.nextInt(first + 1, KEYS), value + "b"));
+    Op[] puts =
+        changes.stream()
+            .map(change -> Put.of(change.key(), change.value().orElseThrow()))
+            .toArray(Op[]::new);
+    var _ =
+        recorder.call(
+            name,
+            new Request.PutAll(changes),
+            () -> client.kv().txn(Txn.when().then(puts)),
+            KvWorker::txnOutcome);
+  }
+
+  private static Done txnOutcome(TxnResponse response) {
+    long revision = response.getHeader().getRevision();
+    return response.getSucceeded() ? Done.write(revision) : Done.unchanged(revision);
+  }
+
+  private void delete(String key) {
+    var _ =
+        recorder.call(
+            name,
+            new Request.Delete(key),
+            () -> client.kv().delete(Delete.of(key)),
+            response -> {
+              long revision = response.getHeader().getRevision();
+              return response.getDeleted() > 0 ? Done.write(revision) : Done.unchanged(revision);
+            });
+  }
+
+  private void read(Request.Range range) {
+    read(recorder, name, client, range)
+        .getKvsList()
+        .forEach(pair -> lastSeen.put(ChangeArchive.text(pair.getKey()), pair.getModRevision()));
+  }
+
+  /// Reads a key at an earlier revision, which may have been compacted.
+  private void readHistorical(String key) {
+    long newest = lastSeen.values().stream().mapToLong(Long::longValue).max().orElse(0);
+    long revision = newest - random.nextInt(MAX_REVISIONS_BACK);
+    if (revision < 1) {
+      return;
+    }
+    Get get = Get.of(key).revision(revision);
+    var _ =
+        recorder.call(
+            name,
+            new Request.HistoricalRange(key, key + "\0", revision),
+            () -> client.kv().get(get),
+            KvWorker::readOutcome);
+  }
+
+  /// Reads all workers' keys and records the response in the history.
+  static RangeResponse readAll(
+      Recorder recorder, String name, Client client, boolean isSerializable) {
+    return read(recorder, name, client, allKeys(isSerializable));
+  }
+
+  private static RangeResponse read(
+      Recorder recorder, String name, Client client, Request.Range range) {
+    Get linearizable = Get.of(KeyRange.between(bytes(range.from()), bytes(range.to())));
+    Get get = range.isSerializable() ? linearizable.serializable() : linearizable;
+    return recorder
+        .call(name, range, () -> client.kv().get(get), KvWorker::readOutcome)
+        .orElse(RangeResponse.getDefaultInstance());
+  }
+
+  private static Done readOutcome(RangeResponse response) {
+    return new Done(
+        response.getHeader().getRevision(),
+        false,
+        response.getKvsList().stream().map(KvWorker::pair).toList());
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private static ObservedKeyValue pair(KeyValue pair) {
+    return new ObservedKeyValue(
+        ChangeArchive.text(pair.getKey()),
+        ChangeArchive.text(pair.getValue()),
+        pair.getCreateRevision(),
+        pair.getModRevision(),
+        pair.getVersion());
+  }
+}

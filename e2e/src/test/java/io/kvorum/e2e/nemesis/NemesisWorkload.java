@@ -1,0 +1,160 @@
+package io.kvorum.e2e.nemesis;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.history.LeaseRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+
+/// All clients of a run: KV workers, lease holders, watchers, a compactor, and the change archive.
+///
+/// Each member has one worker pinned to it, so that partitioned members also get requests. The
+/// other clients know all members, in different orders.
+final class NemesisWorkload implements AutoCloseable {
+  private static final int UNPINNED_WORKERS = 3;
+  private static final int HOLDERS = 2;
+  private static final int RETAINED_REVISIONS = 150;
+  private static final int MAX_COMPACTION_INTERVAL_MILLIS = 4_000;
+
+  /// Short, so that a worker whose member is down moves on quickly.
+  private static final Duration PINNED_TIMEOUT = Duration.ofMillis(1_500);
+
+  /// Longer than the server's request timeout.
+  private static final Duration UNPINNED_TIMEOUT = Duration.ofSeconds(8);
+
+  private interface Task {
+    void run() throws InterruptedException;
+  }
+
+  private final List<Client> clients = new ArrayList<>();
+  private final List<LeaseHolder> holders = new ArrayList<>();
+  private final List<Thread> threads = new ArrayList<>();
+  private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+  private final Recorder recorder = new Recorder();
+  private final ChangeArchive changeArchive;
+  private final WatchWorkload watchers;
+  private volatile boolean isStopped;
+
+  /// Starts all clients.
+  NemesisWorkload(ServerKind kind, ClusterConnector clusterConnector, SplittableRandom random) {
+    List<String> endpoints = clusterConnector.endpoints();
+    List<Client> unpinned = new ArrayList<>();
+    for (int i = 0; i < UNPINNED_WORKERS; i++) {
+      List<String> rotated = new ArrayList<>(endpoints);
+      Collections.rotate(rotated, i);
+      unpinned.add(client(clusterConnector, rotated, UNPINNED_TIMEOUT));
+    }
+    changeArchive = new ChangeArchive(unpinned.getFirst());
+    watchers = new WatchWorkload(kind, unpinned, changeArchive, recorder, random.split());
+    for (int i = 0; i < unpinned.size(); i++) {
+      KvWorker kvWorker = new KvWorker("a" + i, unpinned.get(i), recorder, random.split());
+      start(() -> kvWorker.run(this::isStopped));
+    }
+    for (int i = 0; i < endpoints.size(); i++) {
+      Client pinned = client(clusterConnector, List.of(endpoints.get(i)), PINNED_TIMEOUT);
+      KvWorker kvWorker = new KvWorker("o" + i, pinned, recorder, random.split());
+      start(() -> kvWorker.run(this::isStopped));
+    }
+    for (int i = 0; i < HOLDERS; i++) {
+      Client client = unpinned.get(i % unpinned.size());
+      LeaseHolder holder =
+          new LeaseHolder("h" + i, client, clusterConnector, recorder, random.split());
+      holders.add(holder);
+      start(() -> holder.run(this::isStopped));
+    }
+    start(() -> watchers.run(this::isStopped));
+    SplittableRandom compactions = random.split();
+    start(() -> compact(unpinned.getLast(), compactions));
+  }
+
+  private Client client(
+      ClusterConnector clusterConnector, List<String> endpoints, Duration timeout) {
+    Client client = clusterConnector.client(endpoints, timeout);
+    clients.add(client);
+    return client;
+  }
+
+  private void start(Task task) {
+    threads.add(
+        Thread.ofVirtual()
+            .name("load")
+            .uncaughtExceptionHandler((_, failure) -> failures.add(failure))
+            .start(
+                () -> {
+                  try {
+                    task.run();
+                  } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw new IllegalStateException("interrupted", e);
+                  }
+                }));
+  }
+
+  private boolean isStopped() {
+    return isStopped;
+  }
+
+  private void compact(Client client, SplittableRandom random) throws InterruptedException {
+    while (!isStopped) {
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_COMPACTION_INTERVAL_MILLIS));
+      long revision = changeArchive.seenRevision() - random.nextInt(RETAINED_REVISIONS);
+      if (revision > 1) {
+        var _ = recorder.callUnrecorded("compact", () -> client.kv().compact(revision));
+      }
+    }
+  }
+
+  /// Stops all workers after their current calls. The watchers keep running.
+  void stop() throws InterruptedException {
+    isStopped = true;
+    for (Thread thread : threads) {
+      thread.join();
+    }
+    Throwable failure = failures.poll();
+    if (failure != null) {
+      throw new IllegalStateException("a client failed", failure);
+    }
+  }
+
+  Recorder recorder() {
+    return recorder;
+  }
+
+  ChangeArchive archive() {
+    return changeArchive;
+  }
+
+  WatchWorkload watchers() {
+    return watchers;
+  }
+
+  /// Returns all leases of the run, with their key deletion times filled in from the archive.
+  List<LeaseRecord> leases() {
+    List<LeaseRecord> leases =
+        holders.stream().flatMap(holder -> holder.leases().stream()).toList();
+    for (LeaseRecord lease : leases) {
+      lease.keys().forEach(key -> changeArchive.deletedNanos(key).ifPresent(lease::goneAt));
+    }
+    return leases;
+  }
+
+  /// Closes all watches. Nothing is recorded afterward.
+  void closeWatches() {
+    watchers.close();
+    changeArchive.close();
+  }
+
+  @Override
+  public void close() {
+    isStopped = true;
+    closeWatches();
+    holders.forEach(LeaseHolder::close);
+    clients.forEach(Client::close);
+  }
+}

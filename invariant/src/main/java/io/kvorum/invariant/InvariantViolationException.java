@@ -1,0 +1,13 @@
+package io.kvorum.invariant;
+
+/// Thrown when an internal invariant is violated. This is fatal: the process must not send,
+/// acknowledge or write anything afterward.
+public final class InvariantViolationException extends RuntimeException {
+  public InvariantViolationException(String message) {
+    super(message);
+  }
+
+  public InvariantViolationException(String message, Throwable cause) {
+    super(message, cause);
+  }
+}

@@ -1,0 +1,225 @@
+package io.kvorum.server;
+
+import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.gateway.Gateway;
+import io.kvorum.server.http.HttpEndpoints;
+import io.kvorum.server.http.MemberProbes;
+import io.kvorum.server.metrics.ServerMetrics;
+import io.kvorum.server.net.ClientPort;
+import io.kvorum.server.net.ListenException;
+import io.kvorum.server.net.ListenerSpec;
+import io.kvorum.server.net.PortLimits;
+import io.kvorum.server.net.UnavailableEndpoint;
+import io.kvorum.server.peer.VersionJson;
+import io.kvorum.server.rpc.TracingInterceptor;
+import io.kvorum.server.tls.Tls;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Serves the gRPC services and HTTP endpoints on a member's client port.
+final class ApiServer implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ApiServer.class);
+
+  private final MemberConfig config;
+  private final Replica replica;
+  private final ServerMetrics metrics;
+  private final MemberThreads threads;
+  private final ClientApi api;
+  private Optional<Tls> tls = Optional.empty();
+  private Optional<TracingInterceptor> traces = Optional.empty();
+  private @Nullable ClientPort port; // null until the port is open
+
+  ApiServer(
+      MemberConfig config,
+      Replica replica,
+      ClusterServices cluster,
+      ServerMetrics metrics,
+      MemberThreads threads) {
+    this.config = config;
+    this.replica = replica;
+    this.metrics = metrics;
+    this.threads = threads;
+    this.api = new ClientApi(config, replica, cluster, metrics, threads);
+  }
+
+  /// Opens the port early if peers are rejecting this member, so that health checks report the
+  /// reason until [#serve] is called. Does nothing if there are no rejections or the port is
+  /// already open.
+  ///
+  /// @throws StartupException if the port cannot be opened
+  void reportRejections() throws StartupException {
+    if (port != null || replica.peers().rejections().isEmpty()) {
+      return;
+    }
+    if (config.listeners().hasClientTls()) {
+      try {
+        tls = Optional.of(Tls.startPreferringHttp1(config.encryption().clients()));
+      } catch (IOException e) {
+        throw new StartupException(e);
+      }
+    }
+    UnavailableEndpoint http =
+        new UnavailableEndpoint(
+            () ->
+                "[-]membership failed: this member has not joined its cluster\n"
+                    + String.join("\n", replica.peers().rejections())
+                    + "\n");
+    try {
+      port =
+          ClientPort.open(
+              PortLimits.of(config),
+              threads.loops(),
+              tls,
+              ListenerSpec.of(config.listeners(), ListenerSpec.GrpcServices.none(), http, http)
+                  .stream()
+                  .map(point -> new ListenerSpec(point.url(), point.calls(), http))
+                  .toList());
+    } catch (ListenException e) {
+      throw new StartupException(e);
+    }
+  }
+
+  /// Opens the port and starts serving clients.
+  ///
+  /// @throws StartupException if the port cannot be opened
+  void serve(WatchHub watches) throws StartupException {
+    metrics.register(
+        new ServerMetrics.Sources(
+            replica.files().store(),
+            replica.raft()::status,
+            watches.stats(),
+            replica.proposals()::pendingCount,
+            api.memberStatus()::isLearner,
+            replica::clusterState,
+            api.quota().quotaBytes(),
+            config.reportedVersion(),
+            config.gates()));
+    if (port != null) {
+      port.close(); // opened by reportRejections()
+      port = null;
+      tls.ifPresent(Tls::close);
+    }
+    tls = startTls();
+    traces = config.observability().traces().map(TracingInterceptor::create);
+    ListenerSpec.GrpcServices calls = api.bind(watches, defragmentTask(), traces);
+    HttpEndpoints http = httpEndpoints(calls);
+    try {
+      port =
+          ClientPort.open(
+              PortLimits.of(config),
+              threads.loops(),
+              tls,
+              ListenerSpec.of(config.listeners(), calls, http, HttpEndpoints.forMetricsUrl(http)));
+    } catch (ListenException e) {
+      throw new StartupException(e);
+    }
+    metrics.register(port.budget());
+    api.startTimers();
+    for (MemberConfig.Listeners.ServedUrl servedUrl : config.listeners().servedUrls()) {
+      log.atInfo().log("ready to serve client requests");
+      log.atInfo()
+          .addKeyValue("traffic", servedUrl.traffic())
+          .addKeyValue("address", servedUrl.url().address())
+          .log(
+              servedUrl.url().scheme().isEncrypted()
+                  ? "serving client traffic securely"
+                  : "serving client traffic insecurely; this is strongly discouraged!");
+    }
+  }
+
+  private Optional<Tls> startTls() throws StartupException {
+    if (!config.listeners().hasClientTls()) {
+      return Optional.empty();
+    }
+    try {
+      Tls started = Tls.start(Tls.Side.CLIENT, config.encryption().clients());
+      metrics.register(started);
+      return Optional.of(started);
+    } catch (IOException e) {
+      throw new StartupException(e);
+    }
+  }
+
+  private HttpEndpoints httpEndpoints(ListenerSpec.GrpcServices calls) {
+    Optional<Gateway> gateway =
+        config.listeners().http().isGatewayEnabled()
+            ? Optional.of(new Gateway(calls, this::isCertificateAuthEnabled))
+            : Optional.empty();
+    return new HttpEndpoints(
+        config.listeners().http(),
+        new MemberProbes(
+            replica.files().store(),
+            api.memberStatus(),
+            () -> replica.clusterState().alarms(),
+            replica.reads(),
+            replica.disk()),
+        metrics,
+        new HttpEndpoints.BodySuppliers(
+            () -> VersionJson.forClients(config, replica.clusterState()),
+            this::debugVarsJson,
+            metrics::scrape),
+        gateway,
+        threads.background());
+  }
+
+  private boolean isCertificateAuthEnabled() {
+    return config.requests().auth().clientCertAuth()
+        && replica.files().store().auth(AuthState::of).isEnabled();
+  }
+
+  /// Returns the defragmentation task. The member keeps serving while it runs, but steers clients
+  /// to other members if etcd's `StopGRPCServiceOnDefrag` feature gate is enabled.
+  private Runnable defragmentTask() {
+    Runnable task = metrics.timedDefragmentation(replica.files().store()::defragment);
+    return config.gates().isEnabled("StopGRPCServiceOnDefrag") ? whileNotServing(task) : task;
+  }
+
+  private Runnable whileNotServing(Runnable task) {
+    return () -> {
+      setServing(false);
+      try {
+        task.run();
+      } finally {
+        setServing(true);
+      }
+    };
+  }
+
+  private void setServing(boolean isServing) {
+    if (port != null) {
+      port.setServing(isServing);
+    }
+  }
+
+  private String debugVarsJson() {
+    RaftStatus status = replica.raft().status();
+    Runtime runtime = Runtime.getRuntime();
+    return ("{\"cmdline\":[\"kvorum\"],\"file_descriptor_limit\":%d,"
+            + "\"memstats\":{\"HeapAlloc\":%d,\"HeapSys\":%d},"
+            + "\"raft.status\":{\"id\":\"%s\",\"term\":%d,\"commit\":%d,\"applied\":%d}}")
+        .formatted(
+            PortLimits.openFileLimit(),
+            runtime.totalMemory() - runtime.freeMemory(),
+            runtime.totalMemory(),
+            status.self(),
+            status.term(),
+            status.commitIndex(),
+            status.appliedIndex());
+  }
+
+  /// Stops accepting connections and lets in-flight calls complete.
+  @Override
+  public void close() {
+    if (port != null) {
+      port.close();
+    }
+    tls.ifPresent(Tls::close);
+    traces.ifPresent(TracingInterceptor::close);
+  }
+}

@@ -1,0 +1,130 @@
+package io.kvorum.server;
+
+import io.kvorum.replica.LocalPeerHandler;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.lease.ForwardingLessor;
+import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.lease.LocalLessor;
+import io.kvorum.replica.maintenance.CorruptAlarm;
+import io.kvorum.replica.maintenance.CorruptionChecker;
+import io.kvorum.replica.maintenance.KeyspaceHasher;
+import io.kvorum.replica.maintenance.PeerHashFetcher;
+import io.kvorum.replica.membership.ClusterVersionMonitor;
+import io.kvorum.replica.membership.LeadershipTransferManager;
+import io.kvorum.replica.membership.ReconfigurationValidator;
+import io.kvorum.replica.peer.PeerBroadcaster;
+import io.kvorum.replica.peer.PeerHandler;
+import io.kvorum.replica.peer.PeerResponse;
+import io.kvorum.server.config.MemberConfig;
+import java.util.function.LongSupplier;
+
+/// A member's cluster-level services: lease forwarding, membership change validation, leadership
+/// transfer, corruption checks and cluster version upgrades. The client-facing counterpart is
+/// [ApiServer].
+final class ClusterServices implements AutoCloseable {
+  private final KeyspaceHasher hashes;
+  private final PeerHandler peerHandler;
+  private final ForwardingLessor lessor;
+  private final ReconfigurationValidator reconfiguration;
+  private final LeadershipTransferManager leadershipTransfers;
+  private final PeerHashFetcher peerHashFetcher;
+  private final CorruptionChecker checks;
+  private final ClusterVersionMonitor versions;
+
+  ClusterServices(
+      MemberConfig config, Replica replica, LongSupplier nanoClock, Lifecycle lifecycle) {
+    MemberConfig.Consensus consensus = config.consensus();
+    MemberConfig.CorruptionCheckConfig dataChecks = config.checks();
+    PeerResponse.Version localVersion =
+        new PeerResponse.Version(config.reportedVersion(), FeatureLevel.latest());
+    this.hashes =
+        lifecycle.add(
+            new KeyspaceHasher(
+                replica.files().store(),
+                dataChecks.compactionInterval().isZero()
+                    ? KeyspaceHasher.CompactionHashing.DISABLED
+                    : KeyspaceHasher.CompactionHashing.ENABLED,
+                lifecycle::fail));
+    LocalLessor local =
+        replica.applier().lessor(replica.raft()::status, replica.reads()::whenReady);
+    this.peerHandler =
+        new LocalPeerHandler(local, replica.leaderChanges(), hashes::hashAt, localVersion);
+    this.lessor =
+        new ForwardingLessor(
+            local,
+            replica.peers().calls(),
+            replica.raft()::status,
+            ForwardingLessor.Limits.of(consensus.requestTimeout()),
+            nanoClock);
+    this.reconfiguration =
+        new ReconfigurationValidator(
+            replica.self(),
+            consensus.reconfigurationChecks(),
+            consensus.maxLearners(),
+            replica::clusterState,
+            replica.peers().connections());
+    this.leadershipTransfers =
+        new LeadershipTransferManager(
+            replica.self(),
+            replica.raft(),
+            replica::clusterState,
+            replica.peers().connections(),
+            consensus.requestTimeout());
+    PeerBroadcaster poll =
+        new PeerBroadcaster(replica.self(), replica.peers().calls(), replica::clusterState);
+    this.peerHashFetcher = new PeerHashFetcher(hashes, poll, consensus.requestTimeout(), nanoClock);
+    this.checks =
+        new CorruptionChecker(
+            hashes,
+            peerHashFetcher,
+            replica.reads()::whenReady,
+            replica.raft()::status,
+            new CorruptAlarm(replica::clusterState, replica.proposals()),
+            new CorruptionChecker.Intervals(
+                dataChecks.interval(), dataChecks.compactionInterval()));
+    this.versions =
+        new ClusterVersionMonitor(
+            localVersion, replica::clusterState, replica.raft()::status, poll, replica.proposals());
+  }
+
+  /// Returns the handler for peer requests.
+  PeerHandler peerHandler() {
+    return peerHandler;
+  }
+
+  /// Returns a lessor that works on any member by forwarding to the leader.
+  Lessor lessor() {
+    return lessor;
+  }
+
+  ReconfigurationValidator reconfiguration() {
+    return reconfiguration;
+  }
+
+  LeadershipTransferManager leadershipTransfers() {
+    return leadershipTransfers;
+  }
+
+  /// Returns the source of this member's KV hashes, which serves both peers and clients.
+  KeyspaceHasher hashes() {
+    return hashes;
+  }
+
+  /// Returns the component that compares this member's KV hash with those of its peers.
+  PeerHashFetcher peerHashes() {
+    return peerHashFetcher;
+  }
+
+  /// Runs the periodic checks and fails timed-out requests. Called a few times per second.
+  void tick(long nowNanos) {
+    lessor.tick(nowNanos);
+    checks.tick(nowNanos);
+    versions.tick(nowNanos);
+  }
+
+  /// Fails all pending and future lease requests to the leader.
+  @Override
+  public void close() {
+    lessor.close();
+  }
+}

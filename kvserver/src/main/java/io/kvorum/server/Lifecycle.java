@@ -1,0 +1,118 @@
+package io.kvorum.server;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Closes a member's components and reports why the member stopped. A member stops when it is
+/// closed, fails during startup, hits a fatal error, or is removed from the cluster.
+///
+/// Every component that holds threads, files or native memory is registered here. [#close] closes
+/// them in reverse order and continues past failures. Registering and closing are not thread-safe;
+/// any thread can report a failure or a removal.
+class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Lifecycle.class);
+
+  private final Consumer<Throwable> failureHandler;
+  private final Runnable removalHandler;
+  private final Deque<AutoCloseable> components = new ArrayDeque<>();
+  private final AtomicBoolean isFailed = new AtomicBoolean();
+  private final CompletableFuture<Void> failure = new CompletableFuture<>();
+  private volatile Runnable halt = () -> {};
+
+  /// @param failureHandler called once, on any thread, with the fatal error
+  /// @param removalHandler called once when the member has been removed from the cluster and can
+  ///   shut down
+  Lifecycle(Consumer<Throwable> failureHandler, Runnable removalHandler) {
+    this.failureHandler = failureHandler;
+    this.removalHandler = removalHandler;
+  }
+
+  /// Registers a component with [#close]. Call it as soon as the component holds resources.
+  ///
+  /// @return the argument
+  <T extends AutoCloseable> T add(T component) {
+    components.push(component);
+    return component;
+  }
+
+  /// Sets the action that keeps the member from sending or acknowledging anything after a failure.
+  /// It must not block.
+  void setHaltAction(Runnable action) {
+    halt = action;
+  }
+
+  /// Stops the member after a fatal error. Only the first failure is reported; later ones are side
+  /// effects of it.
+  void fail(Throwable cause) {
+    if (!isFailed.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      halt.run();
+    } finally {
+      failureHandler.accept(cause); // runs first, so that it can exit with its own status
+      failure.completeExceptionally(cause);
+    }
+  }
+
+  boolean hasFailed() {
+    return isFailed.get();
+  }
+
+  @Override
+  public void uncaughtException(Thread thread, Throwable error) {
+    log.atError().addKeyValue("thread", thread.getName()).log("uncaught error");
+    fail(error);
+  }
+
+  /// Completes `result` exceptionally if the member fails, so that startup does not hang.
+  ///
+  /// @return the argument
+  <T> CompletableFuture<T> orFailure(CompletableFuture<T> result) {
+    var unused =
+        failure.whenComplete(
+            (value, cause) -> {
+              result.completeExceptionally(cause);
+            });
+    return result;
+  }
+
+  /// Checks that the member has not failed during startup.
+  ///
+  /// @throws StartupException if it has, with the failure as the cause
+  void requireNoFailure() throws StartupException {
+    if (failure.isCompletedExceptionally()) {
+      throw new StartupException("the member failed during startup", failure.exceptionNow());
+    }
+  }
+
+  /// Reports that this member has been permanently removed from the cluster.
+  void notifyRemoved() {
+    removalHandler.run();
+  }
+
+  /// Closes all components in reverse order of registration. Idempotent.
+  ///
+  /// @throws IllegalStateException if any component failed to close, after attempting all of them;
+  ///   the failures are attached as suppressed exceptions
+  @Override
+  public void close() {
+    IllegalStateException closeFailure =
+        new IllegalStateException("failed to close some components");
+    while (!components.isEmpty()) {
+      try {
+        components.pop().close();
+      } catch (Throwable e) {
+        closeFailure.addSuppressed(e);
+      }
+    }
+    if (closeFailure.getSuppressed().length > 0) {
+      throw closeFailure;
+    }
+  }
+}

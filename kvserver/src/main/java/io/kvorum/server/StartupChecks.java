@@ -1,0 +1,105 @@
+package io.kvorum.server;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.maintenance.PeerHashFetcher;
+import io.kvorum.server.bootstrap.RemoteClusterClient;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.logging.StartupWait;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Aborts a startup that would endanger the cluster's data. The checks query the other members or
+/// use locally known membership.
+final class StartupChecks {
+  private static final Logger log = LoggerFactory.getLogger(StartupChecks.class);
+
+  /// How many election timeouts a starting member waits for its peers to connect. Peers only retry
+  /// periodically.
+  private static final int MAX_ELECTION_TIMEOUTS = 2;
+
+  private final MemberConfig config;
+  private final Replica replica;
+  private final PeerHashFetcher hashes;
+  private final Lifecycle lifecycle;
+
+  /// @param hashes compares this member's KV hash with those of its peers
+  StartupChecks(MemberConfig config, Replica replica, PeerHashFetcher hashes, Lifecycle lifecycle) {
+    this.config = config;
+    this.replica = replica;
+    this.hashes = hashes;
+    this.lifecycle = lifecycle;
+  }
+
+  /// Rejects startup from a copy of a running member's data directory. The copy would impersonate
+  /// that member, and the two would send conflicting votes and acknowledgments.
+  ///
+  /// @throws StartupException if another process responds as this member at its peer URLs
+  void checkNotAlreadyRunning() throws StartupException {
+    List<String> localUrls =
+        replica.clusterState().membership().getMembersList().stream()
+            .filter(member -> member.getId() == replica.self().value())
+            .flatMap(member -> member.getPeerUrlsList().stream())
+            .toList();
+    Optional<String> duplicateUrl =
+        RemoteClusterClient.findDuplicate(
+            replica.self(),
+            replica.files().identity().clusterId(),
+            localUrls,
+            config.encryption().peers());
+    if (duplicateUrl.isPresent()) {
+      throw new StartupException(
+          "member "
+              + replica.self()
+              + " is already running at "
+              + duplicateUrl.get()
+              + "; a copy of its data directory must not be started");
+    }
+  }
+
+  /// Runs the initial corruption check against the peers. Skipped on first boot, when there is
+  /// nothing to compare.
+  ///
+  /// @throws StartupException if a peer has different data at the same revision
+  void checkInitialHash() throws StartupException {
+    if (config.checks().initialCheck() == MemberConfig.CorruptionCheckConfig.InitialCheck.DISABLED
+        || replica.files().isFirstBoot()) {
+      return;
+    }
+    StartupWait wait = StartupWait.begin("the peers' hashes for the initial corruption check");
+    try (wait) {
+      awaitConnections();
+      log.atInfo()
+          .addKeyValue("local-member-id", replica.self())
+          .log("starting initial corruption check");
+      if (lifecycle.orFailure(hashes.detectMismatch()).get()) {
+        throw new StartupException(replica.self() + " found data inconsistency with peers");
+      }
+    } catch (ExecutionException e) {
+      throw new StartupException(replica.self() + " failed to fetch hash", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while comparing data with peers", e);
+    }
+  }
+
+  /// Waits up to [#MAX_ELECTION_TIMEOUTS] election timeouts for all peers to connect.
+  private void awaitConnections() throws InterruptedException {
+    long stepMillis = config.consensus().heartbeatInterval().toMillis();
+    long timeoutMillis = MAX_ELECTION_TIMEOUTS * config.consensus().electionTimeout().toMillis();
+    for (long waited = 0; waited < timeoutMillis && !areAllPeersConnected(); waited += stepMillis) {
+      Thread.sleep(stepMillis);
+    }
+  }
+
+  private boolean areAllPeersConnected() {
+    return replica.clusterState().membership().getMembersList().stream()
+        .map(member -> new MemberId(member.getId()))
+        .allMatch(
+            member ->
+                member.equals(replica.self())
+                    || replica.peers().connections().uptime(member).isPresent());
+  }
+}

@@ -1,0 +1,28 @@
+package io.kvorum.server;
+
+import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.server.bootstrap.DiscoveryException;
+
+/// Thrown when a server cannot start because of its environment: for example, a port is in use, the
+/// data directory is locked or corrupt, or the cluster rejects the member. The message says what is
+/// wrong and, where possible, how to fix it.
+public final class StartupException extends Exception {
+  StartupException(String message) {
+    super(message);
+  }
+
+  StartupException(Throwable cause) {
+    super(ErrorMessages.of(cause), cause);
+  }
+
+  StartupException(String message, Throwable cause) {
+    super(message, cause);
+  }
+
+  /// Returns whether the member failed to discover or join its cluster.
+  public boolean isDiscoveryFailure() {
+    return getCause() instanceof DataDirectoryException bootstrap
+        && bootstrap.getCause() instanceof DiscoveryException;
+  }
+}

@@ -1,0 +1,146 @@
+package io.kvorum.server.bootstrap;
+
+import io.grpc.Status;
+import io.kvorum.client.Client;
+import io.kvorum.client.ClientException;
+import io.kvorum.proto.etcd.MemberListResponse;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.config.MemberConfig.Identity;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.logging.StartupWait;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Implements `--join`: adds this member to a running cluster as a learner, unless it is already in
+/// the member list. Transient errors are retried.
+///
+/// A learner that has lost its data is removed and re-added, which is safe because a learner has
+/// never voted.
+final class ClusterJoiner {
+  private static final Logger log = LoggerFactory.getLogger(ClusterJoiner.class);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+  private final List<String> localUrls;
+  private final TlsConfig tls;
+  private final Client client;
+
+  private ClusterJoiner(List<String> localUrls, TlsConfig tls, Client client) {
+    this.localUrls = localUrls;
+    this.tls = tls;
+    this.client = client;
+  }
+
+  /// The cluster after this member has been added.
+  public record JoinResult(long clusterId, MemberId self, List<Member> members) {
+    public JoinResult {
+      members = List.copyOf(members);
+    }
+  }
+
+  /// Blocks until this member is in the cluster's member list.
+  ///
+  /// @param tls the peer TLS settings
+  /// @throws DiscoveryException if the cluster rejects the member with a non-retryable error
+  public static JoinResult joinCluster(Identity identity, Discovery.Join join, TlsConfig tls)
+      throws DiscoveryException {
+    StartupWait wait = StartupWait.begin("the cluster to add this member");
+    try (wait;
+        Client client = DiscoveryClientFactory.create(join.cluster())) {
+      return new ClusterJoiner(MemberIds.sortedUrls(identity.advertised().peerUrls()), tls, client)
+          .joinCluster();
+    }
+  }
+
+  private JoinResult joinCluster() throws DiscoveryException {
+    String lastReason = "";
+    while (true) {
+      try {
+        Optional<JoinResult> admitted = findSelf(client.members().list().join());
+        if (admitted.isPresent()) {
+          return admitted.get();
+        }
+        client.members().addLearner(localUrls).join();
+      } catch (CompletionException e) {
+        if (!(e.getCause() instanceof ClientException failure)) {
+          throw e;
+        }
+        if (isPermanent(failure)) {
+          throw new DiscoveryException("cannot join the cluster: " + describe(failure), failure);
+        }
+        String reason = String.valueOf(failure.getMessage());
+        if (!reason.equals(lastReason)) {
+          log.atWarn().addKeyValue("reason", reason).log("waiting to join the cluster");
+          lastReason = reason;
+        }
+        pause();
+      }
+    }
+  }
+
+  private Optional<JoinResult> findSelf(MemberListResponse cluster) {
+    List<Member> members =
+        cluster.getMembersList().stream().map(ClusterJoiner::toStoredMember).toList();
+    Optional<Member> self =
+        members.stream()
+            .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(localUrls))
+            .findFirst();
+    if (self.isEmpty()) {
+      return Optional.empty();
+    }
+    MemberId id = new MemberId(self.get().getId());
+    long clusterId = cluster.getHeader().getClusterId();
+    if (self.get().getLearner()
+        && !self.get().getName().isEmpty()
+        && RemoteClusterClient.findDuplicate(id, clusterId, localUrls, tls).isEmpty()) {
+      log.atInfo()
+          .addKeyValue("member-id", id)
+          .log("this member has lost its data and is rejoining as a new learner");
+      client.members().remove(id.value()).join();
+      return Optional.empty();
+    }
+    return Optional.of(new JoinResult(clusterId, id, members));
+  }
+
+  private static Member toStoredMember(io.kvorum.proto.etcd.Member member) {
+    return Member.newBuilder()
+        .setId(member.getID())
+        .setName(member.getName())
+        .addAllPeerUrls(member.getPeerURLsList())
+        .addAllClientUrls(member.getClientURLsList())
+        .setLearner(member.getIsLearner())
+        .build();
+  }
+
+  private static String describe(ClientException failure) {
+    String reason = String.valueOf(failure.getMessage());
+    return reason.equals("etcdserver: user name is empty")
+        ? "authentication is enabled; set --join-user and --join-password"
+        : reason;
+  }
+
+  /// Returns whether the error is non-retryable. Other errors, such as too many learners or too few
+  /// healthy members, can be transient.
+  private static boolean isPermanent(ClientException failure) {
+    Status.Code code = failure.code();
+    return code == Status.Code.INVALID_ARGUMENT
+        || code == Status.Code.PERMISSION_DENIED
+        || code == Status.Code.UNAUTHENTICATED
+        || code == Status.Code.UNIMPLEMENTED;
+  }
+
+  private static void pause() throws DiscoveryException {
+    try {
+      Thread.sleep(RETRY_INTERVAL);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new DiscoveryException("interrupted while joining the cluster", e);
+    }
+  }
+}

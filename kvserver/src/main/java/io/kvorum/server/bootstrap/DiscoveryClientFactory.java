@@ -1,0 +1,43 @@
+package io.kvorum.server.bootstrap;
+
+import io.kvorum.client.Client;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
+
+/// Creates clients for connecting to a running cluster.
+final class DiscoveryClientFactory {
+  private DiscoveryClientFactory() {}
+
+  /// Returns a new client for the cluster.
+  ///
+  /// @throws DiscoveryException if the configured certificates are unusable
+  static Client create(Discovery.ClientConfig cluster) throws DiscoveryException {
+    Client.Builder client =
+        Client.builder(cluster.endpoints().toArray(String[]::new))
+            .callTimeout(cluster.requestTimeout());
+    cluster.caFile().ifPresent(client::trustedCertificates);
+    cluster
+        .clientCertificate()
+        .ifPresent(keyPair -> client.certificate(keyPair.certificate(), keyPair.key()));
+    if (cluster.insecureSkipVerify()) {
+      client.insecureSkipVerify();
+    }
+    cluster.credentials().ifPresent(user -> setCredentials(client, user));
+    try {
+      return client.build();
+    } catch (IllegalArgumentException e) {
+      throw new DiscoveryException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /// Sets the credentials. As with `kvorum ctl`, the URL scheme determines whether they are sent
+  /// encrypted.
+  private static void setCredentials(Client.Builder client, UserCredentials user) {
+    client.allowPlaintextCredentials();
+    switch (user) {
+      case UserCredentials.WithPassword(var name, var password) ->
+          client.credentials(name, password);
+      case UserCredentials.WithToken(var token) -> client.token(token);
+    }
+  }
+}

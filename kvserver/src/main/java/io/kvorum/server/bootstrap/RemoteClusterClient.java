@@ -1,0 +1,213 @@
+package io.kvorum.server.bootstrap;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.membership.RemoteClusterVersion;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.config.InitialCluster;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.logging.StartupWait;
+import io.kvorum.server.net.PeerHttpResponse;
+import io.kvorum.server.tls.Tls;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Queries other members for cluster information over their peer URLs. Used at startup by a member
+/// that has no data yet (spec/operations.md §5.1).
+public final class RemoteClusterClient {
+  private static final Logger log = LoggerFactory.getLogger(RemoteClusterClient.class);
+
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration HEDGING_DELAY = Duration.ofMillis(250);
+  private static final String MEMBERS_PATH = "/members";
+  private static final String VERSION_PATH = "/version";
+  private static final String CLUSTER_ID_HEADER = "x-etcd-cluster-id";
+  private static final String MEMBER_ID_HEADER = "x-kvorum-member-id";
+
+  private final List<String> peers;
+  private final TlsConfig tls;
+
+  private RemoteClusterClient(List<String> peers, TlsConfig tls) {
+    this.peers = List.copyOf(peers);
+    this.tls = tls;
+  }
+
+  /// The cluster as reported by one of its members.
+  public record ClusterInfo(long clusterId, List<Member> members) {
+    public ClusterInfo {
+      members = List.copyOf(members);
+    }
+
+    /// Returns whether the member has ever started, which is the case if it has published client
+    /// URLs.
+    public boolean hasStarted(MemberId member) {
+      return members.stream()
+          .anyMatch(info -> info.getId() == member.value() && !info.getClientUrlsList().isEmpty());
+    }
+  }
+
+  /// Returns a client for the members of `cluster`.
+  ///
+  /// @param name the name of the local member, which is skipped
+  /// @param tls the peer TLS settings
+  public static RemoteClusterClient forPeersOf(String name, InitialCluster cluster, TlsConfig tls) {
+    List<String> peers = new ArrayList<>();
+    cluster
+        .members()
+        .forEach(
+            (member, urls) -> {
+              if (!member.equals(name)) {
+                peers.addAll(MemberIds.sortedUrls(urls));
+              }
+            });
+    return new RemoteClusterClient(peers, tls);
+  }
+
+  /// Returns a client for the given members. The list may include the local member, which is not
+  /// listening yet.
+  ///
+  /// @param tls the peer TLS settings
+  public static RemoteClusterClient of(List<Member> members, TlsConfig tls) {
+    return new RemoteClusterClient(
+        members.stream().flatMap(member -> member.getPeerUrlsList().stream()).toList(), tls);
+  }
+
+  /// Returns whether a running cluster reports that this member has started before.
+  public boolean hasStarted(MemberId member) {
+    return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
+  }
+
+  /// Returns the URL, if any, where another process is already running as this member, which means
+  /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
+  /// restart to them.
+  ///
+  /// @param ownUrls this member's peer URLs, which this process has not bound yet
+  /// @param tls the peer TLS settings
+  public static Optional<String> findDuplicate(
+      MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
+    return firstResponse(
+        ownUrls,
+        tls,
+        url -> Optional.of(url).filter(ignored -> isServedBy(url, self, clusterId, tls)));
+  }
+
+  private static boolean isServedBy(String url, MemberId self, long clusterId, TlsConfig tls) {
+    return PeerHttpResponse.get(url, MEMBERS_PATH, SHORT_TIMEOUT, tls)
+        .filter(response -> self.toString().equals(response.headers().get(MEMBER_ID_HEADER)))
+        .flatMap(RemoteClusterClient::parseClusterInfo)
+        .filter(info -> info.clusterId() == clusterId)
+        .isPresent();
+  }
+
+  /// Fetches the member list from the first peer that responds.
+  public Optional<ClusterInfo> fetchClusterInfo() {
+    return fetchClusterInfo(LONG_TIMEOUT);
+  }
+
+  /// Fetches the cluster version from the first peer that responds.
+  public Optional<RemoteClusterVersion> fetchVersion() {
+    return get(LONG_TIMEOUT, VERSION_PATH, RemoteClusterClient::parseVersion);
+  }
+
+  private Optional<ClusterInfo> fetchClusterInfo(Duration timeout) {
+    return get(timeout, MEMBERS_PATH, RemoteClusterClient::parseClusterInfo);
+  }
+
+  /// Returns the first valid response to a GET of `path`.
+  private <T> Optional<T> get(
+      Duration timeout, String path, Function<PeerHttpResponse, Optional<T>> read) {
+    return firstResponse(
+        peers, tls, url -> PeerHttpResponse.get(url, path, timeout, tls).flatMap(read));
+  }
+
+  /// Sends hedged requests and returns the first valid response. The next URL is tried as soon as a
+  /// request fails or [#HEDGING_DELAY] elapses, so that an unresponsive peer does not delay the
+  /// rest.
+  private static <T> Optional<T> firstResponse(
+      List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
+    try {
+      Tls.generateCertificate(
+          tls); // up front, since the requests would race and can be interrupted
+    } catch (IOException e) {
+      log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
+      return Optional.empty();
+    }
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(threads);
+    Iterator<String> remaining = urls.iterator();
+    int inFlight = 0;
+    StartupWait wait = StartupWait.begin("a response from " + String.join(" or ", urls));
+    try (wait) {
+      while (remaining.hasNext() || inFlight > 0) {
+        if (remaining.hasNext()) {
+          String url = remaining.next();
+          responses.submit(() -> request.apply(url));
+          inFlight++;
+        }
+        Future<Optional<T>> done = responses.poll(HEDGING_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+        if (done != null) {
+          inFlight--;
+          Optional<T> response = done.get();
+          if (response.isPresent()) {
+            return response;
+          }
+        }
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
+    } catch (InterruptedException ex) {
+      Thread.currentThread().interrupt();
+    } finally {
+      threads.shutdownNow();
+    }
+    return Optional.empty();
+  }
+
+  /// Returns empty if the response cannot be parsed.
+  private static Optional<ClusterInfo> parseClusterInfo(PeerHttpResponse response) {
+    try {
+      String cluster = response.headers().get(CLUSTER_ID_HEADER);
+      return response.status() == 200 && cluster != null
+          ? Optional.of(
+              new ClusterInfo(
+                  Long.parseUnsignedLong(cluster, 16), MemberListJson.read(response.body())))
+          : Optional.empty();
+    } catch (IOException | NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<RemoteClusterVersion> parseVersion(PeerHttpResponse response) {
+    try {
+      return response.status() == 200
+          ? Optional.of(RemoteClusterVersion.parse(response.body()))
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// Formats members for an error message: `id=[urls], ...`.
+  public static String describe(List<Member> members) {
+    return members.stream()
+        .map(member -> Long.toHexString(member.getId()) + "=" + member.getPeerUrlsList())
+        .collect(Collectors.joining(", "));
+  }
+}

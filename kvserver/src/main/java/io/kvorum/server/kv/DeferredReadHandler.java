@@ -1,0 +1,78 @@
+package io.kvorum.server.kv;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.replica.command.ApplyResult.DeferredRead;
+import io.kvorum.replica.kv.DeferredReadMerger;
+import io.kvorum.server.admission.ReadBudget.Size;
+import io.kvorum.server.kv.PinnedRead.RangeBody;
+import io.kvorum.server.kv.PinnedRead.SizedRange;
+import io.kvorum.server.kv.ReadExecutor.SizedResponse;
+import io.kvorum.server.rpc.Reply;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/// Completes responses to applied commands that return too many key-values to read during apply
+/// ([DeferredRead]). [ReadExecutor] reads them afterward, as of the command's revision, and
+/// reserves memory for them.
+///
+/// This can fail if a compaction removes the key-values first or memory is short. The command has
+/// taken effect regardless.
+final class DeferredReadHandler {
+  private final ReadExecutor reads;
+
+  DeferredReadHandler(ReadExecutor reads) {
+    this.reads = reads;
+  }
+
+  /// Reads the key-values and responds with the message that `merge` builds from them.
+  <M extends MessageLite> void respond(
+      List<DeferredRead> deferredReads,
+      Reply<ResponsePayload<M>> reply,
+      Function<DeferredReadMerger, M> merge) {
+    reply.markApplied();
+    reads.submitAuthorized(reply, read -> computeSize(read, deferredReads, merge));
+  }
+
+  private static <M extends MessageLite> SizedResponse<ResponsePayload<M>> computeSize(
+      PinnedRead read, List<DeferredRead> deferredReads, Function<DeferredReadMerger, M> merge) {
+    Map<Integer, SizedRange> ranges = new HashMap<>();
+    Size size = Size.ZERO;
+    for (DeferredRead each : deferredReads) {
+      SizedRange range = read.size(read.state().before(each.end()), each.query());
+      ranges.put(each.operation(), range);
+      long messageBytes = range.size().bytes() + range.rows() * PinnedRead.KV_OVERHEAD_BYTES;
+      size = size.plus(range.size()).plus(new Size(0, messageBytes));
+    }
+    return new SizedResponse<>(
+        size,
+        () ->
+            new ResponsePayload.Materialized<>(
+                merge.apply(new DeferredReadMerger(toResponses(ranges)))));
+  }
+
+  private static Map<Integer, RangeResponse> toResponses(Map<Integer, SizedRange> ranges) {
+    Map<Integer, RangeResponse> found = new HashMap<>();
+    ranges.forEach((operation, range) -> found.put(operation, toMessage(range.response().get())));
+    return found;
+  }
+
+  /// Converts the result to a message whose key-values alias the encoded bytes.
+  private static RangeResponse toMessage(RangeBody response) {
+    LargeResponse bytes =
+        new LargeResponse(RangeHandler.toSegments(ResponseHeader.getDefaultInstance(), response));
+    try {
+      CodedInputStream in = bytes.toByteString().newCodedInput();
+      in.enableAliasing(true);
+      return RangeResponse.parseFrom(in);
+    } catch (IOException e) {
+      throw new UncheckedIOException("reading from memory failed", e);
+    }
+  }
+}

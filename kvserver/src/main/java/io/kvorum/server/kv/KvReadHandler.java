@@ -1,0 +1,88 @@
+package io.kvorum.server.kv;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.RangeStreamResponse;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.replica.command.ApplyResult.DeferredRead;
+import io.kvorum.replica.kv.DeferredReadMerger;
+import io.kvorum.server.rpc.ReadIndexBarrier;
+import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ResponseHeaders;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+
+/// Serves reads for [KvService]. Serializable reads run immediately against local state;
+/// linearizable reads first wait on [ReadIndexBarrier].
+public final class KvReadHandler {
+  private final ReadIndexBarrier confirmed;
+  private final RangeHandler ranges;
+  private final ReadOnlyTxnHandler transactions;
+  private final DeferredReadHandler deferredReadHandler;
+  private final RangeStreamFactory streams;
+  private final IntConsumer rangeCounter;
+
+  /// @param rangeCounter receives the number of ranges that each read looks up; called by any
+  ///   thread
+  public KvReadHandler(
+      ReadIndexBarrier confirmed,
+      ResponseHeaders headers,
+      ReadExecutor large,
+      RangeStreamFactory streams,
+      IntConsumer rangeCounter) {
+    this.confirmed = confirmed;
+    this.ranges = new RangeHandler(large, headers);
+    this.transactions = new ReadOnlyTxnHandler(large, headers, rangeCounter);
+    this.deferredReadHandler = new DeferredReadHandler(large);
+    this.streams = streams;
+    this.rangeCounter = rangeCounter;
+  }
+
+  void range(RangeRequest request, Reply<ResponsePayload<RangeResponse>> reply) {
+    if (request.getSerializable()) {
+      executeRange(request, reply);
+    } else {
+      confirmed.runLinearizable(reply, () -> executeRange(request, reply));
+    }
+  }
+
+  private void executeRange(RangeRequest request, Reply<ResponsePayload<RangeResponse>> reply) {
+    rangeCounter.accept(1);
+    ranges.handle(request, reply);
+  }
+
+  void txn(TxnRequest request, Reply<ResponsePayload<TxnResponse>> reply) {
+    if (ReadOnlyTxnHandler.isSerializable(request)) {
+      transactions.handle(request, reply);
+    } else {
+      confirmed.runLinearizable(reply, () -> transactions.handle(request, reply));
+    }
+  }
+
+  /// Responds to an applied command whose key-values were deferred. Reads them first, then merges
+  /// them into the response with `merge`.
+  public <M extends MessageLite> void respondDeferred(
+      List<DeferredRead> deferredReads,
+      Reply<ResponsePayload<M>> reply,
+      Function<DeferredReadMerger, M> merge) {
+    deferredReadHandler.respond(deferredReads, reply, merge);
+  }
+
+  void rangeStream(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
+    RangeStream stream = streams.open(request, call);
+    if (request.getSerializable()) {
+      start(stream);
+    } else {
+      confirmed.runLinearizable(() -> start(stream), stream::fail);
+    }
+  }
+
+  private void start(RangeStream stream) {
+    rangeCounter.accept(1);
+    stream.start();
+  }
+}

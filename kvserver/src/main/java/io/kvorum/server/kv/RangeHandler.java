@@ -1,0 +1,108 @@
+package io.kvorum.server.kv;
+
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.replica.kv.RangeConverter;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.kv.LargeResponse.Segment;
+import io.kvorum.server.kv.PinnedRead.RangeBody;
+import io.kvorum.server.kv.PinnedRead.SizedRange;
+import io.kvorum.server.kv.ReadExecutor.SizedResponse;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ResponseHeaders;
+import java.util.List;
+import java.util.Optional;
+
+/// Serves unary range reads. Each is first attempted inline on the event loop, because a thread
+/// handoff costs more than a short read. If the attempt would hit the disk or scan more than a few
+/// rows, it falls back to [ReadExecutor].
+final class RangeHandler {
+  /// A connection with this many offloaded reads skips the inline attempt, which would likely fail.
+  private static final int MAX_PENDING_TASKS = 16;
+
+  private final ReadExecutor reads;
+  private final ResponseHeaders headers;
+
+  RangeHandler(ReadExecutor reads, ResponseHeaders headers) {
+    this.reads = reads;
+    this.headers = headers;
+  }
+
+  /// Serves a validated request from the latest state. Called on the event loop.
+  void handle(RangeRequest request, Reply<ResponsePayload<RangeResponse>> reply) {
+    RangeQuery query = RangeConverter.toQuery(request);
+    try {
+      Optional<RangeResponse> quick = tryInline(query, request);
+      if (quick.isPresent()) {
+        reply.send(new ResponsePayload.Materialized<>(quick.get()));
+        return;
+      }
+    } catch (RevisionOutOfRangeException e) {
+      reply.fail(GrpcErrors.statusOf(e));
+      return;
+    } catch (StatusRuntimeException e) {
+      reply.fail(e.getStatus());
+      return;
+    }
+    reads.submit(request, reply, read -> computeSize(read, request));
+  }
+
+  /// Returns the response if the read is short and fits in the client's memory share.
+  private Optional<RangeResponse> tryInline(RangeQuery query, RangeRequest request) {
+    ConnectionAccount connection = CallAccount.current().connection();
+    if (connection.pendingTasks() >= MAX_PENDING_TASKS) {
+      return Optional.empty();
+    }
+    try (ReadTxn pinned = reads.pin(request)) {
+      pinned.limitTo(AccessControl.INLINE);
+      RangeResponse response =
+          response(
+              headers.at(pinned.currentRevision()), pinned.range(query, request.getRevision()));
+      int bytes = response.getSerializedSize();
+      return bytes <= AccessControl.INLINE.bytes() && connection.admits(bytes)
+          ? Optional.of(response)
+          : Optional.empty();
+    } catch (ReadLimit.ExceededException e) {
+      return Optional.empty();
+    }
+  }
+
+  private SizedResponse<ResponsePayload<RangeResponse>> computeSize(
+      PinnedRead read, RangeRequest request) {
+    SizedRange range =
+        read.size(read.state().at(request.getRevision()), RangeConverter.toQuery(request));
+    ResponseHeader header = headers.at(read.state().currentRevision());
+    return new SizedResponse<>(
+        range.size(),
+        () ->
+            new ResponsePayload.Encoded<>(
+                new LargeResponse(toSegments(header, range.response().get()))));
+  }
+
+  static RangeResponse response(ResponseHeader header, RangeResult result) {
+    return RangeConverter.toResponse(result).setHeader(header).build();
+  }
+
+  /// Returns the segments of an encoded `RangeResponse`, in field order.
+  static List<Segment> toSegments(ResponseHeader header, RangeBody response) {
+    ByteString head = RangeResponse.newBuilder().setHeader(header).build().toByteString();
+    ByteString tail =
+        RangeResponse.newBuilder()
+            .setMore(response.more())
+            .setCount(response.count())
+            .build()
+            .toByteString();
+    return List.of(new Segment.Fixed(head), response.kvs(), new Segment.Fixed(tail));
+  }
+}

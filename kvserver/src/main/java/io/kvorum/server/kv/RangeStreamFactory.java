@@ -1,0 +1,30 @@
+package io.kvorum.server.kv;
+
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeStreamResponse;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.ResponseHeaders;
+import java.util.concurrent.Executor;
+
+/// Creates range streams and holds their shared dependencies.
+///
+/// @param executor the executor that reads chunks
+/// @param budget charged for each chunk until the client has read it
+/// @param maxRequestBytes twice the target chunk size, as in etcd
+public record RangeStreamFactory(
+    AccessControl access,
+    Executor executor,
+    ResponseHeaders headers,
+    EventLoops loops,
+    ReadBudget budget,
+    int maxRequestBytes) {
+  /// Creates the stream for a new call. The caller must start it once the read can proceed.
+  RangeStream open(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
+    Executor loop = Context.currentContextExecutor(loops.current());
+    return new RangeStream(request, call, loop, this);
+  }
+}

@@ -1,0 +1,262 @@
+package io.kvorum.server.kv;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.admission.ReadBudget.RejectionCause;
+import io.kvorum.server.admission.ReadBudget.Reservation;
+import io.kvorum.server.admission.ReadBudget.Size;
+import io.kvorum.server.rpc.AccessControl;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Runs reads on the [ReadPools]. Each read pins a snapshot of the store and reserves memory before
+/// building a large response.
+///
+/// ```
+///  size it (small pool) ──over its limit──▶ size it again (bulk pool)
+///        ├─small─▶ respond ◀───────────────────small─┤
+///        └─large─▶ wait for the budget ◀───────large─┘
+///                    ├─granted──▶ build and send (bulk pool) ─▶ sent or closed: release
+///                    └─rejected─▶ RESOURCE_EXHAUSTED
+/// ```
+///
+/// A read's cost cannot be predicted from the request, so every read starts on the small pool.
+///
+/// The snapshot stays pinned until the response is fully built, so a second pass sees the same
+/// key-values as the sizing pass, even after a compaction. The budget bounds how long a snapshot
+/// stays pinned.
+public final class ReadExecutor {
+  /// Enough for a page of 500 small keys and its count.
+  private static final ReadLimit SMALL_READ_LIMIT =
+      new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
+
+  private final AccessControl access;
+  private final ReadPools threads;
+  private final ReadBudget budget;
+  private final ReadBufferPool buffers;
+
+  /// @param buffers holds scanned key-values until they are sent
+  public ReadExecutor(
+      AccessControl access, ReadPools threads, ReadBudget budget, ReadBufferPool buffers) {
+    this.access = access;
+    this.threads = threads;
+    this.budget = budget;
+    this.buffers = buffers;
+  }
+
+  /// A read whose response size is known.
+  ///
+  /// @param builder builds the response from the pinned snapshot
+  record SizedResponse<A>(Size size, Supplier<A> builder) {}
+
+  /// Pins the latest snapshot for a short read on the calling thread. See [AccessControl#pin].
+  ReadTxn pin(RangeRequest request) {
+    return access.pin(request);
+  }
+
+  /// Pins the latest snapshot, authorizes a range or transaction, and serves it. `sizer` computes
+  /// the response size.
+  <A> void submit(
+      MessageLite request, Reply<A> reply, Function<PinnedRead, SizedResponse<A>> sizer) {
+    new SizingTask<>(() -> access.pin(request), reply, sizer).start();
+  }
+
+  /// Like [#submit], but for a read that is already authorized or that `sizer` authorizes.
+  <A> void submitAuthorized(Reply<A> reply, Function<PinnedRead, SizedResponse<A>> sizer) {
+    new SizingTask<>(access::pinUnchecked, reply, sizer).start();
+  }
+
+  /// The sizing pass of one read.
+  private final class SizingTask<A> {
+    private final Supplier<ReadTxn> pin;
+    private final Reply<A> reply;
+    private final Function<PinnedRead, SizedResponse<A>> sizer;
+
+    SizingTask(
+        Supplier<ReadTxn> pin, Reply<A> reply, Function<PinnedRead, SizedResponse<A>> sizer) {
+      this.pin = pin;
+      this.reply = reply;
+      this.sizer = sizer;
+    }
+
+    /// Skips canceled calls, whose requests are no longer charged and so must not be queued.
+    void start() {
+      if (!reply.isCancelled()) {
+        execute(threads.small(), Optional.of(SMALL_READ_LIMIT));
+      }
+    }
+
+    private void execute(Executor pool, Optional<ReadLimit> limit) {
+      try {
+        pool.execute(() -> runOrFail(reply, () -> run(limit)));
+      } catch (RejectedExecutionException e) {
+        reply.fail(GrpcErrors.STOPPED);
+      }
+    }
+
+    private void run(Optional<ReadLimit> limit) {
+      if (reply.isCancelled()) {
+        return;
+      }
+      PinnedRead pinned =
+          new PinnedRead(pin.get(), new KeyValueBuffer(buffers), reply::isCancelled);
+      LargeRead<A> large = null;
+      try {
+        limit.ifPresent(pinned.state()::limitTo);
+        SizedResponse<A> read = sizer.apply(pinned);
+        pinned.state().removeLimit();
+        if (needsNoReservation(read.size())) {
+          reply.send(read.builder().get());
+        } else if (read.size().bytes() > Integer.MAX_VALUE) {
+          reply.fail(GrpcErrors.readResponseTooLarge(read.size().bytes()));
+        } else {
+          large = new LargeRead<>(reply, pinned, read);
+        }
+      } catch (ReadLimit.ExceededException e) {
+        execute(threads.bulk(), Optional.empty());
+      } finally {
+        if (large == null) {
+          pinned.close();
+        }
+      }
+      if (large != null) {
+        large.begin();
+      }
+    }
+  }
+
+  /// A client that exceeds its share needs a reservation even for small responses.
+  private static boolean needsNoReservation(Size size) {
+    return size.bytes() == 0
+        || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_RESPONSE_BYTES
+            && CallAccount.current().connection().admits(size.bytes()));
+  }
+
+  /// Runs one step of a read and fails the call if the step is rejected.
+  private static void runOrFail(Reply<?> reply, Runnable step) {
+    try {
+      step.run();
+    } catch (RevisionOutOfRangeException refused) {
+      reply.fail(GrpcErrors.statusOf(refused));
+    } catch (StatusRuntimeException refused) {
+      reply.fail(refused.getStatus());
+    } catch (CallClosedException e) {
+      // The call is closed, so there is nothing to send.
+    }
+  }
+
+  /// Tracks a large response from reservation until its call closes. The snapshot is released when
+  /// building finishes, and the memory once the call has also closed. These events occur on
+  /// different threads, which coordinate through `state`.
+  private final class LargeRead<A> implements ReadBudget.Callback {
+    private enum State {
+      WAITING,
+      SENDING,
+      /// The call closed while the response was being built. The building thread releases the
+      /// memory.
+      CLOSED_WHILE_SENDING,
+      /// Building is over: the transport has the full response, or the call has failed or closed.
+      SENT
+    }
+
+    private final Context context = Context.current();
+    private final Reply<A> reply;
+    private final PinnedRead pinned;
+    private final SizedResponse<A> read;
+    private final boolean isStreamed;
+    private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+
+    LargeRead(Reply<A> reply, PinnedRead pinned, SizedResponse<A> read) {
+      this.reply = reply;
+      this.pinned = pinned;
+      this.read = read;
+      this.isStreamed = budget.isStreamed(read.size());
+    }
+
+    void begin() {
+      Reservation reservation = budget.reserve(CallAccount.current(), read.size(), this);
+      reply.onClose(() -> onCallClosed(reservation));
+    }
+
+    /// Runs on whichever thread released the memory.
+    @Override
+    public void onGranted(Reservation reservation) {
+      Executor pool = isStreamed ? threads.streamed() : threads.bulk();
+      try {
+        context.run(() -> pool.execute(() -> send(reservation)));
+      } catch (RejectedExecutionException e) {
+        reject(GrpcErrors.STOPPED);
+      }
+    }
+
+    @Override
+    public void onRejected(RejectionCause rejectionCause) {
+      reject(
+          switch (rejectionCause) {
+            case RejectionCause.Overloaded() -> GrpcErrors.TOO_MANY_REQUESTS;
+            case RejectionCause.TooLarge(long bytes, long limit) ->
+                GrpcErrors.exceedsReadBudget(bytes, limit);
+          });
+    }
+
+    @Override
+    public void onPreempted() {
+      reply.reset();
+    }
+
+    /// Fails the call before its response is built. [#onCallClosed] then releases the memory.
+    private void reject(Status status) {
+      if (state.compareAndSet(State.WAITING, State.SENT)) {
+        pinned.close();
+        reply.fail(status);
+      }
+    }
+
+    private void send(Reservation reservation) {
+      if (!state.compareAndSet(State.WAITING, State.SENDING)) {
+        return;
+      }
+      try {
+        runOrFail(reply, this::respond);
+      } finally {
+        pinned.close();
+        if (!state.compareAndSet(State.SENDING, State.SENT)) {
+          reservation.release();
+        }
+      }
+    }
+
+    @SuppressWarnings("unchecked") // the placeholder has the same type as the response
+    private void respond() {
+      A response = read.builder().get();
+      if (isStreamed && response instanceof ResponsePayload.Encoded<?>(var bytes)) {
+        reply.sendStreamed((A) new ResponsePayload.Encoded<>(bytes.placeholder()), bytes::sendTo);
+      } else {
+        reply.send(response);
+      }
+    }
+
+    private void onCallClosed(Reservation reservation) {
+      if (state.compareAndSet(State.WAITING, State.SENT)) {
+        pinned.close();
+      }
+      if (!state.compareAndSet(State.SENDING, State.CLOSED_WHILE_SENDING)) {
+        reservation.release();
+      }
+    }
+  }
+}

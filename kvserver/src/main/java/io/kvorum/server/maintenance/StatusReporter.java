@@ -1,0 +1,77 @@
+package io.kvorum.server.maintenance;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.DowngradeInfo;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServingState;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Builds status responses from local state only, so it works without a leader (etcd API:
+/// Maintenance.Status, spec/api.md §3.6). Thread-safe.
+public final class StatusReporter {
+  private final MvccStore store;
+  private final StorageQuota quota;
+  private final Supplier<RaftStatus> raft;
+  private final ServingState memberStatus;
+  private final Supplier<ClusterState> cluster;
+  private final String version;
+
+  /// @param cluster supplies the alarms and the cluster version as of the last applied batch
+  /// @param version the etcd version that this member reports, as `major.minor.patch`
+  public StatusReporter(
+      MvccStore store,
+      StorageQuota quota,
+      Supplier<RaftStatus> raft,
+      ServingState memberStatus,
+      Supplier<ClusterState> cluster,
+      String version) {
+    this.memberStatus = memberStatus;
+    this.store = store;
+    this.quota = quota;
+    this.raft = raft;
+    this.cluster = cluster;
+    this.version = version;
+  }
+
+  /// Returns the cluster version, or empty if it has not been decided yet.
+  Optional<ApiVersion> clusterVersion() {
+    return cluster.get().version().map(ClusterVersion::getClusterVersion).flatMap(ApiVersion::of);
+  }
+
+  StatusResponse currentStatus(ResponseHeaders headers) {
+    RaftStatus status = raft.get();
+    long sizeBytes = store.sizeBytes();
+    StatusResponse.Builder response =
+        StatusResponse.newBuilder()
+            .setHeader(headers.at(store.currentRevision()))
+            .setVersion(version)
+            .setDbSize(sizeBytes)
+            .setDbSizeInUse(sizeBytes)
+            .setDbSizeQuota(quota.quotaBytes())
+            .setLeader(status.leader().map(MemberId::value).orElse(0L))
+            .setRaftIndex(status.commitIndex())
+            .setRaftTerm(status.term())
+            .setRaftAppliedIndex(store.appliedIndex())
+            .setIsLearner(memberStatus.isLearner())
+            .setStorageVersion(clusterVersion().map(ApiVersion::toString).orElse(""))
+            .setDowngradeInfo(DowngradeInfo.getDefaultInstance());
+    if (status.leader().isEmpty()) {
+      response.addErrors("etcdserver: no leader");
+    }
+    for (AlarmMember alarm : cluster.get().alarms().all()) {
+      response.addErrors(
+          "memberID:%s alarm:%s"
+              .formatted(Long.toUnsignedString(alarm.getMemberID()), alarm.getAlarm()));
+    }
+    return response.build();
+  }
+}

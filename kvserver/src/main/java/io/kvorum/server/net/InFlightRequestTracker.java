@@ -1,0 +1,69 @@
+package io.kvorum.server.net;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.proto.election.ElectionGrpc;
+import io.kvorum.proto.lock.LockGrpc;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Counts the in-flight requests that graceful shutdown waits for: HTTP requests and single-request
+/// gRPC calls. Long-lived calls are excluded (watches, keep-alives, health watches, lock waiters
+/// and election observers), because clients resume them on another member.
+final class InFlightRequestTracker extends ServerStreamTracer.Factory {
+  private static final Set<String> LONG_LIVED_METHODS =
+      Set.of(
+          HealthGrpc.getWatchMethod().getFullMethodName(),
+          LockGrpc.getLockMethod().getFullMethodName(),
+          ElectionGrpc.getCampaignMethod().getFullMethodName(),
+          ElectionGrpc.getObserveMethod().getFullMethodName());
+
+  private final AtomicInteger requests = new AtomicInteger();
+
+  /// Returns the number of in-flight requests.
+  int count() {
+    return requests.get();
+  }
+
+  void increment() {
+    requests.incrementAndGet();
+  }
+
+  void decrement() {
+    requests.decrementAndGet();
+  }
+
+  /// Returns whether graceful shutdown waits for calls to a method.
+  static boolean isTracked(MethodDescriptor<?, ?> method) {
+    return method.getType().clientSendsOneMessage()
+        && !LONG_LIVED_METHODS.contains(method.getFullMethodName());
+  }
+
+  @Override
+  public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
+    return new CallTracer();
+  }
+
+  private final class CallTracer extends ServerStreamTracer {
+    private boolean isCounted; // written by the connection's event loop
+
+    @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> call) {
+      isCounted = isTracked(call.getMethodDescriptor());
+      if (isCounted) {
+        increment();
+      }
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+      if (isCounted) {
+        isCounted = false;
+        decrement();
+      }
+    }
+  }
+}

@@ -1,0 +1,283 @@
+package io.kvorum.server.peer;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.raft.Envelope;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftMessageSender;
+import io.kvorum.raft.node.RaftNode;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.raft.peer.PeerAddress;
+import io.kvorum.raft.peer.PeerAddress.Security;
+import io.kvorum.raft.peer.PeerEncryption;
+import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.raft.peer.PeerLimits;
+import io.kvorum.raft.peer.PeerListener;
+import io.kvorum.raft.peer.PeerServer;
+import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
+import io.kvorum.raft.snapshot.SnapshotConnector;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.peer.PeerConnectionTracker;
+import io.kvorum.replica.peer.PeerHandler;
+import io.kvorum.replica.peer.PeerRpc;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.config.MemberConfig;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Connects this member to its peers: listens on the peer port, dials the other members, and
+/// carries Raft messages, snapshots and peer RPCs.
+///
+/// Delivers inbound Raft messages to the local Raft node, and notifies it when a peer becomes
+/// unreachable or reachable again.
+public final class PeerService implements RaftMessageSender, AutoCloseable {
+  private static final int BOOT_EPOCH_SHIFT = 32;
+
+  private final RaftNode raft;
+  private final ShutdownListener shutdownListener;
+  private final PeerListener metrics;
+  private final PeerConnectionTracker connections;
+  private final PeerRpc calls;
+  private final PeerTransport transport;
+  private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
+
+  /// Notified of conditions that require this member to shut down.
+  public interface ShutdownListener {
+    /// Member `by` rejected the connection because this member was removed from the cluster.
+    /// `voters` is the current set of voters.
+    void removed(MemberId by, Set<MemberId> voters);
+
+    /// The peer transport has failed.
+    void failed(Throwable cause);
+  }
+
+  /// Starts the transport. It does not accept connections until [#listen] or dial peers until
+  /// [#updatePeers].
+  ///
+  /// @param encryption secures connections on TLS URLs
+  /// @param metrics records connection, message and byte counts
+  public PeerService(
+      PeerIdentity self,
+      PeerEncryption encryption,
+      RaftNode raft,
+      ShutdownListener shutdownListener,
+      PeerListener metrics,
+      LongSupplier nanoClock) {
+    this.raft = raft;
+    this.shutdownListener = shutdownListener;
+    this.metrics = metrics;
+    this.connections = new PeerConnectionTracker(nanoClock);
+    this.calls =
+        new PeerRpc(
+            self.bootEpoch() << BOOT_EPOCH_SHIFT, this::send, PeerRpc.Limits.DEFAULT, nanoClock);
+    this.transport =
+        PeerTransport.start(
+            self,
+            PeerLimits.defaults(RequestSizes.peerMessageBytes(Runtime.getRuntime().maxMemory())),
+            encryption,
+            new TransportListener(),
+            new Random(nanoClock.getAsLong())); // reconnect jitter
+  }
+
+  @Override
+  public boolean send(Envelope envelope) {
+    return transport.links().send(envelope);
+  }
+
+  private boolean send(MemberId to, ByteString message) {
+    return transport.links().send(to, message);
+  }
+
+  /// Returns the RPC layer for requests to other members.
+  public PeerRpc calls() {
+    return calls;
+  }
+
+  /// Returns the tracker of connected peers.
+  public PeerConnectionTracker connections() {
+    return connections;
+  }
+
+  /// Returns the reasons why peers reject this member's data directory, each with a suggested fix;
+  /// one line per peer.
+  public List<String> rejections() {
+    return rejections.entrySet().stream()
+        .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())
+        .toList();
+  }
+
+  /// Returns the snapshot transport.
+  public SnapshotConnector snapshots() {
+    return transport.snapshots();
+  }
+
+  /// Connects to the members in `state` and disconnects from all other peers.
+  public void updatePeers(ClusterState state) {
+    Map<MemberId, List<PeerAddress>> peers = new TreeMap<>();
+    for (Member member : state.membership().getMembersList()) {
+      peers.put(
+          new MemberId(member.getId()),
+          member.getPeerUrlsList().stream()
+              .flatMap(url -> PeerAddress.parse(url).stream())
+              .toList());
+    }
+    connections.setExpectedPeers(peers.keySet());
+    transport.links().update(peers);
+  }
+
+  /// Makes peers revalidate this member if installing a snapshot changed its backup fingerprint.
+  public void updateBackupFingerprint(OptionalLong fingerprint) {
+    transport.links().updateBackupFingerprint(fingerprint);
+  }
+
+  /// Opens the peer port. Call this before [#updatePeers], because peers dial back immediately.
+  ///
+  /// @param knownPeers maps members to their stores; owned by the listener from now on
+  /// @param cluster supplies the cluster state as of the last applied batch
+  /// @param handler serves requests from peers
+  /// @param snapshots receives inbound snapshots
+  /// @throws IOException if a URL cannot be bound
+  public void listen(
+      MemberConfig config,
+      KnownPeers knownPeers,
+      Supplier<ClusterState> cluster,
+      PeerHandler handler,
+      SnapshotConnectionHandler snapshots)
+      throws IOException {
+    List<PeerAddress> addresses = new ArrayList<>();
+    for (ListenUrl url : config.listeners().peerUrls()) {
+      if (url.scheme().isUnixSocket()) {
+        Files.deleteIfExists(Path.of(url.host())); // stale socket file from a killed process
+      }
+      addresses.add(
+          new PeerAddress(
+              url.scheme().isUnixSocket()
+                  ? UnixDomainSocketAddress.of(url.host())
+                  : new InetSocketAddress(url.host(), url.port()),
+              url.scheme().isEncrypted() ? Security.ENCRYPTED : Security.PLAIN));
+    }
+    transport.listen(
+        addresses,
+        new PeerServer.Context(
+                knownPeers,
+                member -> cluster.get().isRemoved(member),
+                this::received,
+                (from, message) -> calls.onMessage(from, message, handler),
+                path -> serveHttp(path, config, cluster.get()))
+            .withSnapshots(snapshots)
+            .withVoters(
+                () ->
+                    ClusterState.configurationOf(cluster.get().membership().getMembersList())
+                        .voters()));
+  }
+
+  private void received(Envelope envelope) {
+    if (!raft.receive(envelope)) {
+      metrics.onIncomingDropped(envelope.from()); // the Raft inbox is full
+    }
+  }
+
+  private static Optional<String> serveHttp(
+      String path, MemberConfig config, ClusterState cluster) {
+    return switch (path) {
+      case "/members" -> Optional.of(MemberListJson.write(cluster.membership().getMembersList()));
+      case "/version" -> Optional.of(VersionJson.forPeers(config, cluster));
+      default -> Optional.empty();
+    };
+  }
+
+  @Override
+  public void close() {
+    transport.close();
+  }
+
+  /// Forwards transport events to Raft, the RPC layer and the metrics.
+  private final class TransportListener implements PeerListener {
+    @Override
+    public void onUnreachable(MemberId peer) {
+      raft.reportUnreachable(peer);
+      calls.onConnectionLost(peer);
+    }
+
+    @Override
+    public void onPeerDown(MemberId peer) {
+      raft.reportPeerDown(peer);
+    }
+
+    @Override
+    public void onRemoved(MemberId by, Set<MemberId> voters) {
+      shutdownListener.removed(by, voters);
+    }
+
+    @Override
+    public void onRejected(MemberId by, String reason) {
+      rejections.put(by, reason);
+    }
+
+    @Override
+    public void onFailure(Throwable cause) {
+      shutdownListener.failed(cause);
+    }
+
+    @Override
+    public void onConnected(MemberId peer, Direction direction) {
+      if (direction == Direction.OUTGOING) {
+        rejections.remove(peer);
+      }
+      connections.onConnected(peer, direction);
+      metrics.onConnected(peer, direction);
+      if (connections.uptime(peer).isPresent()) {
+        raft.reportPeerConnected(peer);
+      }
+    }
+
+    @Override
+    public void onDisconnected(MemberId peer, Direction direction) {
+      connections.onDisconnected(peer, direction);
+      metrics.onDisconnected(peer, direction);
+      calls.onConnectionLost(peer);
+    }
+
+    @Override
+    public void onBytesSent(MemberId peer, long bytes) {
+      metrics.onBytesSent(peer, bytes);
+    }
+
+    @Override
+    public void onBytesReceived(MemberId peer, long bytes) {
+      metrics.onBytesReceived(peer, bytes);
+    }
+
+    @Override
+    public void onRoundTrip(MemberId peer, long nanos) {
+      metrics.onRoundTrip(peer, nanos);
+    }
+
+    @Override
+    public void onOutgoingDropped(MemberId peer) {
+      metrics.onOutgoingDropped(peer);
+    }
+
+    @Override
+    public void onIncomingDropped(MemberId peer) {
+      metrics.onIncomingDropped(peer);
+    }
+  }
+}

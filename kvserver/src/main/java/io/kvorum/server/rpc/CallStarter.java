@@ -1,0 +1,115 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.net.EventLoops;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Starts call handlers with their [ClientCredentials] attached.
+///
+/// A client can present a token issued by another member before this member has applied the entry
+/// that created it. In that case the handler starts only after everything committed before the call
+/// has been applied. Can be called from any event loop.
+public final class CallStarter implements CallValidationInterceptor.HandlerStarter {
+  private final AccessControl access;
+  private final LinearizableReads.Gate gate;
+  private final EventLoops loops;
+
+  public CallStarter(AccessControl access, LinearizableReads.Gate gate, EventLoops loops) {
+    this.access = access;
+    this.gate = gate;
+    this.loops = loops;
+  }
+
+  EventLoops loops() {
+    return loops;
+  }
+
+  AccessControl access() {
+    return access;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
+    ClientCredentials clientCredentials = ClientCredentials.of(headers, call.getAttributes());
+    if (!access.mustWaitFor(clientCredentials)) {
+      return clientCredentials.start(call, headers, handler);
+    }
+    DelayedListener<Q> delayed = new DelayedListener<>();
+    Context context = Context.current();
+    CallAccount account = CallAccount.current();
+    account.retain(); // the headers stay in memory even if the call is canceled
+    gate.whenReady(
+        loops.current(),
+        Requirement.APPLIED,
+        new LinearizableReads.Callback() {
+          @Override
+          public void ready() {
+            account.release();
+            if (!call.isCancelled()) {
+              context.run(
+                  () -> delayed.setDelegate(clientCredentials.start(call, headers, handler)));
+            }
+          }
+
+          @Override
+          public void onFailure(ReadFailure failure) {
+            account.release();
+            call.close(GrpcErrors.statusOf(failure), new Metadata());
+          }
+        });
+    return delayed;
+  }
+
+  /// Buffers listener events until the handler has started, then replays them. These can include
+  /// messages, because the handler requests some during startup.
+  private static final class DelayedListener<Q> extends ServerCall.Listener<Q> {
+    private final List<Consumer<ServerCall.Listener<Q>>> pendingEvents = new ArrayList<>();
+    private Optional<ServerCall.Listener<Q>> handler = Optional.empty();
+
+    void setDelegate(ServerCall.Listener<Q> started) {
+      handler = Optional.of(started);
+      pendingEvents.forEach(event -> event.accept(started));
+      pendingEvents.clear();
+    }
+
+    private void deliver(Consumer<ServerCall.Listener<Q>> event) {
+      handler.ifPresentOrElse(event, () -> pendingEvents.add(event));
+    }
+
+    @Override
+    public void onMessage(Q message) {
+      deliver(listener -> listener.onMessage(message));
+    }
+
+    @Override
+    public void onHalfClose() {
+      deliver(ServerCall.Listener::onHalfClose);
+    }
+
+    @Override
+    public void onReady() {
+      deliver(ServerCall.Listener::onReady);
+    }
+
+    @Override
+    public void onCancel() {
+      deliver(ServerCall.Listener::onCancel);
+    }
+
+    @Override
+    public void onComplete() {
+      deliver(ServerCall.Listener::onComplete);
+    }
+  }
+}

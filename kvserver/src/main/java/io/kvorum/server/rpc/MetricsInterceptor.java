@@ -1,0 +1,145 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.server.rpc.CallRecorder.MethodRecorder;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/// Records metrics for every call to one service. As the outermost interceptor, it also counts
+/// calls that [CallValidationInterceptor] rejects.
+final class MetricsInterceptor implements ServerInterceptor {
+  private static final String UNARY = "unary";
+  private static final Metadata.Key<String> CLIENT_VERSION =
+      Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final Map<String, MethodEntry> methods = new LinkedHashMap<>();
+  private final CallRecorder meters;
+  private final LongSupplier nanoClock;
+
+  /// @param requestType the request type in etcd's client metrics: `unary` or `stream`
+  private record MethodEntry(MethodRecorder meter, String requestType) {}
+
+  MetricsInterceptor(ServerServiceDefinition service, CallRecorder meters, LongSupplier nanoClock) {
+    this.meters = meters;
+    this.nanoClock = nanoClock;
+    for (var method : service.getMethods()) {
+      MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
+      String type = typeName(descriptor);
+      methods.put(
+          descriptor.getFullMethodName(),
+          new MethodEntry(
+              meters.forMethod(
+                  type,
+                  service.getServiceDescriptor().getName(),
+                  String.valueOf(descriptor.getBareMethodName())),
+              type.equals(UNARY) ? UNARY : "stream"));
+    }
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    MethodEntry method =
+        Objects.requireNonNull(methods.get(call.getMethodDescriptor().getFullMethodName()));
+    MethodRecorder meter = method.meter();
+    MeteredCall<Q, A> metered = new MeteredCall<>(call, meter, nanoClock);
+    meter.started();
+    meters.clientRequest(
+        method.requestType(), Objects.requireNonNullElse(headers.get(CLIENT_VERSION), "unknown"));
+    return new SimpleForwardingServerCallListener<>(next.startCall(metered, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        meter.received();
+        super.onMessage(message);
+      }
+
+      @Override
+      public void onCancel() {
+        metered.recordCompletion(Status.Code.CANCELLED);
+        super.onCancel();
+      }
+    };
+  }
+
+  /// Returns the method type declared in the proto file. The descriptor's type can differ, because
+  /// [KvService] registers some unary methods as streaming.
+  private static String typeName(MethodDescriptor<?, ?> method) {
+    if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
+      throw new IllegalArgumentException(method + " is not a method of a proto file");
+    }
+    boolean clientStreams = schema.getMethodDescriptor().isClientStreaming();
+    if (schema.getMethodDescriptor().isServerStreaming()) {
+      return clientStreams ? "bidi_stream" : "server_stream";
+    }
+    return clientStreams ? "client_stream" : UNARY;
+  }
+
+  /// Returns the Go name of a status code, as used in etcd's metrics.
+  static String goName(Status.Code code) {
+    return switch (code) {
+      case OK -> "OK";
+      case CANCELLED -> "Canceled";
+      case UNKNOWN -> "Unknown";
+      case INVALID_ARGUMENT -> "InvalidArgument";
+      case DEADLINE_EXCEEDED -> "DeadlineExceeded";
+      case NOT_FOUND -> "NotFound";
+      case ALREADY_EXISTS -> "AlreadyExists";
+      case PERMISSION_DENIED -> "PermissionDenied";
+      case RESOURCE_EXHAUSTED -> "ResourceExhausted";
+      case FAILED_PRECONDITION -> "FailedPrecondition";
+      case ABORTED -> "Aborted";
+      case OUT_OF_RANGE -> "OutOfRange";
+      case UNIMPLEMENTED -> "Unimplemented";
+      case INTERNAL -> "Internal";
+      case UNAVAILABLE -> "Unavailable";
+      case DATA_LOSS -> "DataLoss";
+      case UNAUTHENTICATED -> "Unauthenticated";
+    };
+  }
+
+  /// Counts sent messages and records completion exactly once, whether the handler closes the call
+  /// or the client cancels it.
+  private static final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final MethodRecorder meter;
+    private final LongSupplier nanoClock;
+    private final long startNanos;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    MeteredCall(ServerCall<Q, A> call, MethodRecorder meter, LongSupplier nanoClock) {
+      super(call);
+      this.meter = meter;
+      this.nanoClock = nanoClock;
+      this.startNanos = nanoClock.getAsLong();
+    }
+
+    @Override
+    public void sendMessage(A message) {
+      meter.sent();
+      super.sendMessage(message);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      recordCompletion(status.getCode());
+      super.close(status, trailers);
+    }
+
+    void recordCompletion(Status.Code code) {
+      if (ended.compareAndSet(false, true)) {
+        meter.handled(goName(code), nanoClock.getAsLong() - startNanos);
+      }
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.net.EventLoops;
+import java.util.function.Consumer;
+
+/// Waits for a read index, then runs the read on the call's event loop and in its gRPC context.
+public final class ReadIndexBarrier {
+  private final LinearizableReads.Gate gate;
+  private final ServingState standing;
+  private final EventLoops loops;
+
+  public ReadIndexBarrier(LinearizableReads.Gate gate, ServingState standing, EventLoops loops) {
+    this.gate = gate;
+    this.standing = standing;
+    this.loops = loops;
+  }
+
+  /// Runs `read` once this member has applied every entry committed before this method was called.
+  /// If the wait fails, the call is closed with the error.
+  public void runLinearizable(Reply<?> reply, Runnable read) {
+    runLinearizable(
+        () -> {
+          if (!reply.isCancelled()) {
+            read.run();
+          }
+        },
+        reply::fail);
+  }
+
+  public void runLinearizable(Runnable read, Consumer<Status> failure) {
+    if (standing.isLearner()) {
+      failure.accept(GrpcErrors.NOT_SUPPORTED_FOR_LEARNER);
+      return;
+    }
+    Context call = Context.current();
+    CallAccount account = CallAccount.current();
+    account.retain(); // the request stays in memory even if the call is cancelled
+    gate.whenReady(
+        loops.current(),
+        Requirement.APPLIED,
+        new LinearizableReads.Callback() {
+          @Override
+          public void ready() {
+            account.release();
+            call.run(read);
+          }
+
+          @Override
+          public void onFailure(ReadFailure reason) {
+            account.release();
+            failure.accept(GrpcErrors.statusOf(reason));
+          }
+        });
+  }
+}

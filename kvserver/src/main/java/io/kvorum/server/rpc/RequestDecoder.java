@@ -1,0 +1,260 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.Message;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.net.CallStream;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.rpc.RequestMarshaller.Decoded;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/// Wraps a service so that its requests are decoded by [RequestMarshaller]. An oversized, too
+/// deeply nested or malformed message never reaches the handler, and the client gets etcd's status
+/// instead of a stream reset.
+///
+/// Also performs admission control: a call is attributed to its user, rejected if that client
+/// exceeds its memory share, and given a [UnaryDeadline].
+///
+/// Each method's [MethodAuthPolicy] is enforced in both directions: unauthorized requests do not
+/// reach the handler, and unauthorized responses do not reach the client.
+///
+/// The transport's message size limit must be higher than this class's. Otherwise the transport
+/// rejects the message first, with a different error.
+final class RequestDecoder {
+  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
+
+  /// gRPC's reflection service retains a request, outside any budget, until the client reads the
+  /// response.
+  private static final int MAX_REFLECTION_REQUEST_BYTES = 2 << 10;
+
+  private final int maxRequestBytes;
+  private final AccessControl access;
+  private final Executor decompressionExecutor;
+  private final EventLoops loops;
+
+  /// @param decompressionExecutor the executor for request decompression
+  RequestDecoder(
+      int maxRequestBytes, AccessControl access, Executor decompressionExecutor, EventLoops loops) {
+    this.decompressionExecutor = decompressionExecutor;
+    this.loops = loops;
+    this.maxRequestBytes = maxRequestBytes;
+    this.access = access;
+  }
+
+  ServerServiceDefinition wrap(ServerServiceDefinition service) {
+    ServiceDescriptor original = service.getServiceDescriptor();
+    ServiceDescriptor.Builder descriptor =
+        ServiceDescriptor.newBuilder(original.getName())
+            .setSchemaDescriptor(original.getSchemaDescriptor());
+    var methods = service.getMethods().stream().map(this::wrap).toList();
+    methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+    ServerServiceDefinition.Builder decoding = ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(decoding::addMethod);
+    return decoding.build();
+  }
+
+  private <Q, A> ServerMethodDefinition<Decoded<Q>, A> wrap(ServerMethodDefinition<Q, A> method) {
+    MethodDescriptor<Q, A> original = method.getMethodDescriptor();
+    MethodDescriptor<Decoded<Q>, A> decoding =
+        original.toBuilder(marshaller(original), original.getResponseMarshaller()).build();
+    MethodAuthPolicy rule = MethodAuthPolicy.of(original.getFullMethodName());
+    DecodingCallHandler<Q, A> calls =
+        new DecodingCallHandler<>(
+            original,
+            method.getServerCallHandler(),
+            rule.requestAccess(),
+            rule.responseAccess(),
+            access);
+    return ServerMethodDefinition.create(
+        decoding,
+        (call, headers) ->
+            new InflatingListener<>(calls.startCall(call, headers), decompressionExecutor, loops));
+  }
+
+  /// Creates the request marshaller for a generated method. The casts are safe because its requests
+  /// are always protobuf messages.
+  @SuppressWarnings("unchecked")
+  private <Q> MethodDescriptor.Marshaller<Decoded<Q>> marshaller(MethodDescriptor<Q, ?> method) {
+    var generated = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
+    if (!(generated.getMessagePrototype() instanceof Message prototype)) {
+      throw new IllegalArgumentException(method + " is not a protobuf method");
+    }
+    boolean isReflection = method.getFullMethodName().startsWith("grpc.reflection.");
+    int maxBytes = isReflection ? MAX_REFLECTION_REQUEST_BYTES : maxRequestBytes;
+    return (MethodDescriptor.Marshaller<Decoded<Q>>)
+        (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxBytes);
+  }
+
+  /// Returns whether calls to a method are admitted even if the client exceeds its share.
+  private static boolean isLivenessCritical(MethodDescriptor<?, ?> method) {
+    return method.getFullMethodName().equals(KEEP_ALIVE)
+        || ClusterGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || HealthGrpc.SERVICE_NAME.equals(method.getServiceName());
+  }
+
+  /// Passes only decoded, authorized requests to a handler, and only authorized responses to the
+  /// client.
+  ///
+  /// @param requestAccess the access required for each request
+  /// @param responseAccess the access required for each response
+  private record DecodingCallHandler<Q, A>(
+      MethodDescriptor<Q, A> method,
+      ServerCallHandler<Q, A> handler,
+      RequiredAccess requestAccess,
+      RequiredAccess responseAccess,
+      AccessControl access)
+      implements ServerCallHandler<Decoded<Q>, A> {
+
+    @Override
+    public ServerCall.Listener<Decoded<Q>> startCall(
+        ServerCall<Decoded<Q>, A> call, Metadata headers) {
+      CallAccount account = CallAccount.current();
+      access.identify(account);
+      if (!account.connection().admits(0) && !isLivenessCritical(method)) {
+        return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_REQUESTS);
+      }
+      AbortableCall<Q, A> plain =
+          new AbortableCall<>(call, method, authorizationCheck(responseAccess));
+      DecodingListener<Q, A> listener =
+          new DecodingListener<>(
+              plain, handler.startCall(plain, headers), authorizationCheck(requestAccess), account);
+      Optional<CallStream> stream = StreamResetTracer.currentStream();
+      if (stream.isPresent()) {
+        listener.enforceLimits(stream.get());
+      }
+      return listener;
+    }
+
+    /// Returns a reusable authorization check for the current call. The client's token is allowed
+    /// to expire during a server stream, such as a backup.
+    private Supplier<Optional<Status>> authorizationCheck(RequiredAccess required) {
+      if (required.equals(RequiredAccess.NOTHING)) {
+        return Optional::empty;
+      }
+      ClientCredentials current = ClientCredentials.ofCurrentCall();
+      boolean isStreaming = method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING;
+      ClientCredentials clientCredentials = isStreaming ? access.longLivedCaller(current) : current;
+      return () -> access.authorize(clientCredentials, required).map(GrpcErrors::statusOf);
+    }
+  }
+
+  /// Closes the call on the first undecodable or unauthorized request, or unauthorized response.
+  /// The handler sees this as a client cancellation.
+  private static final class DecodingListener<Q, A> extends ServerCall.Listener<Decoded<Q>> {
+    private final AbortableCall<Q, A> call;
+    private final ServerCall.Listener<Q> handler;
+    private final Supplier<Optional<Status>> rejection;
+    private final CallAccount account;
+    private Optional<UnaryDeadline> deadline = Optional.empty();
+    private boolean isCancelled;
+
+    DecodingListener(
+        AbortableCall<Q, A> call,
+        ServerCall.Listener<Q> handler,
+        Supplier<Optional<Status>> rejection,
+        CallAccount account) {
+      this.call = call;
+      this.handler = handler;
+      this.rejection = rejection;
+      this.account = account;
+    }
+
+    /// Fails the call if its requests exceed the budget or time out.
+    void enforceLimits(CallStream stream) {
+      Context context = Context.current();
+      if (clientSendsOneMessage()) {
+        Runnable timedOut = () -> context.run(() -> reject(GrpcErrors.REQUEST_INCOMPLETE));
+        deadline = Optional.of(new UnaryDeadline(stream, call::isClosed, timedOut));
+      }
+      stream.onRejected(reason -> context.run(() -> reject(statusOf(reason))));
+    }
+
+    private static Status statusOf(CallStream.Rejection reason) {
+      return switch (reason) {
+        case OVER_BUDGET -> GrpcErrors.TOO_MANY_REQUESTS;
+        case TIMED_OUT -> GrpcErrors.REQUEST_INCOMPLETE;
+      };
+    }
+
+    private boolean clientSendsOneMessage() {
+      return call.getMethodDescriptor().getType().clientSendsOneMessage();
+    }
+
+    @Override
+    public void onMessage(Decoded<Q> message) {
+      if (call.isAborted()) {
+        return;
+      }
+      switch (message) {
+        case Decoded.Message<Q>(var request, long chargedBytes) -> {
+          Optional<Status> denial = rejection.get();
+          if (denial.isPresent()) {
+            reject(denial.get());
+          } else {
+            handler.onMessage(request);
+          }
+          if (!clientSendsOneMessage()) {
+            account.charge(-chargedBytes); // the handler charges for whatever it retains
+          }
+        }
+        case Decoded.Invalid<Q>(var status) -> reject(status);
+        case Decoded.Compressed<Q> compressed -> throw new IllegalStateException("not inflated");
+      }
+    }
+
+    private void reject(Status status) {
+      call.abort(status);
+      cancel();
+    }
+
+    private void cancel() {
+      if (!isCancelled) {
+        isCancelled = true;
+        handler.onCancel();
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      deadline.ifPresent(UnaryDeadline::onRequestReceived);
+      if (!call.isAborted()) {
+        handler.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (!call.isAborted()) {
+        handler.onReady();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      cancel();
+    }
+
+    @Override
+    public void onComplete() {
+      if (call.isAborted()) {
+        cancel();
+      } else {
+        handler.onComplete();
+      }
+    }
+  }
+}

@@ -1,0 +1,160 @@
+package io.kvorum.server.rpc;
+
+import io.grpc.Status;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.net.CallStream;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Reserves network memory for one stream's large responses (decision 35). gRPC buffers a response
+/// until the client reads it, so streams share a budget that keeps them from starving other
+/// requests of memory.
+///
+/// ```
+/// idle ──tryAcquire──▶ waiting ──▶ granted ──tryAcquire──▶ in use ──onDrained──▶ idle
+/// ```
+///
+/// Confined to the call's event loop.
+public final class ResponseMemoryLimiter {
+  /// gRPC's per-call `onReady` threshold. Smaller responses bypass the budget.
+  private static final long LARGE_RESPONSE_BYTES = 32 << 10;
+
+  /// Under memory pressure, a small response is deferred up to this many times, which staggers the
+  /// fan-out of an event to thousands of streams.
+  private static final int MAX_DEFERRALS = 5;
+
+  private static final Duration DEFERRAL_DELAY = Duration.ofMillis(10);
+
+  /// A connection with a smaller backlog is not considered a slow consumer.
+  private static final long SLOW_CONSUMER_BYTES = 256 << 10;
+
+  private final CallAccount account = CallAccount.current();
+  private final Optional<CallStream> stream = StreamResetTracer.currentStream();
+  private final ReadBudget budget;
+  private final Executor loop;
+  private final Runnable resume;
+  private final Consumer<Status> fail;
+  private final Runnable abortCall = StreamResetTracer.resetAction();
+  private @Nullable Claim claim; // null unless a reservation is pending or granted
+
+  private int deferrals;
+  private boolean isDeferred;
+
+  /// Creates an instance for the call being opened on the current thread.
+  ///
+  /// @param resume prompts the call to check whether its responses have drained and it can send
+  ///   more
+  /// @param fail closes the call if the budget rejects it
+  public ResponseMemoryLimiter(
+      ReadBudget budget, Executor loop, Runnable resume, Consumer<Status> fail) {
+    this.budget = budget;
+    this.loop = loop;
+    this.resume = resume;
+    this.fail = fail;
+  }
+
+  /// Acquires memory for the next response. Returns false if the call must wait.
+  public boolean tryAcquire(long responseBytes) {
+    if (responseBytes < LARGE_RESPONSE_BYTES) {
+      return tryAcquireSmall(responseBytes);
+    }
+    long bytes = Math.min(responseBytes, budget.budgetBytes());
+    if (claim == null || claim.isInUse || claim.bytes < bytes) {
+      release();
+      claim = new Claim(bytes);
+    }
+    claim.isInUse = claim.isGranted;
+    if (claim.isInUse) {
+      loop.execute(resume); // gRPC does not call onReady unless the response is buffered
+    }
+    return claim.isInUse;
+  }
+
+  /// Small responses are charged to the connection. Applying backpressure here keeps a slow
+  /// consumer from being evicted.
+  private boolean tryAcquireSmall(long responseBytes) {
+    ConnectionAccount connection = account.connection();
+    if (!connection.isUnderPressure() || stream.isEmpty()) {
+      deferrals = 0;
+      return true;
+    }
+    if (deferrals == MAX_DEFERRALS
+        && (connection.bufferBytes() < SLOW_CONSUMER_BYTES || connection.admits(responseBytes))) {
+      return true;
+    }
+    deferrals = Math.min(deferrals + 1, MAX_DEFERRALS);
+    isDeferred = true;
+    stream
+        .get()
+        .schedule(
+            DEFERRAL_DELAY,
+            () -> {
+              isDeferred = false;
+              loop.execute(resume);
+            });
+    return false;
+  }
+
+  public boolean isWaiting() {
+    return isDeferred || (claim != null && !claim.isGranted);
+  }
+
+  /// Called when all responses so far have been written to the network.
+  public void onDrained() {
+    if (claim != null && claim.isInUse) {
+      release();
+    }
+  }
+
+  /// Releases the memory, or cancels a pending reservation.
+  public void release() {
+    if (claim != null) {
+      claim.reservation.release();
+      claim = null;
+    }
+  }
+
+  /// The reservation for one response. Its callbacks can run on any thread.
+  private final class Claim implements ReadBudget.Callback {
+    private final long bytes;
+    private final ReadBudget.Reservation reservation;
+    private volatile boolean isGranted;
+    private boolean isInUse;
+
+    Claim(long bytes) {
+      this.bytes = bytes;
+      this.reservation = budget.reserve(account, new ReadBudget.Size(bytes, 0), this);
+    }
+
+    @Override
+    public void onGranted(ReadBudget.Reservation granted) {
+      isGranted = true;
+      loop.execute(resume);
+    }
+
+    @Override
+    public void onRejected(ReadBudget.RejectionCause rejectionCause) {
+      loop.execute(() -> fail.accept(GrpcErrors.TOO_MANY_REQUESTS));
+    }
+
+    @Override
+    public void onPreempted() {
+      loop.execute(this::preempt);
+    }
+
+    private void preempt() {
+      if (equals(claim) && budget.waitingCount() > 0) {
+        if (isInUse) {
+          abortCall.run(); // the call releases the memory when it closes
+        } else {
+          release(); // for example, the watcher was canceled while waiting
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,193 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.CommandTraits;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.FairLimiter;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/// Admission control for proposals (decision 39).
+///
+/// The Raft log is FIFO, so this class bounds the total cost in flight and holds the remaining
+/// commands in fair queues. Liveness-critical commands (leases and cluster upkeep), small writes
+/// and bulk writes each have a separate queue and capacity.
+///
+/// Costs are in bytes. Work that is independent of a command's size is expressed as the number of
+/// bytes that would take about as long to replicate and apply. Thread-safe.
+public final class WriteAdmissionController implements WriteExecutor.Submitter {
+  private static final long COMMAND_COST = 8 << 10;
+  private static final long OPERATION_COST = 2 << 10;
+
+  private static final long MAX_SMALL_COST = 128 << 10;
+
+  /// About 500 commands: enough to fill every fsync batch, yet only a few milliseconds to apply.
+  private static final long CAPACITY = 4 << 20;
+
+  /// A transaction that compares large ranges can scan the entire store, so only one is admitted at
+  /// a time.
+  private static final long LARGE_COMPARE_COST = CAPACITY;
+
+  /// A large range delete is slow only the first time. Repeats skip the tombstones.
+  private static final long LARGE_DELETE_COST = CAPACITY / 16;
+
+  /// A put with `ignore_value` rewrites a stored value of unknown size.
+  private static final long IGNORE_VALUE_COST = CAPACITY / 16;
+
+  private final WriteExecutor.Submitter log;
+  private final Predicate<List<KeyRange>> areSmallRanges;
+  private final FairLimiter liveness;
+  private final FairLimiter small;
+  private final FairLimiter bulk;
+
+  /// @param areSmallRanges tests whether the ranges contain only a few keys
+  public WriteAdmissionController(
+      WriteExecutor.Submitter log,
+      Predicate<List<KeyRange>> areSmallRanges,
+      Duration requestTimeout,
+      LongSupplier nanoClock) {
+    this.log = log;
+    this.areSmallRanges = areSmallRanges;
+    this.liveness = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+    this.small = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+    this.bulk = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+  }
+
+  @Override
+  public void submit(
+      Principal principal,
+      LogCommand.Builder command,
+      Executor loop,
+      ProposalTracker.Callback callback) {
+    if (principal instanceof Principal.ProposingMember) {
+      log.submit(principal, command, loop, callback);
+      return;
+    }
+    long cost = COMMAND_COST + command.build().getSerializedSize() + applyCost(command);
+    FairLimiter queue =
+        cost > MAX_SMALL_COST ? bulk : isLivenessCritical(command) ? liveness : small;
+    queue.submit(
+        CallAccount.current(), cost, new Write(queue, cost, principal, command, loop, callback));
+  }
+
+  private static boolean isLivenessCritical(LogCommand.Builder command) {
+    return command.hasLeaseGrant()
+        || CommandTraits.of(command.getCommandCase()).priority() == CommandTraits.Priority.RESERVED;
+  }
+
+  private long applyCost(LogCommand.Builder command) {
+    if (command.hasTxn()) {
+      return applyCost(command.getTxn());
+    }
+    if (command.getPut().getIgnoreValue()) {
+      return IGNORE_VALUE_COST;
+    }
+    DeleteRangeRequest delete = command.getDeleteRange();
+    return delete.getRangeEnd().isEmpty()
+        ? 0
+        : costIfLarge(
+            List.of(KeyRange.of(delete.getKey(), delete.getRangeEnd())), LARGE_DELETE_COST);
+  }
+
+  private long applyCost(TxnRequest outermost) {
+    long operations = 0;
+    long ignoreValuePuts = 0;
+    List<KeyRange> compared = new ArrayList<>();
+    List<KeyRange> deleted = new ArrayList<>();
+    Deque<TxnRequest> nested = new ArrayDeque<>(0);
+    for (TxnRequest txn = outermost; txn != null; txn = nested.poll()) {
+      operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
+      for (Compare compare : txn.getCompareList()) {
+        addIfRange(compared, compare.getKey(), compare.getRangeEnd());
+      }
+      for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+        for (RequestOp operation : branch) {
+          DeleteRangeRequest delete = operation.getRequestDeleteRange();
+          addIfRange(deleted, delete.getKey(), delete.getRangeEnd());
+          if (operation.getRequestPut().getIgnoreValue()) {
+            ignoreValuePuts++;
+          }
+          if (operation.hasRequestTxn()) {
+            nested.add(operation.getRequestTxn());
+          }
+        }
+      }
+    }
+    return operations * OPERATION_COST
+        + ignoreValuePuts * IGNORE_VALUE_COST
+        + costIfLarge(compared, LARGE_COMPARE_COST)
+        + costIfLarge(deleted, deleted.size() * LARGE_DELETE_COST);
+  }
+
+  private static void addIfRange(List<KeyRange> ranges, ByteString key, ByteString rangeEnd) {
+    if (!rangeEnd.isEmpty()) {
+      ranges.add(KeyRange.of(key, rangeEnd));
+    }
+  }
+
+  private long costIfLarge(List<KeyRange> ranges, long cost) {
+    return ranges.isEmpty() || areSmallRanges.test(ranges) ? 0 : cost;
+  }
+
+  private final class Write implements FairLimiter.Operation, ProposalTracker.Callback {
+    private final FairLimiter queue;
+    private final long cost;
+    private final Principal principal;
+    private final LogCommand.Builder command;
+    private final Executor loop;
+    private final ProposalTracker.Callback callback;
+
+    Write(
+        FairLimiter queue,
+        long cost,
+        Principal principal,
+        LogCommand.Builder command,
+        Executor loop,
+        ProposalTracker.Callback callback) {
+      this.queue = queue;
+      this.cost = cost;
+      this.principal = principal;
+      this.command = command;
+      this.loop = loop;
+      this.callback = callback;
+    }
+
+    @Override
+    public void start() {
+      log.submit(principal, command, loop, this);
+    }
+
+    @Override
+    public void reject() {
+      loop.execute(() -> callback.failed(new ProposalFailure.TooManyRequests()));
+    }
+
+    @Override
+    public void onApplied(ApplyResult result) {
+      queue.release(cost);
+      callback.onApplied(result);
+    }
+
+    @Override
+    public void failed(ProposalFailure failure) {
+      queue.release(cost);
+      callback.failed(failure);
+    }
+  }
+}

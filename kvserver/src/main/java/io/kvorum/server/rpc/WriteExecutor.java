@@ -1,0 +1,184 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.net.EventLoops;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Executes requests that go through Raft: checks the quota, proposes the command, and responds
+/// once the outcome is known. Can be called from any event loop.
+public final class WriteExecutor {
+  /// Proposes commands. Backed by `ProposalTracker` in production and by a scripted log in tests.
+  @FunctionalInterface
+  public interface Submitter {
+    /// Proposes a command on behalf of `principal`. The callback is invoked exactly once, on
+    /// `loop`.
+    void submit(
+        Principal principal,
+        LogCommand.Builder command,
+        Executor loop,
+        ProposalTracker.Callback callback);
+  }
+
+  private static final Outcome INVALID_TOKEN =
+      new Outcome.Completed(new ApplyResult.Rejected(new Rejection.Auth(AuthError.INVALID_TOKEN)));
+
+  private final Submitter submitter;
+  private final StorageQuota quota;
+  private final ResponseHeaders headers;
+  private final EventLoops loops;
+  private final MemberId self;
+  private final AccessControl access;
+  private final AtomicReference<@Nullable CompletableFuture<Void>> pendingAlarm =
+      new AtomicReference<>();
+
+  public WriteExecutor(
+      Submitter submitter,
+      StorageQuota quota,
+      ResponseHeaders headers,
+      EventLoops loops,
+      MemberId self,
+      AccessControl access) {
+    this.submitter = submitter;
+    this.quota = quota;
+    this.headers = headers;
+    this.loops = loops;
+    this.self = self;
+    this.access = access;
+  }
+
+  /// Checks the quota, which, as in etcd, precedes request validation. If the quota is exceeded,
+  /// proposes the alarm that blocks writes cluster-wide, and fails the call once that proposal
+  /// completes.
+  public boolean checkQuota(long costBytes, Reply<?> reply) {
+    if (quota.hasRoomFor(costBytes)) {
+      return true;
+    }
+    var unused =
+        raiseNoSpaceAlarm().thenRunAsync(() -> reply.fail(GrpcErrors.NO_SPACE), loops.current());
+    return false;
+  }
+
+  /// Proposes a command and, once it is applied, sends the message that `response` builds from the
+  /// result and header.
+  public <A> void propose(
+      LogCommand.Builder command,
+      long costBytes,
+      Reply<A> reply,
+      BiFunction<MessageLite, ResponseHeader, A> response) {
+    proposeThen(
+        command,
+        costBytes,
+        reply,
+        (applied, header) -> reply.send(response.apply(applied.response(), header)));
+  }
+
+  /// Proposes a command and, once it is applied, runs `responder` in the call's context to complete
+  /// the call. If the command is rejected or fails, the call is closed with the error.
+  public void proposeThen(
+      LogCommand.Builder command,
+      long costBytes,
+      Reply<?> reply,
+      BiConsumer<ApplyResult.Applied, ResponseHeader> responder) {
+    quota.reserve(costBytes);
+    Context call = Context.current();
+    submit(
+        command,
+        outcome -> {
+          quota.release(costBytes);
+          switch (outcome) {
+            case Outcome.Completed(ApplyResult.Applied applied) ->
+                call.run(() -> responder.accept(applied, headers.at(applied.revision())));
+            case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
+                reply.fail(GrpcErrors.statusOf(rejection));
+            case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
+          }
+        });
+  }
+
+  /// Proposes a command on behalf of the current call's client and passes the outcome to
+  /// `onOutcome` on the current event loop.
+  public void submit(LogCommand.Builder command, Consumer<Outcome> onOutcome) {
+    Optional<Principal> requester = access.principal();
+    if (requester.isPresent()) {
+      submit(requester.get(), command, onOutcome);
+    } else {
+      loops.current().execute(() -> onOutcome.accept(INVALID_TOKEN));
+    }
+  }
+
+  /// Proposes an internal command on behalf of this member and passes the outcome to `onOutcome` on
+  /// the current event loop.
+  public void submitInternal(LogCommand.Builder command, Consumer<Outcome> onOutcome) {
+    submit(Principal.MEMBER, command, onOutcome);
+  }
+
+  private void submit(
+      Principal principal, LogCommand.Builder command, Consumer<Outcome> onOutcome) {
+    submitter.submit(
+        principal,
+        command,
+        loops.currentForWrites(),
+        new ProposalTracker.Callback() {
+          @Override
+          public void onApplied(ApplyResult result) {
+            onOutcome.accept(new Outcome.Completed(result));
+          }
+
+          @Override
+          public void failed(ProposalFailure failure) {
+            onOutcome.accept(new Outcome.Failed(failure));
+          }
+        });
+  }
+
+  /// Proposes the alarm. The future completes normally even if the proposal fails. Writes rejected
+  /// in the meantime share the same proposal.
+  private CompletableFuture<Void> raiseNoSpaceAlarm() {
+    CompletableFuture<Void> raised = new CompletableFuture<>();
+    CompletableFuture<Void> inFlight = pendingAlarm.compareAndExchange(null, raised);
+    if (inFlight != null) {
+      return inFlight;
+    }
+    AlarmRequest alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmAction.ACTIVATE)
+            .setMemberID(self.value())
+            .setAlarm(AlarmType.NOSPACE)
+            .build();
+    submitInternal(
+        LogCommand.newBuilder().setAlarm(alarm),
+        ignored -> {
+          pendingAlarm.set(null);
+          raised.complete(null);
+        });
+    return raised;
+  }
+
+  /// The outcome of a proposal: the command's result, or a failure.
+  public sealed interface Outcome {
+    record Completed(ApplyResult result) implements Outcome {}
+
+    record Failed(ProposalFailure failure) implements Outcome {}
+  }
+}

@@ -1,0 +1,494 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.membership.ConfigChange;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.LeaderOperations;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.auth.PasswordHasher;
+import io.kvorum.replica.auth.SimpleTokenProvider;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.maintenance.KeyspaceHasher;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.membership.LeadershipTransferManager;
+import io.kvorum.replica.membership.ReconfigurationChecks;
+import io.kvorum.replica.membership.ReconfigurationValidator;
+import io.kvorum.replica.peer.PeerConnectionTracker;
+import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.auth.AuthService;
+import io.kvorum.server.cluster.ClusterService;
+import io.kvorum.server.kv.CompactionHandler;
+import io.kvorum.server.kv.KvReadHandler;
+import io.kvorum.server.kv.KvService;
+import io.kvorum.server.kv.LeaseKeyReader;
+import io.kvorum.server.kv.RangeStreamFactory;
+import io.kvorum.server.kv.ReadBufferPool;
+import io.kvorum.server.kv.ReadExecutor;
+import io.kvorum.server.kv.ReadPools;
+import io.kvorum.server.lease.LeaseService;
+import io.kvorum.server.lease.ScriptedLessor;
+import io.kvorum.server.maintenance.MaintenanceService;
+import io.kvorum.server.maintenance.SnapshotDownloadManager;
+import io.kvorum.server.maintenance.StatusReporter;
+import io.kvorum.server.maintenance.StoreMaintenance;
+import io.kvorum.server.net.EventLoops;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// Serves the client API on a loopback port from a real store. The rest of the member is faked, and
+/// tests write directly to the store.
+public final class ApiServerFixture implements AutoCloseable {
+  static final int MAX_REQUEST_BYTES = 1_572_864;
+  static final int MAX_TXN_OPERATIONS = 128;
+  public static final MemberId MEMBER = new MemberId(17);
+  public static final MemberId LEADER = new MemberId(18);
+  public static final List<Member> MEMBERS =
+      List.of(
+          Member.newBuilder().setID(17).setName("here").addPeerURLs("http://127.0.0.1:1").build(),
+          Member.newBuilder().setID(-5).setName("largest id").build());
+  public static final long MIN_TTL_SECONDS = 2;
+  public static final long CLUSTER = 23;
+  public static final long TERM = 5;
+  public static final long QUOTA_BYTES = 1_000_000;
+  private static final int BCRYPT_COST = 4; // the minimum cost
+
+  public final ManualClock clock = new ManualClock();
+  public final ScriptedCommands commands = new ScriptedCommands();
+  public final AtomicInteger confirmations = new AtomicInteger();
+  public final AtomicInteger defragmentations = new AtomicInteger();
+  public final ScriptedLessor lessor = new ScriptedLessor();
+  final RecordingMeters meters = new RecordingMeters();
+  final LeaderRequiredStreams streams;
+  public volatile boolean leaderKnown = true;
+  public volatile boolean learner;
+  public volatile RoleKind role = RoleKind.FOLLOWER;
+  private final ServingState servingState = new FakeServingState();
+  private final PeerConnectionTracker connections = new PeerConnectionTracker(System::nanoTime);
+  public volatile List<AlarmMember> alarms = List.of();
+  public volatile Optional<String> version = Optional.of("3.7.0");
+  public final ReadBudget budget;
+  public final ReadBufferPool buffers = new ReadBufferPool();
+  public final MvccStore store;
+  final ExecutorService pool = Executors.newFixedThreadPool(4);
+  final Executor threads = new FairExecutor(pool, System::nanoTime);
+
+  /// The credentials used for each range stream chunk read.
+  public final Queue<ClientCredentials> streamReaders = new ConcurrentLinkedQueue<>();
+
+  final SimpleTokenProvider tokens = new SimpleTokenProvider(Duration.ofMinutes(5), clock);
+  final AccessControl access;
+  private final ReadIndexBarrier confirmed;
+  public final KeyspaceHasher hashes;
+  public final SnapshotDownloadManager snapshots;
+  public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
+
+  private final EventLoopGroup group =
+      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private final ExecutorService backups = Executors.newCachedThreadPool();
+  private final Server server;
+  private final ManagedChannel channel;
+  private volatile Optional<ReadFailure> readFailure = Optional.empty();
+
+  /// Runs while a read awaits confirmation, to simulate concurrently applied entries.
+  public volatile Runnable applyBeforeReads = () -> {};
+
+  public volatile boolean hasTooManyLeases;
+
+  private final AtomicLong quotaUsedBytes = new AtomicLong();
+
+  public static ApiServerFixture in(Path directory) throws IOException {
+    return new ApiServerFixture(directory, ReadBudget.Limits.ofBytes(256L << 20));
+  }
+
+  public ApiServerFixture(Path directory, ReadBudget.Limits limits) throws IOException {
+    this.budget = new ReadBudget(limits, clock);
+    this.store =
+        MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
+
+    this.confirmed = new ReadIndexBarrier(this::whenReady, servingState, loops());
+    this.access = new AccessControl(store, tokens, false, confirmed);
+    this.hashes =
+        new KeyspaceHasher(
+            store, KeyspaceHasher.CompactionHashing.DISABLED, Throwable::printStackTrace);
+    this.snapshots =
+        new SnapshotDownloadManager(
+            new OnlineBackupSource(store, Files.createDirectories(directory.resolveSibling("tmp"))),
+            backups,
+            loops(),
+            clock,
+            _ -> {});
+    this.streams = new LeaderRequiredStreams(() -> leaderKnown, loops());
+    this.server =
+        serve(
+            new ClientServices(
+                    new RequestSizes(MAX_REQUEST_BYTES),
+                    servingState,
+                    streams,
+                    new CallStarter(access, this::whenReady, loops()),
+                    threads,
+                    meters,
+                    clock)
+                .bind(services()));
+    this.channel = newChannel();
+  }
+
+  private Server serve(List<ServerServiceDefinition> services) throws IOException {
+    return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+        .bossEventLoopGroup(group)
+        .workerEventLoopGroup(group)
+        .channelType(NioServerSocketChannel.class)
+        .directExecutor()
+        .maxInboundMessageSize(8 << 20)
+        .addStreamTracerFactory(ClientServices.resetTracerFactory())
+        .addServices(services)
+        .build()
+        .start();
+  }
+
+  private List<BindableService> services() {
+    WriteExecutor writeExecutor = writes();
+    return List.of(
+        kvService(writeExecutor),
+        new LeaseService(
+            writeExecutor,
+            lessor,
+            headers,
+            access,
+            loops(),
+            new LeaseService.GrantPolicy(MIN_TTL_SECONDS, new Random(7), () -> hasTooManyLeases),
+            new LeaseService.KeyScans(new LeaseKeyReader(access, largeReads()), threads, threads)),
+        new ClusterService(
+            () -> MEMBERS,
+            new ReconfigurationValidator(
+                MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections),
+            writeExecutor,
+            confirmed,
+            headers,
+            () -> 1_700_000_000),
+        new MaintenanceService(
+            writeExecutor,
+            new StatusReporter(
+                store,
+                new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
+                this::raftStatus,
+                servingState,
+                this::cluster,
+                "3.7.4"),
+            new StoreMaintenance(
+                store, hashes, snapshots, Runnable::run, defragmentations::incrementAndGet),
+            new LeadershipTransferManager(
+                MEMBER, new FakeRaft(), this::cluster, connections, Duration.ofMillis(50)),
+            headers,
+            loops()),
+        new AuthService(
+            writeExecutor,
+            confirmed,
+            headers,
+            access,
+            loops(),
+            new PasswordHasher(threads, BCRYPT_COST),
+            Optional.empty()));
+  }
+
+  /// Returns the scripted alarms, members and version as if they were in the store.
+  private ClusterState cluster() {
+    var raised = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(1);
+    for (AlarmMember alarm : alarms) {
+      raised.addAlarms(
+          io.kvorum.replica.proto.storage.Alarm.newBuilder()
+              .setMemberId(alarm.getMemberID())
+              .setType(alarm.getAlarm()));
+    }
+    Membership.Builder membership = Membership.newBuilder().setVersion(1);
+    for (Member member : MEMBERS) {
+      membership.addMembers(
+          io.kvorum.replica.proto.storage.Member.newBuilder()
+              .setId(member.getID())
+              .setName(member.getName())
+              .addAllPeerUrls(member.getPeerURLsList())
+              .setLearner(member.getIsLearner()));
+    }
+    Map<String, ByteString> clusterMeta = new TreeMap<>();
+    clusterMeta.put("alarms", raised.build().toByteString());
+    clusterMeta.put("membership", membership.build().toByteString());
+    version.ifPresent(
+        reached ->
+            clusterMeta.put(
+                "cluster-version",
+                ClusterVersion.newBuilder()
+                    .setVersion(1)
+                    .setClusterVersion(reached)
+                    .setFeatureLevel(1)
+                    .build()
+                    .toByteString()));
+    return ClusterState.load(fact -> Optional.ofNullable(clusterMeta.get(fact)));
+  }
+
+  /// Reports the scripted status and never transfers the leadership.
+  private final class FakeRaft implements LeaderOperations {
+    @Override
+    public RaftStatus status() {
+      return raftStatus();
+    }
+
+    @Override
+    public Map<MemberId, Long> matchIndexes() {
+      return Map.of();
+    }
+
+    @Override
+    public boolean isDiskStalled(MemberId member) {
+      return false;
+    }
+
+    @Override
+    public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
+      return false;
+    }
+
+    @Override
+    public boolean transferLeadership(long token, MemberId target) {
+      return true;
+    }
+  }
+
+  private final class FakeServingState implements ServingState {
+    @Override
+    public boolean hasLeader() {
+      return leaderKnown;
+    }
+
+    @Override
+    public boolean isLearner() {
+      return learner;
+    }
+  }
+
+  private RaftStatus raftStatus() {
+    return new RaftStatus(
+        MEMBER,
+        role,
+        TERM,
+        leaderKnown ? Optional.of(LEADER) : Optional.empty(),
+        1_000,
+        1_001,
+        store.appliedIndex());
+  }
+
+  private KvService kvService(WriteExecutor writeExecutor) {
+    KvReadHandler reads =
+        new KvReadHandler(
+            confirmed,
+            headers,
+            largeReads(),
+            new RangeStreamFactory(
+                access,
+                read -> threads.execute(() -> readFor(ClientCredentials.ofCurrentCall(), read)),
+                headers,
+                loops(),
+                budget,
+                MAX_REQUEST_BYTES),
+            _ -> {});
+    CompactionHandler compactionHandler =
+        new CompactionHandler(
+            writeExecutor,
+            headers,
+            loops(),
+            () -> store.compactPhysically(store.compactedRevision()));
+    return new KvService(MAX_TXN_OPERATIONS, writeExecutor, reads, compactionHandler);
+  }
+
+  private ReadExecutor largeReads() {
+    return new ReadExecutor(access, new ReadPools(threads, threads, threads), budget, buffers);
+  }
+
+  private void readFor(ClientCredentials clientCredentials, Runnable read) {
+    streamReaders.add(clientCredentials);
+    read.run();
+  }
+
+  WriteExecutor writes() {
+    return new WriteExecutor(
+        commands,
+        new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
+        headers,
+        loops(),
+        MEMBER,
+        access);
+  }
+
+  /// Sets the usage reported to the quota.
+  public void quotaUsed(long bytes) {
+    quotaUsedBytes.set(bytes);
+  }
+
+  EventLoops loops() {
+    return group::next;
+  }
+
+  private void whenReady(
+      Executor loop,
+      LinearizableReads.Requirement requirement,
+      LinearizableReads.Callback callback) {
+    loop.execute(
+        () -> {
+          confirmations.incrementAndGet();
+          applyBeforeReads.run();
+          readFailure.ifPresentOrElse(callback::onFailure, callback::ready);
+        });
+  }
+
+  public void failReads(ReadFailure failure) {
+    readFailure = Optional.of(failure);
+  }
+
+  public ManagedChannel channel() {
+    return channel;
+  }
+
+  /// Returns a stub that authenticates as the user.
+  public <S extends AbstractStub<S>> S as(String user, S stub) {
+    Metadata metadata = new Metadata();
+    metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), tokenOf(user));
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
+  }
+
+  /// Issues a token for a user.
+  public String tokenOf(String user) {
+    tokens.register(user, SimpleTokenProvider.hashOf(user), 1);
+    return SimpleTokenProvider.token(user, 1);
+  }
+
+  /// Opens another connection.
+  public ManagedChannel newChannel() {
+    return NettyChannelBuilder.forAddress(server.getListenSockets().getFirst())
+        .usePlaintext()
+        .directExecutor()
+        .maxInboundMessageSize(Integer.MAX_VALUE)
+        .build();
+  }
+
+  /// Applies one log entry.
+  public void apply(Consumer<ApplyBatch> entry) {
+    ApplyBatch batch = store.newBatch();
+    entry.accept(batch);
+    batch.commit(store.appliedIndex() + 1, TERM);
+  }
+
+  public long write(Consumer<WriteTxn> command) {
+    apply(
+        batch -> {
+          WriteTxn txn = batch.write();
+          command.accept(txn);
+          txn.end();
+        });
+    return store.currentRevision();
+  }
+
+  public long put(String key, ByteString value) {
+    return write(txn -> txn.put(ByteString.copyFromUtf8(key), value, 0));
+  }
+
+  public long put(String key, String value) {
+    return put(key, ByteString.copyFromUtf8(value));
+  }
+
+  /// Grants a lease, attaches the keys and returns their revision.
+  public long lease(long id, String... keys) {
+    apply(batch -> batch.putLease(new LeaseRecord(id, 60, 60_000, 1)));
+    return write(
+        txn -> {
+          for (String key : keys) {
+            txn.put(ByteString.copyFromUtf8(key), ByteString.EMPTY, id);
+          }
+        });
+  }
+
+  public void compact(long revision) {
+    apply(batch -> batch.compact(revision));
+  }
+
+  /// Waits for the read threads to finish all submitted tasks.
+  public void awaitRangeThreads() {
+    CountDownLatch all = new CountDownLatch(4);
+    for (int i = 0; i < 4; i++) {
+      threads.execute(
+          () -> {
+            all.countDown();
+            await(all);
+          });
+    }
+    await(all);
+  }
+
+  public static void await(CountDownLatch latch) {
+    try {
+      if (!latch.await(20, TimeUnit.SECONDS)) {
+        throw new AssertionError("the latch was not released in time");
+      }
+    } catch (InterruptedException e) {
+      throw new AssertionError("interrupted", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+    server.shutdownNow();
+    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    pool.shutdownNow();
+    pool.close();
+    hashes.close();
+    backups.shutdownNow();
+    backups.close();
+    store.close();
+  }
+}

@@ -1,4 +1,0 @@
-package io.kvorum.server.rpc;
-
-/// A constant serving state.
-public record FixedStanding(boolean knowsLeader, boolean isLearner) implements MemberStanding {}

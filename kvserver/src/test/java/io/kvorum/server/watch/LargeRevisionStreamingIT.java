@@ -1,0 +1,199 @@
+package io.kvorum.server.watch;
+
+import static io.kvorum.server.watch.WatchTestClient.EVERYTHING;
+import static io.kvorum.server.watch.WatchTestClient.key;
+import static io.kvorum.server.watch.WatchTestClient.range;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.proto.mvcc.Event;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Sends a large revision over a real connection, bypassing gRPC's buffers (decision 20). Also
+/// verifies the assumptions that [io.kvorum.server.transport.CallStream] makes about grpc-java and
+/// Netty.
+class LargeRevisionStreamingIT {
+  private static final int KEYS = 20_000;
+  private static final int FRAGMENT_BYTES = 2 << 20;
+  private static final String VALUE = "v".repeat(200);
+  private static final WatchEventWriter.SlowConsumerPolicy SHORT =
+      new WatchEventWriter.SlowConsumerPolicy(Duration.ofSeconds(1), 1 << 30);
+
+  @TempDir private Path directory;
+  private WatchTestMember member;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void open() throws Exception {
+    open(WatchEventWriter.SlowConsumerPolicy.DEFAULT);
+    long _ =
+        member.write(
+            txn -> {
+              for (int key = 0; key < KEYS; key++) {
+                txn.put(bytes(name(key)), bytes(VALUE), 0);
+              }
+            });
+  }
+
+  private void open(WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy) throws Exception {
+    member = new WatchTestMember(directory, Duration.ofMinutes(10), slowConsumerPolicy);
+    channel = member.connect();
+  }
+
+  @AfterEach
+  void close() {
+    channel.shutdownNow();
+    member.close();
+  }
+
+  private static String name(int key) {
+    return "k%06d".formatted(key);
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private long deleteAll() {
+    return member.write(txn -> txn.deleteRange(KeyRange.of(bytes("k"), bytes("l")), false));
+  }
+
+  private WatchTestClient watching(WatchCreateRequest.Builder create, int willRead)
+      throws InterruptedException {
+    WatchTestClient client = new WatchTestClient(channel, willRead);
+    client.create(create);
+    assertThat(client.next().getCreated()).isTrue();
+    return client;
+  }
+
+  private static void assertAllDeleted(List<Event> events, long revision, boolean withPrevious) {
+    assertThat(events).hasSize(KEYS);
+    for (int key = 0; key < KEYS; key++) {
+      Event event = events.get(key);
+      assertThat(event.getType()).isEqualTo(Event.EventType.DELETE);
+      assertThat(event.getKv().getKey()).isEqualTo(bytes(name(key)));
+      assertThat(event.getKv().getModRevision()).isEqualTo(revision);
+      assertThat(event.hasPrevKv()).isEqualTo(withPrevious);
+    }
+  }
+
+  @Test
+  void allKeysDeleted_watchersOfOneStream_eachGetsOneResponseWithItsOptions() throws Exception {
+    WatchTestClient client = watching(range("k", "l"), EVERYTHING);
+    client.create(range("k", "l").setPrevKv(true));
+    client.create(key(name(7)));
+    client.next();
+    client.next();
+
+    long revision = deleteAll();
+    member.put("k", "after");
+
+    List<WatchResponse> responses = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      responses.add(client.next());
+    }
+    assertThat(responses).allMatch(response -> !response.getFragment());
+    for (WatchResponse response : responses.subList(0, 3)) {
+      assertThat(response.getHeader().getRevision()).isEqualTo(revision);
+      if (response.getWatchId() == 2) {
+        assertThat(response.getEventsList()).hasSize(1);
+      } else {
+        assertAllDeleted(response.getEventsList(), revision, response.getWatchId() == 1);
+      }
+    }
+    assertThat(responses.subList(3, 5)).allMatch(response -> response.getEventsCount() == 1);
+  }
+
+  @Test
+  void allKeysDeleted_fragmentsAllowed_arriveInFragmentsBelowTheLimit() throws Exception {
+    WatchTestClient client =
+        watching(range("k", "l").setPrevKv(true).setFragment(true), EVERYTHING);
+
+    long revision = deleteAll();
+
+    List<Event> events = new ArrayList<>();
+    WatchResponse response = client.next();
+    while (response.getFragment()) {
+      assertThat(response.getSerializedSize()).isLessThan(FRAGMENT_BYTES);
+      events.addAll(response.getEventsList());
+      response = client.next();
+    }
+    assertThat(events).isNotEmpty();
+    events.addAll(response.getEventsList());
+    assertAllDeleted(events, revision, true);
+  }
+
+  @Test
+  void requestsDuringLargeRevision_sent_areServedAfterIt() throws Exception {
+    WatchTestClient client = watching(range("k", "l").setPrevKv(true), 1);
+    deleteAll();
+    member.awaitSentEvents(KEYS);
+    client.create(key("other"));
+    client.cancel(0);
+
+    client.read(EVERYTHING);
+
+    assertThat(client.next().getEventsCount()).isEqualTo(KEYS);
+    assertThat(client.next().getCreated()).isTrue();
+    assertThat(client.next().getCanceled()).isTrue();
+  }
+
+  @Test
+  void largeRevisionBeingSent_historyCompacted_arrivesCompletely() throws Exception {
+    WatchTestClient client = watching(range("k", "l").setPrevKv(true), 1);
+    long revision = deleteAll();
+    member.awaitSentEvents(KEYS);
+    member.put("other", "");
+    member.compact(revision + 1);
+
+    client.read(EVERYTHING);
+
+    assertAllDeleted(client.next().getEventsList(), revision, true);
+    member.awaitNoOpenReads();
+  }
+
+  @Test
+  void slowConsumer_timeoutElapses_isResetAndCanResume() throws Exception {
+    close();
+    open(SHORT);
+    WatchTestClient stuck = watching(range("k", "l").setPrevKv(true), 1);
+    WatchTestClient other = watching(key("other"), EVERYTHING);
+
+    long revision = deleteAll();
+    member.awaitSentEvents(KEYS);
+    member.awaitNoOpenReads();
+    stuck.read(EVERYTHING);
+    member.put("other", "");
+
+    assertThat(stuck.closed().getCode()).isEqualTo(Status.Code.INTERNAL);
+    assertThat(other.next().getEventsCount()).isEqualTo(1);
+    close();
+    open(WatchEventWriter.SlowConsumerPolicy.DEFAULT);
+    WatchTestClient resumed =
+        watching(range("k", "l").setPrevKv(true).setStartRevision(revision), EVERYTHING);
+    assertAllDeleted(resumed.next().getEventsList(), revision, true);
+  }
+
+  @Test
+  void largeRevisionBeingSent_clientDisconnects_noReadStaysOpen() throws Exception {
+    WatchTestClient client = watching(range("k", "l").setPrevKv(true), 1);
+    deleteAll();
+    member.awaitSentEvents(KEYS);
+
+    client.disconnect();
+
+    member.awaitNoOpenReads();
+  }
+}

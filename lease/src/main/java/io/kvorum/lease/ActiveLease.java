@@ -1,0 +1,45 @@
+package io.kvorum.lease;
+
+/// A lease and its deadline, as tracked by the leader.
+final class ActiveLease {
+  /// The state of the remaining TTL in the log, including pending proposals. A new leader would
+  /// resume from this state.
+  ///
+  /// ```
+  /// FULL ──remaining TTL proposed──▶ REMAINING ──renewed──▶ CLEARING ──clear applied──▶ FULL
+  ///                                      ▲────clear failed─────┘
+  /// ```
+  enum StoredTtl {
+    /// No remaining TTL is logged. Renewals are acknowledged immediately.
+    FULL,
+    /// A remaining TTL is logged or proposed. It must be cleared before a renewal is acknowledged.
+    REMAINING,
+    /// A renewal is waiting for the clear to be applied. No remaining TTL is proposed in this
+    /// state.
+    CLEARING
+  }
+
+  final LeaseTimerQueue.Slot expiry = new LeaseTimerQueue.Slot(this);
+  final LeaseTimerQueue.Slot ttlWrite = new LeaseTimerQueue.Slot(this);
+  Lease lease;
+  StoredTtl storedTtl;
+  long deadlineNanos;
+
+  ActiveLease(Lease lease, long deadlineNanos) {
+    this.lease = lease;
+    this.storedTtl = lease.hasReducedTtl() ? StoredTtl.REMAINING : StoredTtl.FULL;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  LeaseId id() {
+    return lease.id();
+  }
+
+  boolean isExpired(long nowNanos) {
+    return deadlineNanos <= nowNanos;
+  }
+
+  long remainingNanos(long nowNanos) {
+    return Math.max(0, deadlineNanos - nowNanos);
+  }
+}

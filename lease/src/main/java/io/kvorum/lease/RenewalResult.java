@@ -1,0 +1,21 @@
+package io.kvorum.lease;
+
+/// The result of a lease renewal, which determines how to respond to the keep-alive.
+public sealed interface RenewalResult {
+  /// The lease was reset to its full TTL. Respond immediately.
+  record Renewed(Lease lease) implements RenewalResult {}
+
+  /// The lease was reset to its full TTL, but the log still holds a shorter remaining TTL. Propose
+  /// clearing it and respond once that is applied; otherwise a new leader could expire the lease
+  /// earlier than the response promises.
+  record ClearRequired(Lease lease) implements RenewalResult {}
+
+  /// Like [ClearRequired], but the clear has already been proposed.
+  record ClearPending(Lease lease) implements RenewalResult {}
+
+  /// The lease has expired and will be revoked. It can no longer be renewed.
+  record Expired() implements RenewalResult {}
+
+  /// The lease does not exist.
+  record NotFound() implements RenewalResult {}
+}

@@ -1,0 +1,66 @@
+package io.kvorum.mvcc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.rocks.CheckpointView;
+import io.kvorum.mvcc.rocks.MetaTable;
+import io.kvorum.mvcc.rocks.StateRecord;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Describes the state captured by a checkpoint.
+///
+/// @param appliedIndex the index of the last log entry included
+/// @param compacted the compacted revision; −1 before the first compaction
+/// @param meta the replicated metadata, keyed by owner name
+public record CheckpointMetadata(
+    long appliedIndex,
+    long appliedTerm,
+    long currentRevision,
+    long compacted,
+    SortedMap<String, ByteString> meta) {
+  public CheckpointMetadata {
+    meta = Collections.unmodifiableSortedMap(new TreeMap<>(meta));
+  }
+
+  /// Reads the metadata of the checkpoint in `directory` and checks that its files are complete,
+  /// without modifying them. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
+  /// [io.kvorum.mvcc.rocks.StorageException] if a store could not be opened from them.
+  ///
+  /// @param tempDir a scratch directory for RocksDB
+  public static CheckpointMetadata inspect(Path directory, Path tempDir) {
+    try (CheckpointView view = CheckpointView.open(directory, tempDir)) {
+      return of(view);
+    }
+  }
+
+  /// Like [#inspect], but also reads all files and verifies their checksums.
+  public static CheckpointMetadata verify(Path directory, Path tempDir) {
+    try (CheckpointView view = CheckpointView.open(directory, tempDir)) {
+      view.verifyChecksums();
+      return of(view);
+    }
+  }
+
+  /// Reads the metadata of an open checkpoint.
+  public static CheckpointMetadata of(CheckpointView view) {
+    SortedMap<String, ByteString> meta = new TreeMap<>();
+    view.metadata()
+        .forEach((name, value) -> meta.put(name, UnsafeByteOperations.unsafeWrap(value)));
+    StateRecord state = MetaTable.state(view);
+    return new CheckpointMetadata(
+        state.appliedIndex(),
+        state.appliedTerm(),
+        state.currentRevision(),
+        state.compacted(),
+        meta);
+  }
+
+  /// Returns a replicated metadata value; see [MvccStore#meta].
+  public Optional<ByteString> find(String name) {
+    return Optional.ofNullable(meta.get(name));
+  }
+}

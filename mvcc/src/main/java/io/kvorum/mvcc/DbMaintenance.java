@@ -1,0 +1,344 @@
+package io.kvorum.mvcc;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.mvcc.PurgeQueue.Slice;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.FailureLatch;
+import io.kvorum.mvcc.rocks.HistoryEntry;
+import io.kvorum.mvcc.rocks.KeyLayout;
+import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StateDb;
+import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Runs background database maintenance: flushes, dropping compacted history, and purging
+/// tombstones (spec/mvcc.md §11). All fields except the listeners are confined to the `state-files`
+/// thread.
+///
+/// Any step can be delayed, partial or repeated. The only ordering constraint is that history is
+/// dropped after a flush has made the compacted revision durable. Each task retains the database
+/// that is current when it starts. If another database is installed meanwhile, the task's results
+/// remain valid, because the new one is durable and further along the same log.
+final class DbMaintenance implements AutoCloseable {
+  private static final long ERROR_POLL_SECONDS = 1;
+  private static final int MAX_SLICE_ROWS = 1000;
+  private static final long MAX_SLICE_BYTES = 4L << 20;
+
+  /// The maximum size of the previous values that one revision's events can retain across a file
+  /// rewrite.
+  private static final long MAX_PREV_VALUE_BYTES = 1L << 20;
+
+  private static final byte[] MIN_KEY = {};
+
+  private final Supplier<PinnedState> latestState;
+  private final PurgeQueue purges;
+  private final FailureLatch failures;
+  private final ScheduledExecutorService executor =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("state-files").daemon(true).factory());
+  private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean flushRequested = new AtomicBoolean();
+  private volatile long durableIndex;
+  private long purgedBelow;
+  // Serializes purges. Never completes exceptionally.
+  private CompletableFuture<Void> lastPurge = CompletableFuture.completedFuture(null);
+
+  /// @param latestState returns the published state, retained on behalf of the caller
+  /// @param durableIndex the store's applied index when it was opened
+  DbMaintenance(
+      PurgeQueue purges,
+      Supplier<PinnedState> latestState,
+      FailureLatch failures,
+      long durableIndex) {
+    this.purges = purges;
+    this.latestState = latestState;
+    this.failures = failures;
+    this.durableIndex = durableIndex;
+    var unused =
+        executor.scheduleWithFixedDelay(
+            this::checkBackgroundErrors, ERROR_POLL_SECONDS, ERROR_POLL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /// Polled so that an idle store detects a failed compaction before its next write.
+  private void checkBackgroundErrors() {
+    runGuarded(
+        () -> withCurrentDb((db, ignored) -> db.checkBackgroundErrors()),
+        new CompletableFuture<>());
+  }
+
+  void onDurable(LongConsumer listener) {
+    durableListeners.add(listener);
+  }
+
+  long durableIndex() {
+    return durableIndex;
+  }
+
+  /// Schedules a flush. Pending requests are coalesced.
+  void requestFlush() {
+    if (flushRequested.compareAndSet(false, true)) {
+      executor.execute(
+          () -> {
+            flushRequested.set(false);
+            runGuarded(this::flushNow, new CompletableFuture<>());
+          });
+    }
+  }
+
+  CompletableFuture<Void> flush() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    executor.execute(
+        () ->
+            runGuarded(
+                () -> {
+                  flushNow();
+                  done.complete(null);
+                },
+                done));
+    return done;
+  }
+
+  /// Drops history files and purges tombstones below the compacted revision.
+  CompletableFuture<Void> compact() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    executor.execute(() -> runGuarded(() -> compactNow(done), done));
+    return done;
+  }
+
+  /// Rewrites all files to reclaim the space used by deleted rows. Can take minutes.
+  CompletableFuture<Void> rewrite() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    runAfter(
+        compact(),
+        done,
+        () ->
+            withCurrentDb(
+                (db, state) -> {
+                  StateRecord durable = flush(db, state);
+                  db.removeHistoryBelow(durable.compacted());
+                  if (hasLargePrevValues(durable)) {
+                    stripPrevValues(0, durable, done);
+                  } else {
+                    rewriteAfterCommit(done);
+                  }
+                }));
+    return done;
+  }
+
+  /// Returns whether the events at the compacted revision carry a large amount of previous values.
+  /// These events are retained for watchers that start at that revision.
+  private boolean hasLargePrevValues(StateRecord durable) {
+    List<HistoryEntry> first = readEvents(durable.compacted(), 0, 1);
+    return !first.isEmpty()
+        && durable.compactedHistoryBytes() - first.getFirst().cumulativeCost()
+            > MAX_PREV_VALUE_BYTES;
+  }
+
+  /// Strips the previous values from the events at the compacted revision, starting at sub revision
+  /// `sub`, then rewrites all files.
+  private void stripPrevValues(int sub, StateRecord durable, CompletableFuture<Void> done) {
+    List<HistoryEntry> events = readEvents(durable.compacted(), sub, MAX_SLICE_ROWS);
+    if (events.isEmpty()) {
+      rewriteAfterCommit(done);
+      return;
+    }
+    List<byte[]> rows = events.stream().map(HistoryEntry::encodeWithoutOldRecord).toList();
+    Slice slice =
+        new Slice(
+            view -> {
+              for (int i = 0; i < rows.size(); i++) {
+                byte[] key = KeyLayout.historyKey(durable.compacted(), sub + i);
+                view.rows.put(ColumnFamily.HISTORY, key, rows.get(i));
+              }
+            });
+    runAfter(slice.done(), done, () -> stripPrevValues(sub + rows.size(), durable, done));
+    purges.offer(slice);
+  }
+
+  /// Rewrites all files after the next commit. RocksDB retains everything visible to the published
+  /// snapshot, so rows deleted earlier can only be dropped after that commit.
+  private void rewriteAfterCommit(CompletableFuture<Void> done) {
+    Slice noop = new Slice(ignored -> {});
+    runAfter(
+        noop.done(),
+        done,
+        () -> {
+          withCurrentDb((db, ignored) -> db.compactAll());
+          done.complete(null);
+        });
+    purges.offer(noop);
+  }
+
+  private List<HistoryEntry> readEvents(long main, int sub, int limit) {
+    List<HistoryEntry> events = new ArrayList<>();
+    long bytes = 0;
+    PinnedState pinnedState = latestState.get();
+    try (RowCursor rows =
+        pinnedState
+            .view()
+            .scan(
+                ColumnFamily.HISTORY,
+                KeyLayout.historyKey(main, sub),
+                KeyLayout.historyKey(main + 1, 0))) {
+      while (events.size() < limit && bytes < MAX_SLICE_BYTES && rows.isValid()) {
+        HistoryEntry event = HistoryEntry.parse(rows.key(), rows.value());
+        events.add(event);
+        bytes += event.newRecord().encodedSize();
+        rows.next();
+      }
+    } finally {
+      pinnedState.release();
+    }
+    return events;
+  }
+
+  /// Called after another member's checkpoint is installed. Starts a compaction, since it is
+  /// unknown which of its rows are obsolete.
+  void onInstalled() {
+    executor.execute(
+        () -> {
+          purgedBelow = 0;
+          CompletableFuture<Void> done = new CompletableFuture<>();
+          runGuarded(() -> compactNow(done), done);
+        });
+  }
+
+  /// Closes a replaced database once its last reference is released.
+  CompletableFuture<Void> retire(StateDb replaced) {
+    return replaced.closeAsync(executor);
+  }
+
+  private void runGuarded(Runnable task, CompletableFuture<Void> done) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      failures.report(e);
+      done.completeExceptionally(e);
+    }
+  }
+
+  private void flushNow() {
+    withCurrentDb(this::flush);
+  }
+
+  /// Runs a task on the current database. Retains the database but not the state, since a pinned
+  /// snapshot would prevent deleted rows from being dropped.
+  private void withCurrentDb(BiConsumer<StateDb, StateRecord> task) {
+    PinnedState pinnedState = latestState.get();
+    StateDb db = pinnedState.database();
+    db.retain();
+    pinnedState.release();
+    try {
+      task.accept(db, pinnedState.state());
+    } finally {
+      db.release();
+    }
+  }
+
+  /// Flushes the database and returns `state`, which is now durable.
+  @CanIgnoreReturnValue
+  private StateRecord flush(StateDb db, StateRecord state) {
+    db.flush();
+    durableIndex = Math.max(durableIndex, state.appliedIndex());
+    for (LongConsumer listener : durableListeners) {
+      listener.accept(durableIndex);
+    }
+    return state;
+  }
+
+  private void compactNow(CompletableFuture<Void> done) {
+    withCurrentDb((db, state) -> compactNow(db, flush(db, state), done));
+  }
+
+  private void compactNow(StateDb db, StateRecord durable, CompletableFuture<Void> done) {
+    if (durable.compacted() <= 0) {
+      done.complete(null);
+      return;
+    }
+    db.dropHistoryFilesBelow(durable.compacted());
+    lastPurge
+        .thenRunAsync(() -> runGuarded(() -> beginPurge(durable, done), done), executor)
+        .exceptionally(cause -> fail(done, cause));
+    lastPurge = done.handle((result, failure) -> null);
+  }
+
+  private void beginPurge(StateRecord durable, CompletableFuture<Void> done) {
+    if (durable.lastDeleteRevision() < purgedBelow) {
+      done.complete(null);
+    } else {
+      purgeFrom(MIN_KEY, durable.compacted(), done);
+    }
+  }
+
+  /// Hands the applier the next batch of tombstones at or after `from`, and continues once they are
+  /// purged.
+  private void purgeFrom(byte[] from, long compacted, CompletableFuture<Void> done) {
+    List<byte[]> purgeable = findPurgeableKeys(from, compacted);
+    if (purgeable.isEmpty()) {
+      purgedBelow = Math.max(purgedBelow, compacted);
+      done.complete(null);
+      return;
+    }
+    Slice slice = Slice.ofTombstones(purgeable);
+    byte[] next = KeyLayout.successor(purgeable.getLast());
+    runAfter(slice.done(), done, () -> purgeFrom(next, compacted, done));
+    purges.offer(slice);
+  }
+
+  /// Runs `next` on the maintenance thread once `before` completes. If `before` fails, so does
+  /// `done`.
+  private void runAfter(
+      CompletableFuture<Void> before, CompletableFuture<Void> done, Runnable next) {
+    before
+        .whenCompleteAsync(
+            (result, error) -> {
+              if (error == null) {
+                runGuarded(next, done);
+              } else {
+                done.completeExceptionally(error);
+              }
+            },
+            executor)
+        .exceptionally(cause -> fail(done, cause));
+  }
+
+  /// Handles a task that the executor rejected because the store is closing.
+  private static @Nullable Void fail(CompletableFuture<Void> done, Throwable cause) {
+    done.completeExceptionally(cause);
+    return null;
+  }
+
+  private List<byte[]> findPurgeableKeys(byte[] from, long compacted) {
+    List<byte[]> purgeable = new ArrayList<>();
+    PinnedState pinnedState = latestState.get();
+    try (RowCursor rows = pinnedState.view().scan(ColumnFamily.DELETED, from, null)) {
+      while (purgeable.size() < MAX_SLICE_ROWS && rows.isValid()) {
+        if (StoredRecord.parse(rows.value()).modMain() < compacted) {
+          purgeable.add(rows.key());
+        }
+        rows.next();
+      }
+    } finally {
+      pinnedState.release();
+    }
+    return purgeable;
+  }
+
+  /// Waits for the running task to finish and starts no more.
+  @Override
+  public void close() {
+    executor.close();
+  }
+}

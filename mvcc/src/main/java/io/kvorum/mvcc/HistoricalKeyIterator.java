@@ -1,0 +1,141 @@
+package io.kvorum.mvcc;
+
+import io.kvorum.invariant.Invariant;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StateView;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Iterates over the keys that were live at an earlier revision. Merges the `latest` and `deleted`
+/// column families in key order and resolves each key's version at that revision (spec/mvcc.md §5).
+///
+/// A key present in both is live: its tombstone was spilled for a revision that is not part of this
+/// view (decision 19).
+final class HistoricalKeyIterator implements LiveKeyIterator {
+  private static final byte[] NONE = {};
+
+  private final RowCursor latest;
+  // Null if nothing was deleted since the read revision, since no tombstone can then lead to a live
+  // version.
+  private final @Nullable RowCursor deleted;
+  private final VersionResolver versionResolver;
+  private final Revision end;
+  private final Revision historyEnd;
+
+  // The current key of each cursor, or null once exhausted. Cached so that each key is copied only
+  // once.
+  private byte @Nullable [] latestKey;
+  private byte @Nullable [] deletedKey;
+  private byte[] key = NONE;
+  private @Nullable StoredRecord record;
+
+  HistoricalKeyIterator(HistoricalKeySpace keys, VersionResolver versionResolver, KeyRange range) {
+    byte[] from = range.startBytes();
+    byte[] to = range.endBytes();
+    StateView view = keys.current().view();
+    this.versionResolver = versionResolver;
+    this.end = keys.end();
+    this.historyEnd = keys.historyEnd();
+    this.latest = view.scan(ColumnFamily.LATEST, from, to);
+    this.latestKey = keyOrNull(latest);
+    this.deleted =
+        end.main() > keys.lastDeleteRevision() ? null : view.scan(ColumnFamily.DELETED, from, to);
+    this.deletedKey = keyOrNull(deleted);
+  }
+
+  private static byte @Nullable [] keyOrNull(@Nullable RowCursor rows) {
+    return rows != null && rows.isValid() ? rows.key() : null;
+  }
+
+  @Override
+  public boolean next() {
+    for (StoredRecord latestRecord = nextRecord();
+        latestRecord != null;
+        latestRecord = nextRecord()) {
+      StoredRecord version = versionResolver.at(key, latestRecord, end);
+      if (version != null) {
+        record = version;
+        return true;
+      }
+    }
+    record = null;
+    return false;
+  }
+
+  @Override
+  public long countRemaining() {
+    long count = 0;
+    for (StoredRecord latestRecord = nextRecord();
+        latestRecord != null;
+        latestRecord = nextRecord()) {
+      if (versionResolver.isLiveAt(key, latestRecord, end)) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /// Advances to the next key in either column family and returns its latest record, or `null` at
+  /// the end.
+  private @Nullable StoredRecord nextRecord() {
+    byte[] live = latestKey;
+    byte[] tombstoneKey = deletedKey;
+    if (live == null && tombstoneKey == null) {
+      return null;
+    }
+    int order =
+        live == null ? 1 : tombstoneKey == null ? -1 : Arrays.compareUnsigned(live, tombstoneKey);
+    if (order == 0) {
+      skipSpilledTombstone();
+    }
+    if (live != null && order <= 0) {
+      key = live;
+      StoredRecord latestRecord = StoredRecord.parse(latest.value());
+      latest.next();
+      latestKey = keyOrNull(latest);
+      return latestRecord;
+    }
+    return nextDeleted();
+  }
+
+  private void skipSpilledTombstone() {
+    StoredRecord spilled = nextDeleted();
+    Invariant.check(
+        spilled != null && historyEnd.isAtOrBefore(spilled.modMain(), spilled.modSub()),
+        "a key is both live and deleted");
+  }
+
+  private @Nullable StoredRecord nextDeleted() {
+    if (deleted == null || deletedKey == null) {
+      return null;
+    }
+    key = deletedKey;
+    StoredRecord latestRecord = StoredRecord.parse(deleted.value());
+    deleted.next();
+    deletedKey = keyOrNull(deleted);
+    return latestRecord;
+  }
+
+  @Override
+  public byte[] key() {
+    return key;
+  }
+
+  @Override
+  public StoredRecord record() {
+    if (record == null) {
+      throw new IllegalStateException("there is no current row");
+    }
+    return record;
+  }
+
+  @Override
+  public void close() {
+    latest.close();
+    if (deleted != null) {
+      deleted.close();
+    }
+  }
+}

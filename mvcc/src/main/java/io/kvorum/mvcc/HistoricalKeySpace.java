@@ -1,0 +1,82 @@
+package io.kvorum.mvcc;
+
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.HistoryEntry;
+import io.kvorum.mvcc.rocks.HistoryIterator;
+import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The key space of a view as of an earlier revision. All methods can throw
+/// [io.kvorum.mvcc.rocks.HistoryGapException] once that revision has been compacted.
+///
+/// @param current the current key space of the same view
+/// @param end the first revision that is not visible; for a read at R, the end of revision R
+/// @param historyEnd the exclusive end of the view's history
+/// @param lastDeleteRevision the main revision of the view's latest delete
+record HistoricalKeySpace(
+    CurrentKeySpace current, Revision end, Revision historyEnd, long lastDeleteRevision)
+    implements KeySpace {
+
+  @Override
+  public Optional<StoredRecord> get(byte[] key) {
+    StoredRecord latest = latestRecord(key);
+    if (latest == null) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(versions().at(key, latest, end));
+  }
+
+  private @Nullable StoredRecord latestRecord(byte[] key) {
+    byte[] value = current.view().get(ColumnFamily.LATEST, key);
+    if (value == null && end.main() <= lastDeleteRevision) {
+      value = current.view().get(ColumnFamily.DELETED, key);
+    }
+    return value == null ? null : StoredRecord.parse(value);
+  }
+
+  private HistoryTable history() {
+    return new HistoryTable(current.view());
+  }
+
+  private VersionResolver versions() {
+    return new VersionResolver(history());
+  }
+
+  @Override
+  public LiveKeyIterator iterator(KeyRange range) {
+    return new HistoricalKeyIterator(this, versions(), range);
+  }
+
+  /// Either subtracts the keys created since the read revision from the current count, or checks
+  /// each key individually, whichever scans fewer rows (spec/mvcc.md §5).
+  @Override
+  public long count(KeyRange range) {
+    long currentCount = current.count(range);
+    if (historyEnd.main() - end.main() < currentCount) {
+      return currentCount - netCreatesSince(range);
+    }
+    try (LiveKeyIterator rows = iterator(range)) {
+      return rows.countRemaining();
+    }
+  }
+
+  private long netCreatesSince(KeyRange range) {
+    byte[] from = range.startBytes();
+    byte[] to = range.endBytes();
+    long creates = 0;
+    try (HistoryIterator scan =
+        history().scanUpTo(end.main(), historyEnd.main(), historyEnd.sub())) {
+      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
+        if (end.isAtOrBefore(entry.main(), entry.sub())
+            && KeyRange.contains(from, to, entry.key())) {
+          StoredRecord old = entry.oldRecord();
+          creates += entry.newRecord().isLive() ? 1 : 0;
+          creates -= old != null && old.isLive() ? 1 : 0;
+        }
+      }
+    }
+    return creates;
+  }
+}

@@ -1,0 +1,20 @@
+package io.kvorum.mvcc;
+
+import io.kvorum.mvcc.rocks.StoredRecord;
+
+/// An iterator over the live keys in a range at a given revision, in key order. It must be closed
+/// by the method that opened it.
+interface LiveKeyIterator extends AutoCloseable {
+  /// Advances to the next live key. Returns false if there is none.
+  boolean next();
+
+  byte[] key();
+
+  StoredRecord record();
+
+  /// Counts the remaining live keys without loading their versions. Exhausts the iterator.
+  long countRemaining();
+
+  @Override
+  void close();
+}

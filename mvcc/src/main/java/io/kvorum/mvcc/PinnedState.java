@@ -1,0 +1,95 @@
+package io.kvorum.mvcc;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.BlockCounts;
+import io.kvorum.mvcc.rocks.SnapshotView;
+import io.kvorum.mvcc.rocks.StateDb;
+import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StateView;
+import java.util.NavigableMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/// A reference-counted snapshot of a published state. It is otherwise immutable. Releasing the last
+/// reference closes the underlying view.
+final class PinnedState {
+  private final StateRecord state;
+  private final SnapshotView view;
+  private final BlockCounts counts;
+  private final RecordCache cache;
+  private final DecodedAuth auth;
+  private final AtomicInteger refCount = new AtomicInteger(1);
+
+  PinnedState(
+      StateRecord state,
+      SnapshotView view,
+      BlockCounts counts,
+      RecordCache cache,
+      DecodedAuth auth) {
+    this.state = state;
+    this.view = view;
+    this.counts = counts;
+    this.cache = cache;
+    this.auth = auth;
+  }
+
+  /// Increments the reference count. Returns false if it has already dropped to zero, in which case
+  /// the caller must retry with a newer state.
+  boolean retain() {
+    int current = refCount.get();
+    while (current > 0) {
+      if (refCount.compareAndSet(current, current + 1)) {
+        return true;
+      }
+      current = refCount.get();
+    }
+    return false;
+  }
+
+  void release() {
+    if (refCount.decrementAndGet() == 0) {
+      view.close();
+    }
+  }
+
+  StateRecord state() {
+    return state;
+  }
+
+  SnapshotView view() {
+    return view;
+  }
+
+  /// Returns the database that holds this state.
+  StateDb database() {
+    return view.database();
+  }
+
+  DecodedAuth auth() {
+    return auth;
+  }
+
+  <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
+    return auth.get(decoder, view);
+  }
+
+  CurrentKeySpace currentKeys(CachePolicy cachePolicy) {
+    return switch (cachePolicy) {
+      case FILL -> currentKeys(view);
+      case NO_FILL -> currentKeys(view.withoutCacheFill());
+    };
+  }
+
+  CurrentKeySpace currentKeys(StateView rows) {
+    return new CurrentKeySpace(rows, counts, cache, state.currentRevision());
+  }
+
+  HistoricalKeySpace historicalKeys(Revision end, CachePolicy cachePolicy) {
+    return historicalKeys(end, currentKeys(cachePolicy));
+  }
+
+  HistoricalKeySpace historicalKeys(Revision end, CurrentKeySpace currentKeys) {
+    return new HistoricalKeySpace(
+        currentKeys, end, Revision.endOf(state.currentRevision()), state.lastDeleteRevision());
+  }
+}

@@ -1,0 +1,47 @@
+package io.kvorum.mvcc;
+
+import java.util.function.Function;
+
+/// A view of a [ReadTxn] at its current revision or an earlier one. Valid while the transaction is
+/// open. Not thread-safe.
+///
+/// Historical reads can throw [RevisionOutOfRangeException] once their revision has been compacted.
+/// Reads at the current revision never do.
+public final class ReadView {
+  private final ReadTxn txn;
+  private final Function<CachePolicy, KeySpace> keys;
+  private final long revision;
+
+  /// @param revision reads fail once this revision is compacted
+  ReadView(ReadTxn txn, Function<CachePolicy, KeySpace> keys, long revision) {
+    this.txn = txn;
+    this.keys = keys;
+    this.revision = revision;
+  }
+
+  public RangeResult range(RangeQuery query) {
+    return read(CachePolicy.FILL, space -> RangeReader.read(space, query));
+  }
+
+  /// Returns the number of live keys in `range`.
+  public long count(KeyRange range) {
+    return range(RangeQuery.all(range).withProjection(Projection.COUNT_ONLY)).count();
+  }
+
+  /// Streams a range in key order. Use this for responses that are read twice and must not change
+  /// between passes.
+  public RangeCursor cursor(RangeQuery query) {
+    return new RangeCursor(
+        query,
+        new RangeCursor.Source() {
+          @Override
+          public <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body) {
+            return ReadView.this.read(cachePolicy, body);
+          }
+        });
+  }
+
+  private <T> T read(CachePolicy cachePolicy, Function<KeySpace, T> body) {
+    return txn.readChecked(revision, () -> body.apply(keys.apply(cachePolicy)));
+  }
+}

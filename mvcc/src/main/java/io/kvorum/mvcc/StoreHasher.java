@@ -1,0 +1,125 @@
+package io.kvorum.mvcc;
+
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.HistoryEntry;
+import io.kvorum.mvcc.rocks.HistoryIterator;
+import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.KeyLayout;
+import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StateView;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+
+/// Computes hashes of a state (spec/mvcc.md §7) with one scan of the `latest` column family and one
+/// of history. Hashes cover only client-visible data, so they are independent of what each member
+/// has dropped or purged (mvcc-H1).
+///
+/// These are full scans, so they are interruptible and throw [CancellationException] on interrupt.
+final class StoreHasher {
+  private static final long EVENTS_SALT = 0x51ed270bL;
+  private static final byte[] MIN_KEY = {};
+  private static final List<ColumnFamily> METADATA_FAMILIES =
+      List.of(ColumnFamily.LEASE, ColumnFamily.AUTH, ColumnFamily.META);
+  private static final int FIRST_METADATA_KIND = 16;
+
+  private final StateView view;
+  private final StateRecord state;
+  private final RecordHasher hasher = new RecordHasher();
+
+  StoreHasher(StateView view, StateRecord state) {
+    this.view = view;
+    this.state = state;
+  }
+
+  /// Hashes the key-values that are live at `revision`, which must be in `[compacted, head]`. Can
+  /// throw [io.kvorum.mvcc.rocks.HistoryGapException].
+  HashResult hashKv(long revision) {
+    long combined = RecordHasher.mix(sumOfLive(revision) ^ RecordHasher.mix(revision));
+    return new HashResult(fold(combined), state.compacted(), revision);
+  }
+
+  /// Like [#hashKv], but also covers all uncompacted events up to `revision`.
+  HashResult hashWithEvents(long revision) {
+    return new HashResult(fold(hashKvAndEvents(revision)), state.compacted(), revision);
+  }
+
+  /// Hashes the entire store (mvcc-H4).
+  int hashAll() {
+    long metadata = 0;
+    for (int i = 0; i < METADATA_FAMILIES.size(); i++) {
+      metadata += sumOf(METADATA_FAMILIES.get(i), FIRST_METADATA_KIND + i);
+    }
+    return fold(
+        RecordHasher.mix(hashKvAndEvents(state.currentRevision()) ^ RecordHasher.mix(metadata)));
+  }
+
+  private long hashKvAndEvents(long revision) {
+    long compacted = state.compacted();
+    long events = 0;
+    try (HistoryIterator scan = new HistoryTable(view).scan(Math.max(compacted, 0) + 1, revision)) {
+      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
+        checkInterrupted();
+        events += hasher.hashEvent(entry);
+      }
+    }
+    return RecordHasher.mix(sumOfLive(revision) ^ RecordHasher.mix(events + EVENTS_SALT))
+        ^ RecordHasher.mix(31 * revision + compacted);
+  }
+
+  /// Sums the hashes of the key-values live at `revision`, by summing the current ones and undoing
+  /// later changes.
+  private long sumOfLive(long revision) {
+    long live = sumOfLatest();
+    try (HistoryIterator scan =
+        new HistoryTable(view).scan(revision + 1, state.currentRevision())) {
+      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
+        checkInterrupted();
+        live -=
+            hasher.hash(entry.key(), entry.newRecord())
+                - hasher.hash(entry.key(), entry.oldRecord());
+      }
+    }
+    return live;
+  }
+
+  private long sumOfLatest() {
+    long sum = 0;
+    try (RowCursor rows = view.scan(ColumnFamily.LATEST, MIN_KEY, null)) {
+      while (rows.isValid()) {
+        checkInterrupted();
+        sum += hasher.hash(rows.key(), StoredRecord.parse(rows.value()));
+        rows.next();
+      }
+    }
+    return sum;
+  }
+
+  private long sumOf(ColumnFamily columnFamily, int kind) {
+    byte[] stateKey = KeyLayout.stateKey();
+    long sum = 0;
+    try (RowCursor rows = view.scan(columnFamily, MIN_KEY, null)) {
+      while (rows.isValid()) {
+        byte[] key = rows.key();
+        if (columnFamily != ColumnFamily.META || !Arrays.equals(key, stateKey)) {
+          sum += hasher.hashRow(kind, key, rows.value());
+        }
+        rows.next();
+      }
+    }
+    return sum;
+  }
+
+  private static void checkInterrupted() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException("interrupted while hashing");
+    }
+  }
+
+  private static int fold(long value) {
+    int folded = (int) (value >>> Integer.SIZE) ^ (int) value;
+    return folded == 0 ? 1 : folded;
+  }
+}

@@ -1,0 +1,171 @@
+package io.kvorum.mvcc.checkpoint;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.CheckpointMetadata;
+import io.kvorum.mvcc.KeyOrder;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.Revision;
+import io.kvorum.mvcc.rocks.AuthTable;
+import io.kvorum.mvcc.rocks.CheckpointView;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.HistoryEntry;
+import io.kvorum.mvcc.rocks.HistoryGapException;
+import io.kvorum.mvcc.rocks.HistoryIterator;
+import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.LeaseTable;
+import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A reader for a store checkpoint ([io.kvorum.mvcc.MvccStore#checkpoint]).
+///
+/// Unbounded data is streamed to a [IoConsumer]. Not thread-safe.
+public final class CheckpointReader implements AutoCloseable {
+  private static final int SORT_BUFFER_BYTES = 8 << 20;
+  private static final byte[] MIN_KEY = {};
+
+  private final CheckpointView view;
+  private final CheckpointMetadata metadata;
+  private final Path tempDir;
+  private @Nullable VersionSorter compactedVersions; // lazily built from the compacted versions
+
+  private CheckpointReader(CheckpointView view, Path tempDir) {
+    this.tempDir = tempDir;
+    this.view = view;
+    this.metadata = CheckpointMetadata.of(view);
+  }
+
+  /// A consumer that can throw [IOException].
+  @FunctionalInterface
+  public interface IoConsumer<T> {
+    void accept(T next) throws IOException;
+  }
+
+  /// A version of a key.
+  ///
+  /// @param keyValue the key-value; for a delete, only the key and revision are set
+  public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {
+    static Version of(byte[] key, StoredRecord record) {
+      Revision revision = new Revision(record.modMain(), record.modSub());
+      return record.isLive()
+          ? new Version(revision, Change.Kind.PUT, KeyValue.of(key, record))
+          : new Version(
+              revision,
+              Change.Kind.DELETE,
+              KeyValue.deleted(UnsafeByteOperations.unsafeWrap(key), record.modMain()));
+    }
+  }
+
+  /// Opens the checkpoint in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
+  /// [StorageException] on failure.
+  ///
+  /// @param tempDir a scratch directory for RocksDB and the external sort
+  public static CheckpointReader open(Path directory, Path tempDir) {
+    CheckpointView view = CheckpointView.open(directory, tempDir);
+    try {
+      return new CheckpointReader(view, tempDir);
+    } catch (RuntimeException e) {
+      view.close();
+      throw e;
+    }
+  }
+
+  public CheckpointMetadata metadata() {
+    return metadata;
+  }
+
+  /// Returns the user and role records.
+  public NavigableMap<ByteString, ByteString> auth() {
+    NavigableMap<ByteString, ByteString> records = new TreeMap<>(KeyOrder.KEY_ORDER);
+    try (RowCursor rows = AuthTable.all(view)) {
+      for (; rows.isValid(); rows.next()) {
+        records.put(
+            UnsafeByteOperations.unsafeWrap(rows.key()),
+            UnsafeByteOperations.unsafeWrap(rows.value()));
+      }
+    }
+    return records;
+  }
+
+  /// Streams all leases, ordered by unsigned ID.
+  public void forEachLease(IoConsumer<LeaseRecord> consumer) throws IOException {
+    try (RowCursor rows = LeaseTable.rows(view)) {
+      for (; rows.isValid(); rows.next()) {
+        LeaseTable.Row row = LeaseTable.current(rows);
+        consumer.accept(
+            new LeaseRecord(row.id(), row.ttlSeconds(), row.remainingMillis(), row.generation()));
+      }
+    }
+  }
+
+  /// Streams all readable versions in revision order (spec/snapshot-file.md §4): the version of
+  /// each key that is live at the compacted revision, the deletes at that revision, and all later
+  /// changes.
+  ///
+  /// The first call sorts the compacted versions, and later calls reuse the result. After a
+  /// failure, the checkpoint can only be closed.
+  public void forEachVersion(IoConsumer<Version> consumer) throws IOException {
+    long compacted = Math.max(0, metadata.compacted());
+    HistoryTable history = new HistoryTable(view);
+    try {
+      if (compacted > 0) {
+        if (compactedVersions == null) {
+          compactedVersions = new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES);
+          addCompactedVersions(compacted, history, compactedVersions);
+        }
+        compactedVersions.forEach(consumer);
+      }
+      try (HistoryIterator changes = history.scan(compacted + 1, metadata.currentRevision())) {
+        for (HistoryEntry next = changes.next(); next != null; next = changes.next()) {
+          consumer.accept(Version.of(next.key(), next.newRecord()));
+        }
+      }
+    } catch (HistoryGapException gap) {
+      throw StorageException.corruption("%s", String.valueOf(gap.getMessage()));
+    }
+  }
+
+  /// Adds the versions at or below the compacted revision. Keys unchanged since then are read from
+  /// the `latest` column family; for the rest, the version is the previous record in the first
+  /// later history entry.
+  private void addCompactedVersions(long compacted, HistoryTable history, VersionSorter sorter)
+      throws IOException {
+    try (RowCursor rows = view.scan(ColumnFamily.LATEST, MIN_KEY, null)) {
+      for (; rows.isValid(); rows.next()) {
+        StoredRecord latest = StoredRecord.parse(rows.value());
+        if (latest.modMain() <= compacted) {
+          sorter.add(rows.key(), latest);
+        }
+      }
+    }
+    try (HistoryIterator changes = history.scan(compacted, metadata.currentRevision())) {
+      for (HistoryEntry next = changes.next(); next != null; next = changes.next()) {
+        StoredRecord old = next.oldRecord();
+        if (next.main() == compacted) {
+          if (!next.newRecord().isLive()) {
+            sorter.add(next.key(), next.newRecord());
+          }
+        } else if (old != null && old.isLive() && old.modMain() <= compacted) {
+          sorter.add(next.key(), old);
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (view) {
+      if (compactedVersions != null) {
+        compactedVersions.close();
+      }
+    }
+  }
+}

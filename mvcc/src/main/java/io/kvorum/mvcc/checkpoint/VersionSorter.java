@@ -1,0 +1,190 @@
+package io.kvorum.mvcc.checkpoint;
+
+import io.kvorum.mvcc.checkpoint.CheckpointReader.IoConsumer;
+import io.kvorum.mvcc.checkpoint.CheckpointReader.Version;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Set;
+
+/// An external merge sort that orders key versions by revision in bounded memory.
+///
+/// Versions are buffered in memory, and each full buffer is sorted and spilled to a file as a run.
+/// The runs are then combined in a k-way merge, each through a small buffer. The merge reads only
+/// the revision of each run's next version until it is selected, because one large value per run
+/// might not fit on the heap. Rows have the same layout in memory and on disk:
+///
+/// ```
+/// main 8 B | sub 4 B | key size 4 B | record size 4 B | key | record
+/// ```
+///
+/// Not thread-safe.
+final class VersionSorter implements Closeable {
+  private static final int HEADER_BYTES = Long.BYTES + 3 * Integer.BYTES;
+  private static final int MIN_BUFFER_BYTES = 4 << 10;
+  private static final int MAX_BUFFER_BYTES = 256 << 10;
+
+  private final FileChannel file;
+  private final OutputStream out;
+  private final List<Row> buffered = new ArrayList<>();
+  private final List<Run> runs = new ArrayList<>();
+  private ByteBuffer rows;
+  private long fileBytes;
+
+  /// The location of a version in the buffer. The revision is duplicated here to avoid random
+  /// memory access while sorting.
+  private record Row(long main, int sub, int start, int size) {}
+
+  /// A sorted run in the spill file.
+  private record Run(long from, int count) {}
+
+  /// @param path a temporary file to create; it is deleted on [#close] or when the process exits
+  /// @param memoryBytes the size of the sort buffer. Its index can take as much heap again
+  VersionSorter(Path path, int memoryBytes) throws IOException {
+    this.file =
+        FileChannel.open(
+            path,
+            Set.of(
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    this.out = new BufferedOutputStream(IncrementalSync.newOutputStream(file), MAX_BUFFER_BYTES);
+    this.rows = ByteBuffer.allocate(memoryBytes);
+  }
+
+  /// Grows the buffer, which must be empty, to at least `bytes`.
+  private void ensureCapacity(int bytes) {
+    if (bytes > rows.capacity()) {
+      rows = ByteBuffer.allocate(bytes);
+    }
+  }
+
+  private static int compare(long main, int sub, long otherMain, int otherSub) {
+    return main != otherMain ? Long.compare(main, otherMain) : Integer.compare(sub, otherSub);
+  }
+
+  void add(byte[] key, StoredRecord record) throws IOException {
+    int size = HEADER_BYTES + key.length + record.encodedSize();
+    if (size > rows.remaining()) {
+      spillRun();
+      ensureCapacity(size);
+    }
+    int start = rows.position();
+    buffered.add(new Row(record.modMain(), record.modSub(), start, size));
+    rows.putLong(record.modMain())
+        .putInt(record.modSub())
+        .putInt(key.length)
+        .putInt(record.encodedSize())
+        .put(key);
+    record.copyTo(rows);
+  }
+
+  private void spillRun() throws IOException {
+    if (buffered.isEmpty()) {
+      return;
+    }
+    buffered.sort((a, b) -> compare(a.main(), a.sub(), b.main(), b.sub()));
+    runs.add(new Run(fileBytes, buffered.size()));
+    for (Row row : buffered) {
+      out.write(rows.array(), row.start(), row.size());
+    }
+    fileBytes += rows.position();
+    buffered.clear();
+    rows.clear();
+  }
+
+  /// Streams all versions in revision order. Can be called repeatedly, but no versions can be added
+  /// afterward.
+  void forEach(IoConsumer<Version> consumer) throws IOException {
+    spillRun();
+    out.flush();
+    ensureCapacity(runs.size() * MIN_BUFFER_BYTES);
+    int bufferBytes = Math.min(rows.capacity() / Math.max(1, runs.size()), MAX_BUFFER_BYTES);
+    PriorityQueue<RunReader> readers =
+        new PriorityQueue<>((a, b) -> compare(a.main, a.sub, b.main, b.sub));
+    for (int i = 0; i < runs.size(); i++) {
+      readers.add(new RunReader(runs.get(i), rows.slice(i * bufferBytes, bufferBytes)));
+    }
+    for (RunReader first = readers.poll(); first != null; first = readers.poll()) {
+      consumer.accept(first.next());
+      if (first.remaining > 0) {
+        readers.add(first);
+      }
+    }
+  }
+
+  /// Reads a run sequentially. `main` and `sub` hold the revision of the next version.
+  private final class RunReader {
+    private final ByteBuffer buffer;
+    private long position; // file offset of the first unbuffered byte
+    private int remaining;
+    private long main;
+    private int sub;
+
+    RunReader(Run run, ByteBuffer buffer) throws IOException {
+      this.buffer = buffer.limit(0);
+      this.position = run.from();
+      this.remaining = run.count();
+      readRevision();
+    }
+
+    /// Leaves the rest of the row header in the buffer.
+    private void readRevision() throws IOException {
+      while (buffer.remaining() < HEADER_BYTES) {
+        refill();
+      }
+      main = buffer.getLong();
+      sub = buffer.getInt();
+    }
+
+    Version next() throws IOException {
+      byte[] key = new byte[buffer.getInt()];
+      byte[] record = new byte[buffer.getInt()];
+      readFully(key);
+      readFully(record);
+      remaining--;
+      if (remaining > 0) {
+        readRevision();
+      }
+      return Version.of(key, StoredRecord.parse(record));
+    }
+
+    private void readFully(byte[] target) throws IOException {
+      for (int filled = 0; filled < target.length; ) {
+        if (!buffer.hasRemaining()) {
+          refill();
+        }
+        int bytes = Math.min(buffer.remaining(), target.length - filled);
+        buffer.get(target, filled, bytes);
+        filled += bytes;
+      }
+    }
+
+    private void refill() throws IOException {
+      int bytes = file.read(buffer.compact(), position);
+      if (bytes < 0) {
+        throw new EOFException("unexpected end of sort spill file");
+      }
+      position += bytes;
+      buffer.flip();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

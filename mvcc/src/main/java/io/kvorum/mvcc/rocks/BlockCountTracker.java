@@ -1,0 +1,238 @@
+package io.kvorum.mvcc.rocks;
+
+import io.kvorum.invariant.Invariant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Maintains the per-block key counts, in memory and in the `count` column family, as keys are
+/// created and deleted. Counts are written in the same batch as the keys (mvcc-N1). Confined to the
+/// `apply` thread.
+///
+/// Splits and merges depend only on the sequence of creates and deletes, so all members have the
+/// same fence keys.
+public final class BlockCountTracker implements KeyCounter {
+  /// The target number of keys per block. Part of the format: all members must use the same value.
+  public static final int TARGET_BLOCK_KEYS = 512;
+
+  private static final byte[] FIRST_FENCE = {};
+  private static final int LOADED_CHUNK_BLOCKS = 64;
+
+  private final StateBatch batch;
+  private final int target;
+  private List<BlockChunk> chunks;
+  private BlockCounts published;
+  private boolean changed;
+
+  // The most recently changed count, buffered because a large command updates the same block
+  // hundreds of times in a row and only the final value needs to be written.
+  private byte @Nullable [] dirtyFence;
+  private int dirtyCount;
+
+  /// Loads the counts visible to `batch`.
+  public BlockCountTracker(StateBatch batch, int target) {
+    this.batch = batch;
+    this.target = target;
+    this.chunks = load(batch);
+    this.published = freeze(chunks);
+  }
+
+  private static List<BlockChunk> load(StateView view) {
+    List<BlockChunk> chunks = new ArrayList<>();
+    BlockChunk current = BlockChunk.empty();
+    try (RowCursor rows = view.scan(ColumnFamily.COUNT, FIRST_FENCE, null)) {
+      while (rows.isValid()) {
+        if (current.size() == LOADED_CHUNK_BLOCKS) {
+          chunks.add(current);
+          current = BlockChunk.empty();
+        }
+        current.insert(current.size(), rows.key(), parseCount(rows.value()));
+        rows.next();
+      }
+    }
+    if (current.size() == 0 && chunks.isEmpty()) {
+      current.insert(0, FIRST_FENCE, 0);
+    }
+    if (current.size() > 0) {
+      chunks.add(current);
+    }
+    return chunks;
+  }
+
+  private static int parseCount(byte[] value) {
+    ByteReader in = new ByteReader(value, 0, value.length);
+    int count = in.varint31();
+    in.expectEnd();
+    return count;
+  }
+
+  @Override
+  public void onKeyCreated(byte[] key) {
+    int chunk = chunkOf(key);
+    BlockChunk blocks = writable(chunk);
+    int block = blocks.blockOf(key);
+    blocks.add(block, 1);
+    if (blocks.count(block) > 2 * target) {
+      split(chunk, block);
+    } else {
+      markDirty(blocks, block);
+    }
+  }
+
+  @Override
+  public void onKeyRemoved(byte[] key) {
+    int chunk = chunkOf(key);
+    BlockChunk blocks = writable(chunk);
+    int block = blocks.blockOf(key);
+    blocks.add(block, -1);
+    int left = blocks.count(block);
+    Invariant.check(left >= 0, "negative block count: %d", left);
+    if (left > target / 2 || !mergeLeft(chunk, block)) {
+      markDirty(blocks, block);
+    }
+  }
+
+  private void split(int chunk, int block) {
+    BlockChunk blocks = writable(chunk);
+    int total = blocks.count(block);
+    int left = total / 2;
+    byte[] median = medianKey(blocks.fence(block), fenceAfter(chunk, block), left, total);
+    blocks.add(block, left - total);
+    blocks.insert(block + 1, median, total - left);
+    markDirty(blocks, block);
+    markDirty(blocks, block + 1);
+    if (blocks.size() > BlockChunk.MAX_BLOCKS) {
+      int half = blocks.size() / 2;
+      chunks.set(chunk, blocks.copyOfRange(0, half));
+      chunks.add(chunk + 1, blocks.copyOfRange(half, blocks.size()));
+    }
+  }
+
+  /// Returns the key at `position` in a block, which must contain exactly `total` keys.
+  private byte[] medianKey(byte[] fence, byte @Nullable [] end, int position, int total) {
+    byte[] median = FIRST_FENCE;
+    int found = 0;
+    try (RowCursor rows = batch.scan(ColumnFamily.LATEST, fence, end)) {
+      while (rows.isValid()) {
+        if (found == position) {
+          median = rows.key();
+        }
+        found++;
+        rows.next();
+      }
+    }
+    Invariant.check(
+        found == total, "the count of a block is %d, but it contains %d keys", total, found);
+    return median;
+  }
+
+  /// Merges a small block into its left neighbor, if it has one with enough capacity.
+  private boolean mergeLeft(int chunk, int block) {
+    int leftChunk = block > 0 ? chunk : chunk - 1;
+    if (leftChunk < 0) {
+      return false;
+    }
+    BlockChunk blocks = writable(chunk);
+    int leftBlock = block > 0 ? block - 1 : chunks.get(leftChunk).size() - 1;
+    int count = blocks.count(block);
+    if (count > 0 && chunks.get(leftChunk).count(leftBlock) + count > target) {
+      return false;
+    }
+    BlockChunk left = writable(leftChunk);
+    left.add(leftBlock, count);
+    markDirty(left, leftBlock);
+    batch.remove(ColumnFamily.COUNT, blocks.fence(block));
+    blocks.remove(block);
+    if (blocks.size() == 0) {
+      chunks.remove(chunk);
+    }
+    return true;
+  }
+
+  private void markDirty(BlockChunk blocks, int block) {
+    byte[] fence = blocks.fence(block);
+    if (!Arrays.equals(fence, dirtyFence)) {
+      flush();
+      dirtyFence = fence;
+    }
+    dirtyCount = blocks.count(block);
+  }
+
+  /// Adds the buffered count to the batch. Must be called before the batch is written.
+  public void flush() {
+    if (dirtyFence != null) {
+      batch.put(ColumnFamily.COUNT, dirtyFence, encode(dirtyCount));
+      dirtyFence = null;
+    }
+  }
+
+  static byte[] encode(int count) {
+    ByteWriter out = new ByteWriter(ByteWriter.varintSize(count));
+    out.varint(count);
+    return out.finish();
+  }
+
+  private byte @Nullable [] fenceAfter(int chunk, int block) {
+    BlockChunk blocks = chunks.get(chunk);
+    if (block + 1 < blocks.size()) {
+      return blocks.fence(block + 1);
+    }
+    return chunk + 1 < chunks.size() ? chunks.get(chunk + 1).fence(0) : null;
+  }
+
+  private int chunkOf(byte[] key) {
+    int low = 0;
+    int high = chunks.size() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      if (Arrays.compareUnsigned(chunks.get(middle).fence(0), key) <= 0) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return high;
+  }
+
+  private BlockChunk writable(int chunk) {
+    changed = true;
+    BlockChunk blocks = chunks.get(chunk);
+    if (!blocks.isShared()) {
+      return blocks;
+    }
+    BlockChunk copy = blocks.copy();
+    chunks.set(chunk, copy);
+    return copy;
+  }
+
+  /// Returns the current counts for reads within the batch. The result must not be retained.
+  public BlockCounts current() {
+    return changed ? new BlockCounts(chunks) : published;
+  }
+
+  /// Returns an immutable snapshot of the current counts.
+  public BlockCounts publish() {
+    if (changed) {
+      published = freeze(chunks);
+      changed = false;
+    }
+    return published;
+  }
+
+  private static BlockCounts freeze(List<BlockChunk> chunks) {
+    for (BlockChunk chunk : chunks) {
+      chunk.markShared();
+    }
+    return new BlockCounts(chunks);
+  }
+
+  /// Reverts to the last published counts.
+  public void revert() {
+    dirtyFence = null;
+    if (changed) {
+      chunks = new ArrayList<>(List.of(published.chunks()));
+      changed = false;
+    }
+  }
+}

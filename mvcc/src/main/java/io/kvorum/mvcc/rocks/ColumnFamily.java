@@ -1,0 +1,36 @@
+package io.kvorum.mvcc.rocks;
+
+/// The column families of the state database. Each applied batch is written atomically across all
+/// of them.
+///
+/// | column family | key | value |
+/// |---|---|---|
+/// | `META` | `state`, other short names | [StateRecord]; replicated metadata |
+/// | `LATEST` | raw user key | live [StoredRecord] |
+/// | `DELETED` | raw user key | tombstone [StoredRecord] of a deleted key |
+/// | `HISTORY` | main 8 B, sub 4 B, big-endian | [HistoryEntry] |
+/// | `LEASE` | `L` id 8 B; `A` id 8 B user key | lease record; `01` |
+/// | `COUNT` | fence key | varint: live keys from this fence to the next |
+/// | `AUTH` | opaque | opaque |
+///
+/// User keys are stored verbatim, so RocksDB's bytewise order matches the API's key order.
+public enum ColumnFamily {
+  META("meta"),
+  LATEST("latest"),
+  DELETED("deleted"),
+  HISTORY("history"),
+  LEASE("lease"),
+  COUNT("count"),
+  AUTH("auth");
+
+  private final String dbName;
+
+  ColumnFamily(String dbName) {
+    this.dbName = dbName;
+  }
+
+  /// Returns the name used in RocksDB, which is part of the on-disk format.
+  String dbName() {
+    return dbName;
+  }
+}

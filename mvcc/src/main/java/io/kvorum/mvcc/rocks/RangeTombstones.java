@@ -1,0 +1,106 @@
+package io.kvorum.mvcc.rocks;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The current batch's range tombstones, sorted, with overlapping and adjacent ranges merged.
+/// Confined to the `apply` thread.
+final class RangeTombstones {
+  private final NavigableMap<byte[], byte[]> endByStart = new TreeMap<>(Arrays::compareUnsigned);
+  private int uncoalescedRows;
+
+  /// Adds `[from, end)`, which must not be empty.
+  void add(byte[] from, byte[] end) {
+    byte[] start = from;
+    byte[] last = end;
+    Map.Entry<byte[], byte[]> before = endByStart.floorEntry(from);
+    if (before != null && !KeyLayout.isBefore(before.getValue(), from)) {
+      start = before.getKey();
+    }
+    NavigableMap<byte[], byte[]> overlapping = endByStart.subMap(start, true, end, true);
+    for (byte[] rangeEnd : overlapping.values()) {
+      last = KeyLayout.isBefore(last, rangeEnd) ? rangeEnd : last;
+    }
+    overlapping.clear();
+    endByStart.put(start, last);
+  }
+
+  /// Coalesces runs of point deletes in `pending` into range tombstones. A run must have at least
+  /// `minLength` rows, with no other stored row between them.
+  ///
+  /// @param stored the rows that `pending` applies to
+  void coalesce(PendingRows pending, DbCursor stored, int minLength) {
+    if (pending.size() < 2 * uncoalescedRows) {
+      return; // avoid repeatedly rescanning rows that never form a run
+    }
+    List<Run> runs = new ArrayList<>();
+    byte @Nullable [] nextStored = null;
+    int first = 0;
+    for (int row = 0; row < pending.size(); row++) {
+      byte[] key = pending.key(row);
+      if (!StateBatch.isRemoved(pending.value(row))) {
+        first = addRun(runs, first, row, minLength) + 1;
+        continue;
+      }
+      if (row == first || (nextStored != null && KeyLayout.isBefore(nextStored, key))) {
+        first = addRun(runs, first, row, minLength);
+        stored.seek(key);
+        nextStored = stored.isValid() ? stored.key() : null;
+      }
+      if (Arrays.equals(nextStored, key)) {
+        stored.next();
+        nextStored = stored.isValid() ? stored.key() : null;
+      }
+    }
+    addRun(runs, first, pending.size(), minLength);
+    for (Run run : runs.reversed()) {
+      add(pending.key(run.first()), KeyLayout.successor(pending.key(run.end() - 1)));
+      pending.removeRange(run.first(), run.end());
+    }
+    uncoalescedRows = pending.size();
+  }
+
+  /// A run of deleted rows `[first, end)` with no other stored row between them.
+  private record Run(int first, int end) {}
+
+  /// Adds a run if it is long enough. Returns `end`, the earliest start of the next run.
+  private static int addRun(List<Run> runs, int first, int end, int minLength) {
+    if (end - first >= minLength) {
+      runs.add(new Run(first, end));
+    }
+    return end;
+  }
+
+  /// Returns the end of the range covering `key`, or `null` if there is none.
+  byte @Nullable [] coveringRangeEnd(byte[] key) {
+    if (endByStart.isEmpty()) {
+      return null;
+    }
+    Map.Entry<byte[], byte[]> range = endByStart.floorEntry(key);
+    return range != null && KeyLayout.isBefore(key, range.getValue()) ? range.getValue() : null;
+  }
+
+  /// Returns whether any range overlaps `[from, end)`; a `null` end means unbounded.
+  boolean overlaps(byte[] from, byte @Nullable [] end) {
+    if (coveringRangeEnd(from) != null) {
+      return true;
+    }
+    byte[] next = endByStart.ceilingKey(from);
+    return next != null && KeyLayout.isBefore(next, end);
+  }
+
+  /// Returns all ranges as a map from start key to end key.
+  NavigableMap<byte[], byte[]> asMap() {
+    return endByStart;
+  }
+
+  void clear() {
+    endByStart.clear();
+    uncoalescedRows = 0;
+  }
+}

@@ -1,0 +1,205 @@
+package io.kvorum.mvcc.rocks;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.invariant.Invariant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import org.rocksdb.AbstractNativeReference;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
+import org.rocksdb.Env;
+import org.rocksdb.InfoLogLevel;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileManager;
+
+/// Builds and owns the native RocksDB option objects, and closes them in the correct order.
+///
+/// Data, index and filter blocks share one block cache, and memtables are charged to it, so a
+/// single limit bounds native memory.
+final class RocksDbConfig implements AutoCloseable {
+  private static final int BLOOM_BITS_PER_KEY = 10;
+  private static final long MAX_MEMTABLE_BYTES = 64L << 20;
+  private static final double MEMTABLE_BLOOM_RATIO = 0.02;
+  // The memtable arena block size. With RocksDB's default, the first block of each column family
+  // would exhaust a small budget, and every write would trigger a flush.
+  private static final long LARGE_ARENA_BLOCK_BYTES = 256 << 10;
+  private static final long SMALL_ARENA_BLOCK_BYTES = 16 << 10;
+  private static final long BLOCK_BYTES = 16 << 10;
+  private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
+  private static final int LEVELS = 7;
+  private static final int BACKGROUND_JOBS = 2;
+  private static final int MAX_INFO_LOGS = 2;
+  private static final long MAX_INFO_LOG_BYTES = 1 << 20;
+  private static final long DELETE_BYTES_PER_SECOND = 128L << 20;
+
+  // Disables RocksDB's incremental truncation of files before deletion.
+  private static final long MAX_DELETE_CHUNK_BYTES = 0;
+  // The ratio of trash to database size above which files are deleted immediately. It is high
+  // because a compaction can turn almost everything into trash.
+  private static final double MAX_TRASH_RATIO = 1;
+
+  private final Deque<AbstractNativeReference> resources = new ArrayDeque<>();
+  private final NativeMemory memory;
+  private final BloomFilter bloom;
+  private final DBOptions options;
+  private final Map<ColumnFamily, ColumnFamilyOptions> optionsByFamily =
+      new EnumMap<>(ColumnFamily.class);
+  private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
+  private final long memtableBytes;
+
+  /// @param memory takes over the caller's reference, which is released on close
+  RocksDbConfig(NativeMemory memory) {
+    this.memory = memory;
+    this.memtableBytes = Math.min(MAX_MEMTABLE_BYTES, memory.memtableBytes());
+    this.bloom = register(new BloomFilter(BLOOM_BITS_PER_KEY, false));
+    this.options = register(new DBOptions());
+    options
+        .setCreateIfMissing(true)
+        .setCreateMissingColumnFamilies(true)
+        .setAtomicFlush(true)
+        // The store flushes explicitly before closing, and must not write after a failure.
+        .setAvoidFlushDuringShutdown(true)
+        .setAllowConcurrentMemtableWrite(false)
+        .setMaxBackgroundJobs(BACKGROUND_JOBS)
+        .setMaxOpenFiles(-1)
+        .setWriteBufferManager(memory.writeBufferManager())
+        .setSstFileManager(register(newSstFileManager()))
+        .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+        .setKeepLogFileNum(MAX_INFO_LOGS)
+        .setMaxLogFileSize(MAX_INFO_LOG_BYTES);
+    families.add(
+        new ColumnFamilyDescriptor(
+            RocksDB.DEFAULT_COLUMN_FAMILY, register(new ColumnFamilyOptions())));
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      ColumnFamilyOptions familyOptions =
+          switch (columnFamily) {
+            case LATEST, DELETED -> userKeyOptions();
+            case HISTORY -> appendOnlyOptions();
+            case META, LEASE, COUNT, AUTH -> smallFamilyOptions();
+          };
+      optionsByFamily.put(columnFamily, familyOptions);
+      families.add(
+          new ColumnFamilyDescriptor(KeyLayout.metaKey(columnFamily.dbName()), familyOptions));
+    }
+  }
+
+  private <T extends AbstractNativeReference> T register(T reference) {
+    resources.push(reference);
+    return reference;
+  }
+
+  /// Rate-limits file deletion, which would otherwise delay Raft log fsyncs (decision 18). Trash
+  /// left at shutdown is deleted after the next start.
+  private static SstFileManager newSstFileManager() {
+    try {
+      return new SstFileManager(
+          Env.getDefault(), null, DELETE_BYTES_PER_SECOND, MAX_TRASH_RATIO, MAX_DELETE_CHUNK_BYTES);
+    } catch (RocksDBException e) {
+      throw StorageException.of("open", e);
+    }
+  }
+
+  /// Options for randomly ordered keys, with point lookups that often miss.
+  private ColumnFamilyOptions userKeyOptions() {
+    return commonOptions(tableConfig().setFilterPolicy(bloom))
+        .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES)
+        .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
+        .setMemtableWholeKeyFiltering(true);
+  }
+
+  /// Options for small column families, whose memtables must not take memory from the large ones.
+  private ColumnFamilyOptions smallFamilyOptions() {
+    return commonOptions(tableConfig().setFilterPolicy(bloom))
+        .setArenaBlockSize(SMALL_ARENA_BLOCK_BYTES);
+  }
+
+  /// Options for append-only keys. Lookups always hit, so a Bloom filter would not help.
+  private ColumnFamilyOptions appendOnlyOptions() {
+    ColumnFamilyOptions base =
+        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(noBottommostCompaction());
+    Invariant.check(base != null, "unknown RocksDB option %s", BOTTOMMOST_COMPACTION_DELAY);
+    return commonOptions(base, tableConfig()).setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES);
+  }
+
+  /// Disables bottommost file compaction. By default, RocksDB rewrites a trivially moved file as
+  /// soon as an old snapshot is released, which here happens on every batch. All history would be
+  /// written twice, and a file cannot be dropped while it is being compacted. RocksJava has no
+  /// setter for this option.
+  private static Properties noBottommostCompaction() {
+    Properties properties = new Properties();
+    properties.setProperty(BOTTOMMOST_COMPACTION_DELAY, Integer.toString(Integer.MAX_VALUE));
+    return properties;
+  }
+
+  private BlockBasedTableConfig tableConfig() {
+    return new BlockBasedTableConfig()
+        .setBlockCache(memory.cache())
+        .setBlockSize(BLOCK_BYTES)
+        .setCacheIndexAndFilterBlocks(true)
+        .setCacheIndexAndFilterBlocksWithHighPriority(true)
+        .setPinL0FilterAndIndexBlocksInCache(true);
+  }
+
+  private ColumnFamilyOptions commonOptions(BlockBasedTableConfig table) {
+    return commonOptions(new ColumnFamilyOptions(), table);
+  }
+
+  private ColumnFamilyOptions commonOptions(
+      ColumnFamilyOptions options, BlockBasedTableConfig table) {
+    List<CompressionType> perLevel = new ArrayList<>();
+    for (int level = 0; level < LEVELS; level++) {
+      perLevel.add(level < 2 ? CompressionType.NO_COMPRESSION : CompressionType.LZ4_COMPRESSION);
+    }
+    return register(options)
+        .setTableFormatConfig(table)
+        .setWriteBufferSize(memtableBytes)
+        .setNumLevels(LEVELS)
+        .setCompressionPerLevel(perLevel);
+  }
+
+  /// Returns the options for writing an external SST file for ingestion. The caller must close
+  /// them.
+  Options sstWriterOptions(ColumnFamily columnFamily) {
+    return new Options(options, requireNonNull(optionsByFamily.get(columnFamily)))
+        .setBottommostCompressionType(CompressionType.NO_COMPRESSION);
+  }
+
+  long cachedBytes() {
+    return memory.cache().getUsage();
+  }
+
+  NativeMemory memory() {
+    return memory;
+  }
+
+  DBOptions options() {
+    return options;
+  }
+
+  /// Returns the descriptors of the unused default column family and then of each [ColumnFamily],
+  /// in order.
+  List<ColumnFamilyDescriptor> families() {
+    return families;
+  }
+
+  /// Must be called after the database has been closed.
+  @Override
+  public void close() {
+    while (!resources.isEmpty()) {
+      resources.pop().close();
+    }
+    memory.release();
+  }
+}

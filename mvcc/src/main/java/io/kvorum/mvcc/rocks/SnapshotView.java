@@ -1,0 +1,87 @@
+package io.kvorum.mvcc.rocks;
+
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
+import org.rocksdb.Snapshot;
+
+/// A RocksDB snapshot taken at a batch boundary. Safe for concurrent reads until its owner closes
+/// it. Dropping history files bypasses snapshots, so their rows can still disappear from this view
+/// (mvcc-R1, mvcc-R2).
+public final class SnapshotView implements StateView, AutoCloseable {
+  private final StateDb db;
+  private final Snapshot snapshot;
+  private final ReadOptions readOptions;
+  private final ReadOptions cacheOnlyOptions;
+
+  SnapshotView(StateDb db, Snapshot snapshot) {
+    db.retain();
+    this.db = db;
+    this.snapshot = snapshot;
+    this.readOptions = new ReadOptions().setSnapshot(snapshot);
+    this.cacheOnlyOptions = new ReadOptions(readOptions).setReadTier(ReadTier.BLOCK_CACHE_TIER);
+  }
+
+  @Override
+  public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
+    return db.get(columnFamily, key, readOptions);
+  }
+
+  @Override
+  public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
+    return db.scan(columnFamily, from, end, snapshot);
+  }
+
+  /// Returns a view of the same snapshot whose scans do not fill the block cache, for large reads.
+  /// Valid until this view is closed.
+  public StateView withoutCacheFill() {
+    return new StateView() {
+      @Override
+      public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
+        return SnapshotView.this.get(columnFamily, key);
+      }
+
+      @Override
+      public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
+        return db.scanWithoutCacheFill(columnFamily, from, end, snapshot);
+      }
+    };
+  }
+
+  /// Returns a single-threaded view of the same snapshot that enforces `limit`. Valid until this
+  /// view is closed.
+  public StateView limitedTo(ReadLimit limit) {
+    return new LimitedView(
+        db, limit.tier() == ReadLimit.Tier.MEMORY ? cacheOnlyOptions : readOptions, limit);
+  }
+
+  /// Opens the entries of one main revision for a potentially long read; see [RevisionEntries]. The
+  /// result must be closed before this view.
+  public RevisionEntries revision(long main) {
+    byte[] from = KeyLayout.historyKey(main, 0);
+    byte[] end = KeyLayout.historyKey(main + 1, 0);
+    return new RevisionEntries(
+        db.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end, snapshot),
+        db.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end, snapshot),
+        main);
+  }
+
+  /// Returns the underlying database, which stays open as long as this view does.
+  public StateDb database() {
+    return db;
+  }
+
+  /// Returns the database's in-flight write, if any. Safe to call after [#close].
+  public OptionalLong pendingWrite() {
+    return db.pendingWrite();
+  }
+
+  @Override
+  public void close() {
+    readOptions.close();
+    cacheOnlyOptions.close();
+    db.releaseSnapshot(snapshot);
+    db.release();
+  }
+}

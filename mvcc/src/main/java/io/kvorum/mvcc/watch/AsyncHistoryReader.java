@@ -1,0 +1,207 @@
+package io.kvorum.mvcc.watch;
+
+import io.kvorum.invariant.Invariant;
+import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// Loads history slices on worker threads for the unsynced watchers of all event loops.
+///
+/// Writes take priority. Event loop lag in picking up a slice indicates that the machine is busy,
+/// so the next read backs off for a multiple of that lag. The backoff ends early once the store has
+/// written enough new revisions: half the size of the last slice for a single reader, and fewer
+/// with more readers. Backoff therefore never prevents a reader from catching up.
+///
+/// Store failures propagate to the workers' uncaught exception handler, which stops the member.
+final class AsyncHistoryReader {
+  /// The backoff as a multiple of the event loop lag.
+  private static final int BACKOFF_MULTIPLIER = 16;
+
+  /// Caps the backoff. The lag can be caused by the watchers themselves, which must not throttle
+  /// their own progress.
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+
+  /// How often a reader polls the current revision while backing off.
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private final HistorySource historySource;
+  private final WatchLimits.Slice limits;
+  private final Executor workers;
+  private final LongSupplier nanoClock;
+  private final Set<ChunkedEventReader> open = ConcurrentHashMap.newKeySet();
+  private volatile SliceStats lastStats = new SliceStats(0, 0, 0);
+  private volatile boolean closed;
+
+  /// Statistics for the last slice passed to an event loop, including the loop's lag in picking it
+  /// up.
+  ///
+  /// @param currentRevision the current revision when the slice was read
+  private record SliceStats(int revisions, long currentRevision, long lagNanos) {}
+
+  sealed interface Slice {
+    /// Consecutive revisions starting with the requested one, or a single placeholder for an
+    /// oversized revision.
+    record Read(List<RevisionBlock> blocks) implements Slice {}
+
+    /// The requested revision has been compacted.
+    record Overtaken(long compacted) implements Slice {}
+
+    private int revisions() {
+      return this instanceof Read(List<RevisionBlock> blocks) ? blocks.size() : 0;
+    }
+  }
+
+  AsyncHistoryReader(
+      HistorySource historySource,
+      WatchLimits.Slice limits,
+      Executor workers,
+      LongSupplier nanoClock) {
+    this.historySource = historySource;
+    this.limits = limits;
+    this.workers = workers;
+    this.nanoClock = nanoClock;
+  }
+
+  long currentRevision() {
+    return historySource.currentRevision();
+  }
+
+  /// Reads a slice starting at `from` and passes it to `callback` on the event loop.
+  ///
+  /// @param readers the number of groups on this loop that need a read, including this one
+  void read(long from, int readers, Executor loop, Consumer<Slice> callback) {
+    workers.execute(
+        () -> {
+          backOff(readers);
+          if (!closed) {
+            long currentRevision = historySource.currentRevision();
+            Slice slice = read(from);
+            long submittedNanos = nanoClock.getAsLong();
+            loop.execute(
+                () -> {
+                  long lagNanos = nanoClock.getAsLong() - submittedNanos;
+                  lastStats = new SliceStats(slice.revisions(), currentRevision, lagNanos);
+                  callback.accept(slice);
+                });
+          }
+        });
+  }
+
+  private void backOff(int readers) {
+    SliceStats stats = lastStats;
+    long resumeRevision = stats.currentRevision() + stats.revisions() / (1 + readers);
+    long backoffNanos = Math.min(BACKOFF_MULTIPLIER * stats.lagNanos(), MAX_BACKOFF_NANOS);
+    long lastPollNanos = nanoClock.getAsLong() + backoffNanos - POLL_INTERVAL_NANOS;
+    while (historySource.currentRevision() < resumeRevision
+        && nanoClock.getAsLong() <= lastPollNanos
+        && !closed) {
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+    }
+  }
+
+  private Slice read(long from) {
+    return switch (historySource.read(from, limits.events(), limits.bytes())) {
+      case HistorySource.Slice.Read(List<ChangeSet> changes) when changes.isEmpty() ->
+          new Slice.Read(List.of(RevisionBlock.tooLarge(from)));
+      case HistorySource.Slice.Read(List<ChangeSet> changes) -> {
+        Invariant.check(
+            changes.getFirst().revision() == from,
+            "a read of history from %d returned %d other revisions",
+            from,
+            changes.size());
+        yield new Slice.Read(changes.stream().map(RevisionBlock::of).toList());
+      }
+      case HistorySource.Slice.Compacted(long compacted) -> new Slice.Overtaken(compacted);
+    };
+  }
+
+  /// Feeds every event in the revision to `pass`, then invokes `callback` on the event loop with
+  /// the compacted revision if the revision has been compacted, or empty otherwise.
+  void runSizingPass(SizingPass pass, Executor loop, Consumer<OptionalLong> callback) {
+    workers.execute(
+        () -> {
+          switch (historySource.open(pass.revision(), pass.prevKvMode())) {
+            case HistorySource.OpenResult.Changes(var next, var close) -> {
+              for (Optional<Change> change = next.get();
+                  change.isPresent() && !closed;
+                  change = next.get()) {
+                pass.add(WatchEvent.of(change.get()));
+              }
+              close.run();
+              dispatch(OptionalLong.empty(), loop, callback);
+            }
+            case HistorySource.OpenResult.Compacted(long compacted) ->
+                dispatch(OptionalLong.of(compacted), loop, callback);
+          }
+        });
+  }
+
+  private <T> void dispatch(T result, Executor loop, Consumer<T> callback) {
+    if (!closed) {
+      loop.execute(() -> callback.accept(result));
+    }
+  }
+
+  /// The result of opening a watcher's events for streaming.
+  sealed interface OpenResult {
+    record Opened(ChunkedEventReader events) implements OpenResult {}
+
+    /// The revision has been compacted.
+    record Compacted(long compacted) implements OpenResult {}
+  }
+
+  /// Opens a watcher's events for streaming when they are too large to buffer. Passes them to
+  /// `callback` on the event loop, and invokes `onClosed` once they are closed.
+  ///
+  /// @param chunkBytes the heap budget per chunk
+  void open(
+      SizingPass.Result.Streamed match,
+      long chunkBytes,
+      Executor loop,
+      Consumer<OpenResult> callback,
+      Runnable onClosed) {
+    PrevKvMode prevKvMode =
+        match.watcher().recipient().withPrevious() ? PrevKvMode.INCLUDE : PrevKvMode.OMIT;
+    workers.execute(
+        () -> {
+          switch (historySource.open(match.revision(), prevKvMode)) {
+            case HistorySource.OpenResult.Changes changes -> {
+              ChunkedEventReader events =
+                  new ChunkedEventReader(
+                      match,
+                      changes,
+                      chunkBytes,
+                      workers,
+                      loop,
+                      closedEvents -> {
+                        open.remove(closedEvents);
+                        onClosed.run();
+                      });
+              open.add(events);
+              if (closed) {
+                events.release();
+              }
+              dispatch(new OpenResult.Opened(events), loop, callback);
+            }
+            case HistorySource.OpenResult.Compacted(long compacted) ->
+                dispatch(new OpenResult.Compacted(compacted), loop, callback);
+          }
+        });
+  }
+
+  /// Stops all reads. Once the in-flight reads finish, nothing here holds the store open.
+  void close() {
+    closed = true;
+    open.forEach(ChunkedEventReader::release);
+  }
+}

@@ -1,0 +1,212 @@
+package io.kvorum.mvcc.watch;
+
+import io.kvorum.mvcc.watch.WatcherGroup.State;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+
+/// Schedules catch-up for an event loop's unsynced watcher groups. A group first sends its pending
+/// events, then reads from the ring buffer, falling back to history for evicted revisions.
+///
+/// Groups are served round-robin, one slice at a time, and only while their stream is ready, so a
+/// slow client does not affect others. The last slice read is cached while there are readers, and a
+/// group waits for an in-flight read that covers its next revision. A thousand streams that resume
+/// together therefore read history about once.
+final class CatchUpScheduler {
+  private static final int MAX_CONCURRENT_READS = 2;
+
+  private final WatchFeed feed;
+  private final AsyncHistoryReader history;
+  private final WatchLimits limits;
+  private final Executor loop;
+  private final Runnable wakeup;
+  private final PendingEventLimiter pendingLimiter;
+  private final LargeRevisionHandler largeRevisions;
+  private final ArrayDeque<WatcherGroup> queue = new ArrayDeque<>();
+  private final List<WatcherGroup> waiting = new ArrayList<>();
+  private final Set<Long> inFlightReads = new HashSet<>();
+  private List<RevisionBlock> cachedSlice = List.of();
+
+  /// @param wakeup schedules another run on the event loop
+  CatchUpScheduler(
+      WatchFeed feed,
+      AsyncHistoryReader history,
+      WatchLimits limits,
+      Executor loop,
+      Runnable wakeup) {
+    this.feed = feed;
+    this.history = history;
+    this.limits = limits;
+    this.loop = loop;
+    this.wakeup = wakeup;
+    this.pendingLimiter = new PendingEventLimiter(limits.maxPendingBytes());
+    this.largeRevisions = new LargeRevisionHandler(history, limits.largeRevision(), loop, this);
+  }
+
+  /// Schedules another run on the event loop.
+  void requestRun() {
+    wakeup.run();
+  }
+
+  /// Queues `group` for an upcoming run.
+  void schedule(WatcherGroup group) {
+    if (group.state() == State.IDLE) {
+      group.state(State.QUEUED);
+      queue.add(group);
+      wakeup.run();
+    }
+  }
+
+  /// Tracks a group whose pending events are blocked by backpressure.
+  void trackPending(WatcherGroup group) {
+    pendingLimiter.track(group);
+  }
+
+  /// Stops tracking a group that has been removed.
+  void remove(WatcherGroup group) {
+    group.dropPending();
+    pendingLimiter.release(group);
+    group.state(State.REMOVED);
+  }
+
+  /// Runs up to `maxSteps` catch-up steps.
+  void run(int maxSteps) {
+    for (int steps = 0; steps < maxSteps && !queue.isEmpty(); steps++) {
+      WatcherGroup group = queue.remove();
+      if (group.state() == State.QUEUED) {
+        group.state(State.IDLE);
+        step(group);
+        group.stream().updateStats();
+      }
+    }
+    largeRevisions.startSizingPass();
+    if (!queue.isEmpty()) {
+      wakeup.run();
+    } else if (waiting.isEmpty() && inFlightReads.isEmpty()) {
+      cachedSlice = List.of();
+    }
+  }
+
+  private void step(WatcherGroup group) {
+    if (!sendPending(group)) {
+      return;
+    }
+    StreamWatcherGroups groups = group.stream().groups();
+    long end = groups.targetRevision(group);
+    if (group.isEmpty() && group.position() < end) {
+      group.skipTo(end);
+    }
+    if (group.position() >= end) {
+      groups.onCaughtUp(group);
+    } else if (group.stream().isReady()) {
+      advance(group, end);
+    }
+  }
+
+  private void advance(WatcherGroup group, long end) {
+    if (largeRevisions.isKnownLarge(group.position())) {
+      largeRevisions.advance(group);
+      return;
+    }
+    List<RevisionBlock> blocks = feed.ring().read(group.position(), end, limits.slice());
+    if (blocks.isEmpty()) {
+      blocks = readCachedSlice(group.position(), end);
+    }
+    if (blocks.isEmpty()) {
+      readOrWait(group);
+      return;
+    }
+    if (blocks.getFirst().isTooLarge()) {
+      largeRevisions.advance(group);
+      return;
+    }
+    group.match(blocks, history.currentRevision());
+    if (sendPending(group)) {
+      schedule(group);
+    }
+  }
+
+  /// Sends pending events. Returns whether all were sent.
+  private boolean sendPending(WatcherGroup group) {
+    if (group.sendPending()) {
+      pendingLimiter.release(group);
+      return true;
+    }
+    pendingLimiter.track(group);
+    return false;
+  }
+
+  private List<RevisionBlock> readCachedSlice(long position, long end) {
+    if (cachedSlice.isEmpty()) {
+      return List.of();
+    }
+    long first = cachedSlice.getFirst().revision();
+    long to = Math.min(first + cachedSlice.size(), end);
+    return first <= position && position < to
+        ? cachedSlice.subList((int) (position - first), (int) (to - first))
+        : List.of();
+  }
+
+  private void readOrWait(WatcherGroup group) {
+    if (inFlightReads.size() == MAX_CONCURRENT_READS || isBeingRead(group.position())) {
+      group.state(State.WAITING_TO_READ);
+      waiting.add(group);
+    } else {
+      group.state(State.READING);
+      long from = group.position();
+      inFlightReads.add(from);
+      int readers = inFlightReads.size() + waiting.size();
+      history.read(from, readers, loop, slice -> onReadComplete(group, from, slice));
+    }
+  }
+
+  /// Returns whether an in-flight read is likely to cover the revision.
+  private boolean isBeingRead(long revision) {
+    for (long from : inFlightReads) {
+      if (from <= revision && revision < from + limits.slice().events()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void onReadComplete(WatcherGroup group, long from, AsyncHistoryReader.Slice slice) {
+    inFlightReads.remove(from);
+    switch (slice) {
+      case AsyncHistoryReader.Slice.Read(List<RevisionBlock> blocks) -> cachedSlice = blocks;
+      case AsyncHistoryReader.Slice.Overtaken(long compacted) -> {
+        if (group.state() == State.READING) {
+          onCompacted(group, compacted);
+        }
+      }
+    }
+    if (group.state() == State.READING) {
+      // Advance the group now, before another slice replaces this one.
+      group.state(State.IDLE);
+      step(group);
+      group.stream().updateStats();
+    }
+    List<WatcherGroup> others = List.copyOf(waiting);
+    waiting.clear();
+    for (WatcherGroup other : others) {
+      if (other.state() == State.WAITING_TO_READ) {
+        other.state(State.IDLE);
+        schedule(other);
+      }
+    }
+  }
+
+  /// Called when the revisions that `group` needs next have been compacted.
+  void onCompacted(WatcherGroup group, long compacted) {
+    long compactRevision = Math.max(compacted, feed.latest().compacted());
+    group.stream().groups().cancelBelow(group, compactRevision);
+  }
+
+  /// Returns an upper bound on the heap used by matched events for streams that are not ready.
+  long pendingBytes() {
+    return pendingLimiter.bytes();
+  }
+}

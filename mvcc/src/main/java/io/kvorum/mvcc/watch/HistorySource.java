@@ -1,0 +1,44 @@
+package io.kvorum.mvcc.watch;
+
+import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// The store operations that unsynced watchers use to catch up. Thread-safe.
+interface HistorySource {
+
+  /// Returns the latest readable revision.
+  long currentRevision();
+
+  /// Reads whole revisions starting at `from`, up to about `maxEvents` and `maxBytes`. Returns at
+  /// least one unless the first is too large to buffer. `from` must not exceed
+  /// [#currentRevision()].
+  Slice read(long from, int maxEvents, long maxBytes);
+
+  /// Opens a revision of any size, which must not exceed [#currentRevision()].
+  OpenResult open(long revision, PrevKvMode prevKvMode);
+
+  /// The result of a read.
+  sealed interface Slice {
+    /// Consecutive revisions starting with the requested one, or none if that one is too large.
+    record Read(List<ChangeSet> changes) implements Slice {}
+
+    /// The requested revision has been compacted.
+    record Compacted(long compactedRevision) implements Slice {}
+  }
+
+  /// The result of opening a revision.
+  sealed interface OpenResult {
+    /// The revision's changes. They remain readable until closed, even if the revision is compacted
+    /// concurrently, and must be closed promptly. Not thread-safe.
+    ///
+    /// @param next returns the next change, or empty at the end
+    record Changes(Supplier<Optional<Change>> next, Runnable close) implements OpenResult {}
+
+    /// The revision has been compacted.
+    record Compacted(long compactedRevision) implements OpenResult {}
+  }
+}

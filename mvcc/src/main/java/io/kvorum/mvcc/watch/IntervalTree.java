@@ -1,0 +1,196 @@
+package io.kvorum.mvcc.watch;
+
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// An interval tree of watched key ranges.
+///
+/// Implemented as an AVL tree ordered by (start, end), with each node augmented by the maximum end
+/// in its subtree so that searches can prune subtrees. For n ranges and k matches, insertion and
+/// removal take O(log n) and a search takes O(min(n, k log n)). The recursion depth is at most 1.45
+/// log n.
+final class IntervalTree {
+  private @Nullable Node root;
+  private int size;
+
+  /// Returns the watcher list for exactly this range, creating it if absent.
+  WatcherList getOrCreate(KeyRange range) {
+    for (Node node = root; node != null; ) {
+      int order = compare(range, node.watchers.range());
+      if (order == 0) {
+        return node.watchers;
+      }
+      node = order < 0 ? node.left : node.right;
+    }
+    WatcherList watchers = new WatcherList(range);
+    root = insert(root, watchers);
+    size++;
+    return watchers;
+  }
+
+  /// Removes the entry for exactly this range, which must exist.
+  void remove(KeyRange range) {
+    root = remove(root, range);
+    size--;
+  }
+
+  /// Passes the watcher list of every range containing `key` to `action`, in (start, end) order.
+  void find(ByteString key, Consumer<WatcherList> action) {
+    find(root, key, action);
+  }
+
+  int size() {
+    return size;
+  }
+
+  int height() {
+    return height(root);
+  }
+
+  private static void find(@Nullable Node node, ByteString key, Consumer<WatcherList> action) {
+    if (node == null || !endsAfter(node.maxEnd, key)) {
+      return;
+    }
+    find(node.left, key, action);
+    if (KEY_ORDER.compare(node.watchers.range().start(), key) <= 0) {
+      if (endsAfter(node.watchers.range().end(), key)) {
+        action.accept(node.watchers);
+      }
+      find(node.right, key, action);
+    }
+  }
+
+  private static boolean endsAfter(Optional<ByteString> end, ByteString key) {
+    return end.isEmpty() || KEY_ORDER.compare(key, end.get()) < 0;
+  }
+
+  private static Node insert(@Nullable Node node, WatcherList watchers) {
+    if (node == null) {
+      return new Node(watchers);
+    }
+    if (compare(watchers.range(), node.watchers.range()) < 0) {
+      node.left = insert(node.left, watchers);
+    } else {
+      node.right = insert(node.right, watchers);
+    }
+    return rebalance(node);
+  }
+
+  private static @Nullable Node remove(@Nullable Node node, KeyRange range) {
+    if (node == null) {
+      throw new IllegalArgumentException("no such range");
+    }
+    int order = compare(range, node.watchers.range());
+    if (order < 0) {
+      node.left = remove(node.left, range);
+    } else if (order > 0) {
+      node.right = remove(node.right, range);
+    } else if (node.left == null) {
+      return node.right;
+    } else if (node.right == null) {
+      return node.left;
+    } else {
+      node.watchers = first(node.right).watchers;
+      node.right = remove(node.right, node.watchers.range());
+    }
+    return rebalance(node);
+  }
+
+  private static Node first(Node node) {
+    Node first = node;
+    while (first.left != null) {
+      first = first.left;
+    }
+    return first;
+  }
+
+  private static Node rebalance(Node node) {
+    int balance = height(node.left) - height(node.right);
+    if (balance > 1 && node.left != null) {
+      if (height(node.left.left) < height(node.left.right)) {
+        node.left = rotateLeft(node.left);
+      }
+      return rotateRight(node);
+    }
+    if (balance < -1 && node.right != null) {
+      if (height(node.right.right) < height(node.right.left)) {
+        node.right = rotateRight(node.right);
+      }
+      return rotateLeft(node);
+    }
+    node.refresh();
+    return node;
+  }
+
+  private static Node rotateLeft(Node node) {
+    Node pivot = node.right;
+    if (pivot == null) {
+      throw new IllegalStateException("nothing to rotate");
+    }
+    node.right = pivot.left;
+    node.refresh();
+    pivot.left = node;
+    pivot.refresh();
+    return pivot;
+  }
+
+  private static Node rotateRight(Node node) {
+    Node pivot = node.left;
+    if (pivot == null) {
+      throw new IllegalStateException("nothing to rotate");
+    }
+    node.left = pivot.right;
+    node.refresh();
+    pivot.right = node;
+    pivot.refresh();
+    return pivot;
+  }
+
+  private static int height(@Nullable Node node) {
+    return node == null ? 0 : node.height;
+  }
+
+  private static int compare(KeyRange left, KeyRange right) {
+    int byStart = KEY_ORDER.compare(left.start(), right.start());
+    return byStart != 0 ? byStart : compareEnds(left.end(), right.end());
+  }
+
+  /// An absent end sorts after every key.
+  private static int compareEnds(Optional<ByteString> left, Optional<ByteString> right) {
+    if (left.isEmpty() || right.isEmpty()) {
+      return Boolean.compare(left.isEmpty(), right.isEmpty());
+    }
+    return KEY_ORDER.compare(left.get(), right.get());
+  }
+
+  private static final class Node {
+    private WatcherList watchers;
+    private Optional<ByteString> maxEnd;
+    private @Nullable Node left;
+    private @Nullable Node right;
+    private int height = 1;
+
+    private Node(WatcherList watchers) {
+      this.watchers = watchers;
+      this.maxEnd = watchers.range().end();
+    }
+
+    private void refresh() {
+      height = 1 + Math.max(height(left), height(right));
+      maxEnd = watchers.range().end();
+      updateMaxEnd(left);
+      updateMaxEnd(right);
+    }
+
+    private void updateMaxEnd(@Nullable Node child) {
+      if (child != null && compareEnds(child.maxEnd, maxEnd) > 0) {
+        maxEnd = child.maxEnd;
+      }
+    }
+  }
+}

@@ -1,0 +1,182 @@
+package io.kvorum.mvcc.watch;
+
+import io.kvorum.mvcc.watch.SizingPass.Result;
+import io.kvorum.mvcc.watch.WatcherGroup.State;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Executor;
+
+/// Advances an event loop's watcher groups past revisions that are too large to buffer.
+///
+/// ```
+/// arrive ──▶ sizing pass ──few events───▶ buffer and send normally ────┐
+///    ▲            └────────many events──▶ wait for a slot ──▶ stream ──┤
+///    └───────────────a watcher still has undelivered events────────────┴─▶ next revision
+/// ```
+///
+/// One sizing pass serves all waiting groups. A group stays at the revision until all its watchers
+/// have received their events, which each watcher tracks through its own next revision.
+final class LargeRevisionHandler {
+  private static final long NONE = 0;
+
+  private final AsyncHistoryReader history;
+  private final WatchLimits.LargeRevision limits;
+  private final Executor loop;
+  private final CatchUpScheduler catchUpScheduler;
+  private final List<WatcherGroup> awaitingSizing = new ArrayList<>();
+  private final Set<WatcherGroup> awaitingSlot = new LinkedHashSet<>();
+  private boolean sizingInProgress;
+  private int activeDeliveries;
+  private long lastLargeRevision = NONE;
+
+  /// @param catchUpScheduler advances the groups, and calls [#startSizingPass()] at the end of each
+  ///   run
+  LargeRevisionHandler(
+      AsyncHistoryReader history,
+      WatchLimits.LargeRevision limits,
+      Executor loop,
+      CatchUpScheduler catchUpScheduler) {
+    this.history = history;
+    this.limits = limits;
+    this.loop = loop;
+    this.catchUpScheduler = catchUpScheduler;
+  }
+
+  /// Returns whether `revision` is known to be too large. Only the most recent such revision is
+  /// cached, since most groups reach the same one.
+  boolean isKnownLarge(long revision) {
+    return revision == lastLargeRevision;
+  }
+
+  /// Advances `group` by one step. It must be positioned at a large revision and have no pending
+  /// events.
+  void advance(WatcherGroup group) {
+    lastLargeRevision = group.position();
+    List<Watcher> pending = pendingWatchers(group);
+    if (pending.isEmpty()) {
+      group.skipTo(group.position() + 1);
+      catchUpScheduler.schedule(group);
+      return;
+    }
+    for (Watcher watcher : pending) {
+      Optional<Result.Streamed> streamed = watcher.streamedMatchAt(group.position());
+      if (streamed.isPresent()) {
+        deliver(group, streamed.get());
+        return;
+      }
+    }
+    group.state(State.READING);
+    awaitingSizing.add(group);
+    catchUpScheduler.requestRun();
+  }
+
+  private static List<Watcher> pendingWatchers(WatcherGroup group) {
+    List<Watcher> pending = new ArrayList<>(group.stream().watchersOf(group));
+    pending.removeIf(watcher -> watcher.minRevision() > group.position());
+    return pending;
+  }
+
+  /// Starts a sizing pass for all groups waiting at the same revision, unless one is in progress.
+  void startSizingPass() {
+    awaitingSizing.removeIf(group -> group.state() == State.REMOVED);
+    if (sizingInProgress || awaitingSizing.isEmpty()) {
+      return;
+    }
+    sizingInProgress = true;
+    SizingPass pass = new SizingPass(awaitingSizing.getFirst().position(), limits);
+    List<WatcherGroup> groups = new ArrayList<>();
+    for (WatcherGroup group : awaitingSizing) {
+      if (group.position() == pass.revision()) {
+        groups.add(group);
+        pendingWatchers(group).forEach(pass::add);
+      }
+    }
+    awaitingSizing.removeAll(groups);
+    history.runSizingPass(
+        pass, loop, compactRevision -> onSizingComplete(pass, groups, compactRevision));
+  }
+
+  private void onSizingComplete(
+      SizingPass pass, List<WatcherGroup> groups, OptionalLong compactRevision) {
+    sizingInProgress = false;
+    if (compactRevision.isEmpty()) {
+      pass.forEach((watcher, match) -> applyResult(pass.revision(), watcher, match));
+    }
+    for (WatcherGroup group : groups) {
+      if (group.state() == State.READING) {
+        compactRevision.ifPresent(compacted -> catchUpScheduler.onCompacted(group, compacted));
+      }
+      resume(group);
+    }
+    catchUpScheduler.requestRun();
+  }
+
+  private static void applyResult(long revision, Watcher watcher, Result match) {
+    WatcherGroup group = watcher.group();
+    if (group == null || group.position() != revision || watcher.minRevision() > revision) {
+      return;
+    }
+    switch (match) {
+      case Result.NoEvents() -> watcher.advanceMinRevision(revision + 1);
+      case Result.Buffered(WatchEventBatch batch, long heapBytes) ->
+          group.enqueueAtPosition(batch, heapBytes);
+      case Result.Streamed streamed -> watcher.setStreamedMatch(streamed);
+      case Result.Deferred() -> {}
+    }
+  }
+
+  private void deliver(WatcherGroup group, Result.Streamed match) {
+    if (activeDeliveries == limits.maxDeliveries()) {
+      awaitingSlot.add(group);
+      return;
+    }
+    activeDeliveries++;
+    group.state(State.READING);
+    group.stream().reserve();
+    history.open(
+        match,
+        limits.chunkBytes(),
+        loop,
+        result -> onOpened(group, match.watcher(), result),
+        this::onDeliveryComplete);
+  }
+
+  private void onOpened(WatcherGroup group, Watcher watcher, AsyncHistoryReader.OpenResult result) {
+    WatchStream stream = group.stream();
+    switch (result) {
+      case AsyncHistoryReader.OpenResult.Opened(ChunkedEventReader events) -> {
+        if (watcher.group() == group) {
+          stream.deliver(watcher, events);
+        } else {
+          events.close();
+        }
+      }
+      case AsyncHistoryReader.OpenResult.Compacted(long compacted) -> {
+        onDeliveryComplete();
+        if (group.state() == State.READING) {
+          catchUpScheduler.onCompacted(group, compacted);
+        }
+      }
+    }
+    stream.release();
+    resume(group);
+  }
+
+  private void onDeliveryComplete() {
+    activeDeliveries--;
+    List<WatcherGroup> others = List.copyOf(awaitingSlot);
+    awaitingSlot.clear();
+    others.forEach(catchUpScheduler::schedule);
+  }
+
+  private void resume(WatcherGroup group) {
+    if (group.state() == State.READING) {
+      group.state(State.IDLE);
+      catchUpScheduler.schedule(group);
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package io.kvorum.mvcc.watch;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// The events sent to one watcher in a single response.
+final class WatchEventBatch {
+  private final Watcher watcher;
+  private final List<WatchEvent> events;
+  private long lastRevision;
+
+  WatchEventBatch(Watcher watcher) {
+    this(watcher, new ArrayList<>(1), 0);
+  }
+
+  /// Creates a batch with all events from one revision.
+  WatchEventBatch(Watcher watcher, List<WatchEvent> events, long revision) {
+    this.watcher = watcher;
+    this.events = events;
+    this.lastRevision = revision;
+  }
+
+  void add(WatchEvent event, long revision) {
+    events.add(event);
+    lastRevision = revision;
+  }
+
+  Watcher watcher() {
+    return watcher;
+  }
+
+  List<WatchEvent> events() {
+    return events;
+  }
+
+  /// Returns the serialized size of the events in a response.
+  long eventBytes() {
+    boolean withPrevious = watcher.recipient().withPrevious();
+    long bytes = 0;
+    for (WatchEvent event : events) {
+      bytes += event.elementSize(withPrevious);
+    }
+    return bytes;
+  }
+
+  long lastRevision() {
+    return lastRevision;
+  }
+}

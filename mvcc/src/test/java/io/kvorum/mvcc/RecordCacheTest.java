@@ -1,0 +1,167 @@
+package io.kvorum.mvcc;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.RecordEncoder;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/// Tests the ring buffer of recent records (decision 17).
+class RecordCacheTest {
+  private static final int CAPACITY = 1 << 14;
+
+  private final RecordCache recent = new RecordCache(CAPACITY);
+
+  @Test
+  void randomKeys_addedAndForgotten_onlyTheLatestRecordIsFound() {
+    Random random = new Random(17);
+    Map<Integer, StoredRecord> newest = new HashMap<>();
+    int found = 0;
+    for (int revision = 2; revision < 50_000; revision++) {
+      int key = random.nextInt(60);
+      switch (random.nextInt(20)) {
+        case 0 -> {
+          recent.invalidate(key(key));
+          newest.remove(key);
+        }
+        case 1 -> {
+          if (random.nextInt(20) == 0) {
+            recent.clear();
+            newest.clear();
+          }
+        }
+        default -> {
+          StoredRecord record = put(revision, value(revision, random.nextInt(400)));
+          recent.add(key(key), record, -revision);
+          newest.put(key, record);
+        }
+      }
+      int asked = random.nextInt(60);
+      RecordCache.Entry entry = recent.find(key(asked));
+      if (entry != null) {
+        found++;
+        StoredRecord expected = newest.get(asked);
+        assertNotNull(expected, "found a record of key " + asked + " that was forgotten");
+        assertArrayEquals(expected.bytes(), entry.record().bytes());
+        assertEquals(-expected.modMain(), entry.hash());
+      }
+    }
+    assertTrue(found > 20_000, "found only " + found);
+  }
+
+  @Test
+  void recordNewerThanCurrentRevision_searched_isNotFound() {
+    recent.add(key(1), put(7, new byte[10]), 0);
+
+    assertNull(recent.find(key(1), 6));
+    assertNotNull(recent.find(key(1), 7));
+  }
+
+  @Test
+  void recordTooLargeForTheRing_added_removesTheOlderOne() {
+    recent.add(key(1), put(7, new byte[10]), 0);
+    recent.add(key(1), put(8, new byte[CAPACITY]), 0);
+
+    assertNull(recent.find(key(1)));
+  }
+
+  @Test
+  void keyLongerThanTheRing_searched_isNotFound() {
+    assertNull(recent.find(new byte[2 * CAPACITY]));
+  }
+
+  @Test
+  void clearedRing_searched_findsOnlyWhatWasAddedSince() {
+    recent.add(key(1), put(7, new byte[10]), 0);
+    recent.clear();
+    recent.add(key(2), put(7, new byte[10]), 0);
+
+    assertNull(recent.find(key(1)));
+    assertNotNull(recent.find(key(2)));
+  }
+
+  /// Revision r changes key r mod `keys`, so a reader can compute the latest record of a key at its
+  /// revision.
+  @Test
+  void ringOverwrittenWhileRead_searched_findsTheLatestRecordOfCurrentRevisionOrNone()
+      throws Exception {
+    int keys = 40;
+    long last = 400_000;
+    AtomicLong head = new AtomicLong();
+    AtomicLong seeds = new AtomicLong();
+    Callable<Long> reader =
+        () -> {
+          SplittableRandom random = new SplittableRandom(seeds.incrementAndGet());
+          long found = 0;
+          while (head.get() < last) {
+            int key = random.nextInt(keys);
+            long pinned = head.get();
+            StoredRecord record = recent.find(key(key), pinned);
+            if (record != null) {
+              found++;
+              assertEquals(pinned - Math.floorMod(pinned - key, keys), record.modMain());
+              byte[] value =
+                  Arrays.copyOfRange(
+                      record.bytes(),
+                      record.valueOffset(),
+                      record.valueOffset() + record.valueSize());
+              assertArrayEquals(value(record.modMain(), value.length), value);
+            }
+          }
+          return found;
+        };
+    try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+      List<Future<Long>> readers = new ArrayList<>();
+      try {
+        for (int i = 0; i < 2; i++) {
+          readers.add(threads.submit(reader));
+        }
+        Random random = new Random(18);
+        for (long revision = 2; revision <= last; revision++) {
+          StoredRecord record = put(revision, value(revision, random.nextInt(700)));
+          recent.add(key((int) (revision % keys)), record, revision);
+          head.set(revision);
+        }
+      } finally {
+        head.set(last);
+      }
+      long found = 0;
+      for (Future<Long> one : readers) {
+        found += one.get();
+      }
+      assertTrue(found > 0, "nothing was found");
+    }
+  }
+
+  private static byte[] key(int number) {
+    return ("key-" + number).getBytes(US_ASCII);
+  }
+
+  private static byte[] value(long revision, int length) {
+    byte[] value = new byte[length];
+    Arrays.fill(value, (byte) revision);
+    return value;
+  }
+
+  private static StoredRecord put(long revision, byte[] value) {
+    return RecordEncoder.at(revision, 0, 0).put(null, ByteString.copyFrom(value), 0);
+  }
+}

@@ -1,0 +1,97 @@
+package io.kvorum.mvcc.checkpoint;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
+import io.kvorum.mvcc.Revision;
+import io.kvorum.mvcc.checkpoint.CheckpointReader.Version;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class VersionSorterTest {
+  @TempDir private Path directory;
+
+  /// A live record without a lease, of a key that was created at the same revision (spec/mvcc.md
+  /// §2.1). Both numbers must be below 128.
+  private static StoredRecord record(int main, int sub, String value) {
+    byte[] head = {1, (byte) main, (byte) sub, 0, (byte) sub, 1, 1};
+    byte[] text = value.getBytes(StandardCharsets.US_ASCII);
+    byte[] bytes = new byte[head.length + text.length];
+    System.arraycopy(head, 0, bytes, 0, head.length);
+    System.arraycopy(text, 0, bytes, head.length, text.length);
+    return StoredRecord.parse(bytes);
+  }
+
+  private static byte[] key(Revision revision) {
+    return ("key of " + revision).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private List<Version> sorted(List<Revision> revisions, int memoryBytes) throws IOException {
+    List<Version> sorted = new ArrayList<>();
+    try (VersionSorter sort = new VersionSorter(directory.resolve("spool"), memoryBytes)) {
+      for (Revision revision : revisions) {
+        String value = "v".repeat((int) revision.main() * 3);
+        sort.add(key(revision), record((int) revision.main(), revision.sub(), value));
+      }
+      sort.forEach(sorted::add);
+    }
+    return sorted;
+  }
+
+  @Test
+  void versionsInAnyOrder_manyTimesTheMemory_comeByRevision() throws Exception {
+    List<Revision> revisions = new ArrayList<>();
+    for (int main = 2; main < 127; main++) {
+      for (int sub = 0; sub <= main % 3; sub++) {
+        revisions.add(new Revision(main, sub));
+      }
+    }
+    List<Revision> mixed = new ArrayList<>(revisions);
+    Collections.shuffle(mixed, new Random(7));
+
+    for (int memoryBytes : new int[] {64, 700, 5_000, 1 << 20}) { // less than a row, and all rows
+      List<Version> sorted = sorted(mixed, memoryBytes);
+
+      assertThat(sorted).extracting(Version::revision).isEqualTo(revisions);
+      assertThat(sorted)
+          .allMatch(
+              version ->
+                  version.keyValue().key().equals(ByteString.copyFrom(key(version.revision())))
+                      && version.keyValue().value().size() == 3 * version.revision().main());
+      assertThat(directory).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void largeValuesInManyRuns_merged_onlyOneIsReadAtATime() throws Exception {
+    int valueBytes = 256 << 10;
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    List<Long> allocatedBytes = new ArrayList<>();
+    try (VersionSorter sort = new VersionSorter(directory.resolve("spool"), valueBytes * 3 / 2)) {
+      for (int main = 65; main > 1; main--) { // one run each
+        sort.add(key(new Revision(main, 0)), record(main, 0, "v".repeat(valueBytes)));
+      }
+      sort.forEach(_ -> {}); // loads classes
+
+      allocatedBytes.add(threads.getCurrentThreadAllocatedBytes());
+      sort.forEach(_ -> allocatedBytes.add(threads.getCurrentThreadAllocatedBytes()));
+    }
+
+    assertThat(allocatedBytes.get(1) - allocatedBytes.get(0)).isLessThan(8L * valueBytes);
+  }
+
+  @Test
+  void emptyInput_sorted_isEmpty() throws Exception {
+    assertThat(sorted(List.of(), 100)).isEmpty();
+  }
+}

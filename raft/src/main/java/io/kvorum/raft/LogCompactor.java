@@ -1,0 +1,43 @@
+package io.kvorum.raft;
+
+import java.util.OptionalLong;
+
+/// Compacts the log in a crash-safe order: first persists a marker recording where the remaining
+/// log starts, then drops the prefix (spec/raft.md §3.2, raft-S10).
+final class LogCompactor {
+  private final MemberState state;
+  private OptionalLong markerSequence = OptionalLong.empty();
+  private long dropIndex;
+
+  LogCompactor(MemberState state) {
+    this.state = state;
+  }
+
+  /// Drops the prefix up to `index`, which the state store has persisted, except for the retained
+  /// tail. The marker must carry the configuration in effect at its own index, so if the
+  /// configuration has changed since then, compaction is deferred to a later call.
+  void onStateDurable(long index) {
+    LogView log = state.log();
+    long target = Math.min(index, log.lastEvictedIndex());
+    if (markerSequence.isEmpty()
+        && target > log.base().index()
+        && target >= state.configurationIndex()) {
+      dropIndex = target;
+      markerSequence =
+          OptionalLong.of(
+              state
+                  .writes()
+                  .addMarker(new SnapshotMarker(log.idAt(target), state.configuration())));
+    }
+  }
+
+  void onPersisted(long sequence) {
+    if (markerSequence.isPresent() && sequence >= markerSequence.getAsLong()) {
+      markerSequence = OptionalLong.empty();
+      if (dropIndex > state.log().base().index()) { // else a snapshot has replaced the log
+        state.log().dropTo(dropIndex);
+        state.effects().dropLogTo(dropIndex);
+      }
+    }
+  }
+}

@@ -1,0 +1,188 @@
+package io.kvorum.raft.log;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Preallocates a spare segment (raft-W6) and maintains a ballast file as a reserve for when the
+/// disk is full (raft-W11).
+///
+/// The spare grows in chunks as the active segment fills, and each chunk is synced separately.
+/// Writing a whole segment in one go would saturate the disk and delay the log's own syncs.
+///
+/// [#preallocateAhead], [#take] and [#close] are called on the `log` thread. Preallocation runs in
+/// the background and never touches a live segment. Files are filled with zeros rather than left
+/// sparse, so that a full disk is detected here instead of in the middle of a batch.
+final class SegmentPreallocator {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
+  private static final String NEXT_TEMP_FILE = "next" + LogFileNames.TEMP_SUFFIX;
+  private static final String SPARE_TEMP_FILE = LogFileNames.SPARE + LogFileNames.TEMP_SUFFIX;
+  private static final int CHUNK_BYTES = 1 << 20;
+  private static final int ZERO_BUFFER_BYTES = 256 << 10;
+
+  private final LogFiles files;
+  private final LogOptions options;
+  private final BackgroundTaskQueue tasks;
+
+  /// The most recently requested size of the spare.
+  private int requestedBytes;
+
+  /// Whether the log is blocked waiting for the spare, in which case the rest is written in one go.
+  private volatile boolean isWriterWaiting;
+
+  private volatile boolean isReserveUsed;
+
+  SegmentPreallocator(LogFiles files, LogOptions options) {
+    this.files = files;
+    this.options = options;
+    this.tasks = new BackgroundTaskQueue(options.background());
+  }
+
+  /// A zero-filled, synced file. It becomes part of the log when it is renamed to a segment name.
+  record PreallocatedFile(String name, LogFile file, int capacity) {}
+
+  /// Whether a spare found at startup can be reused. It must have the configured size and still be
+  /// blank; an interrupted rollover may have written a header and one small frame to it.
+  static boolean isUsable(LogFile spare, LogOptions options) throws IOException {
+    if (spare.size() != options.segmentBytes()) {
+      return false;
+    }
+    ByteBuffer start = ByteBuffer.allocate(Math.min(CHUNK_BYTES, options.segmentBytes()));
+    spare.readFully(start, 0);
+    return start.flip().equals(ByteBuffer.allocate(start.limit()));
+  }
+
+  /// Grows the spare so that it is complete by the time the active segment is half full. Does not
+  /// block.
+  ///
+  /// @param usedFraction the fraction of the active segment that is used, from 0 to 1
+  void preallocateAhead(double usedFraction) {
+    double targetBytes = 2 * usedFraction * options.segmentBytes();
+    while (requestedBytes < options.segmentBytes() && nextChunkEnd() <= targetBytes) {
+      growTo(nextChunkEnd());
+    }
+  }
+
+  /// Throws if preallocation has failed (raft-W8).
+  void checkHealthy() throws IOException {
+    tasks.checkHealthy();
+  }
+
+  /// Returns a zero-filled file of at least `neededBytes`. The caller must rename it to a segment
+  /// name before the next call. Since the log blocks on this, the rest of the spare is written in
+  /// one go.
+  PreallocatedFile take(long neededBytes) throws IOException {
+    isWriterWaiting = true;
+    growTo(options.segmentBytes());
+    tasks.await();
+    isWriterWaiting = false;
+    requestedBytes = 0;
+    if (!files.list().contains(LogFileNames.SPARE)) {
+      return fromReserve(neededBytes);
+    }
+    if (neededBytes > options.segmentBytes()) {
+      return allocate(neededBytes); // keep the spare for later
+    }
+    return new PreallocatedFile(
+        LogFileNames.SPARE, files.open(LogFileNames.SPARE), options.segmentBytes());
+  }
+
+  /// The current free space status. Thread-safe.
+  LogSpace space() throws IOException {
+    boolean isLow = isReserveUsed || files.usableBytes() < options.minimumFreeBytes();
+    return isLow ? LogSpace.LOW : LogSpace.SUFFICIENT;
+  }
+
+  /// Waits for background work to stop. An incomplete spare is deleted on the next startup.
+  void close() {
+    tasks.close();
+  }
+
+  private int nextChunkEnd() {
+    return Math.min(requestedBytes + CHUNK_BYTES, options.segmentBytes());
+  }
+
+  private void growTo(int bytes) {
+    requestedBytes = bytes;
+    tasks.submit(() -> grow(bytes));
+  }
+
+  /// Extends the spare to `bytes` and renames it into place once complete. No spare is kept while
+  /// the disk lacks space for a full one.
+  private void grow(int bytes) throws IOException {
+    if (files.list().contains(LogFileNames.SPARE)) {
+      return;
+    }
+    long currentBytes = sizeOf(SPARE_TEMP_FILE);
+    long missingReserveBytes = Math.max(0, options.reserveBytes() - sizeOf(LogFileNames.BALLAST));
+    if (files.usableBytes() < options.segmentBytes() - currentBytes + missingReserveBytes) {
+      if (currentBytes > 0) {
+        files.delete(SPARE_TEMP_FILE);
+      }
+      return;
+    }
+    if (missingReserveBytes > 0) {
+      extend(LogFileNames.BALLAST, options.reserveBytes());
+    }
+    isReserveUsed = false;
+    int newSize = isWriterWaiting ? options.segmentBytes() : bytes;
+    extend(SPARE_TEMP_FILE, newSize);
+    if (newSize == options.segmentBytes()) {
+      files.rename(SPARE_TEMP_FILE, LogFileNames.SPARE);
+      files.forceDirectory();
+    }
+  }
+
+  /// The size of a file, or 0 if it does not exist.
+  private long sizeOf(String name) throws IOException {
+    if (!files.list().contains(name)) {
+      return 0;
+    }
+    try (LogFile file = files.openForRead(name)) {
+      return file.size();
+    }
+  }
+
+  /// Deletes the ballast file and creates one last small segment in the freed space.
+  private PreallocatedFile fromReserve(long neededBytes) throws IOException {
+    if (files.list().contains(LogFileNames.BALLAST)) {
+      LOG.atError().log("log disk is full, using reserved space");
+      files.delete(LogFileNames.BALLAST);
+      files.forceDirectory();
+    }
+    isReserveUsed = true;
+    return allocate(
+        Math.max(neededBytes, Math.min(options.reserveBytes(), options.segmentBytes())));
+  }
+
+  private PreallocatedFile allocate(long neededBytes) throws IOException {
+    int capacity = Math.toIntExact(FrameLayout.nextSector(neededBytes));
+    return new PreallocatedFile(
+        NEXT_TEMP_FILE, createZeroFilled(files, NEXT_TEMP_FILE, capacity), capacity);
+  }
+
+  /// Creates a zero-filled, synced file.
+  static LogFile createZeroFilled(LogFiles files, String name, int bytes) throws IOException {
+    LogFile file = files.create(name);
+    fillWithZeros(file, bytes);
+    return file;
+  }
+
+  /// Extends a file to `bytes`, creating it if necessary.
+  private void extend(String name, int bytes) throws IOException {
+    try (LogFile file = files.list().contains(name) ? files.open(name) : files.create(name)) {
+      fillWithZeros(file, bytes);
+    }
+  }
+
+  /// Pads a file with zeros up to `bytes` and syncs it.
+  private static void fillWithZeros(LogFile file, int bytes) throws IOException {
+    ByteBuffer zeros = ByteBuffer.allocateDirect(Math.min(bytes, ZERO_BUFFER_BYTES));
+    for (long position = file.size(); position < bytes; position += zeros.limit()) {
+      zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - position));
+      file.writeFully(zeros, position);
+    }
+    file.forceAll();
+  }
+}

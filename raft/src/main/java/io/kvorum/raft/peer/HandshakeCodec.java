@@ -1,0 +1,219 @@
+package io.kvorum.raft.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.HandshakeValidator.Verdict;
+import io.kvorum.raft.proto.Handshake;
+import io.kvorum.raft.proto.HandshakeReply;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+
+/// Encodes and decodes the handshake request and reply frames.
+final class HandshakeCodec {
+  private static final int UUID_BYTES = 16;
+
+  private HandshakeCodec() {}
+
+  /// The handshake sent by the dialing member.
+  record HandshakeRequest(int version, PeerIdentity sender, Purpose purpose) {}
+
+  /// The type of traffic that a connection carries.
+  enum Purpose {
+    MESSAGES,
+    /// A single snapshot, sent by the dialing member.
+    SNAPSHOT,
+    /// A single snapshot, sent by the accepting member, which could not dial and requested this
+    /// connection instead.
+    INVITED_SNAPSHOT
+  }
+
+  static ByteBuf encodeRequest(PeerIdentity self, Purpose purpose, ByteBufAllocator allocator) {
+    return frame(
+        Handshake.newBuilder()
+            .setProtocolVersion(HandshakeValidator.MAX_VERSION)
+            .setClusterId(self.clusterId())
+            .setMemberId(self.member().value())
+            .setStoreUuid(bytesOf(self.storeUuid()))
+            .setBootEpoch(self.bootEpoch())
+            .setBackupFingerprint(self.backupFingerprint().orElse(0))
+            .setPurpose(
+                switch (purpose) {
+                  case MESSAGES -> Handshake.Purpose.MESSAGES;
+                  case SNAPSHOT -> Handshake.Purpose.SNAPSHOT;
+                  case INVITED_SNAPSHOT -> Handshake.Purpose.INVITED_SNAPSHOT;
+                })
+            .build(),
+        allocator);
+  }
+
+  /// Decodes a handshake request; empty if the frame is not a valid one.
+  static Optional<HandshakeRequest> decodeRequest(byte[] frame) {
+    try {
+      Handshake wire = Handshake.parseFrom(frame);
+      Optional<Purpose> purpose =
+          switch (wire.getPurpose()) {
+            case MESSAGES -> Optional.of(Purpose.MESSAGES);
+            case SNAPSHOT -> Optional.of(Purpose.SNAPSHOT);
+            case INVITED_SNAPSHOT -> Optional.of(Purpose.INVITED_SNAPSHOT);
+            case UNRECOGNIZED -> Optional.empty();
+          };
+      return identity(
+              wire.getClusterId(),
+              wire.getMemberId(),
+              wire.getStoreUuid(),
+              wire.getBootEpoch(),
+              wire.getBackupFingerprint())
+          .flatMap(
+              sender ->
+                  purpose.map(
+                      validPurpose ->
+                          new HandshakeRequest(wire.getProtocolVersion(), sender, validPurpose)));
+    } catch (InvalidProtocolBufferException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// @param voters the cluster's voters, included only in the reply to a removed member
+  static ByteBuf encodeReply(
+      PeerIdentity self, Verdict verdict, Set<MemberId> voters, ByteBufAllocator allocator) {
+    return frame(
+        HandshakeReply.newBuilder()
+            .setProtocolVersion(HandshakeValidator.MAX_VERSION)
+            .setClusterId(self.clusterId())
+            .setMemberId(self.member().value())
+            .setStoreUuid(bytesOf(self.storeUuid()))
+            .setBootEpoch(self.bootEpoch())
+            .setVerdict(wireVerdict(verdict))
+            .addAllVoters(
+                verdict == Verdict.REMOVED
+                    ? voters.stream().map(MemberId::value).sorted().toList()
+                    : List.of())
+            .build(),
+        allocator);
+  }
+
+  /// Decodes a handshake reply; empty if the frame is not a valid one.
+  static Optional<HandshakeReply> decodeReply(byte[] frame) {
+    try {
+      return Optional.of(HandshakeReply.parseFrom(frame));
+    } catch (InvalidProtocolBufferException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// The identity of the replying member. Empty for protocol version 1, where that member sends no
+  /// messages on this connection.
+  static Optional<PeerIdentity> identityOf(HandshakeReply reply) {
+    return identity(
+        reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch(), 0);
+  }
+
+  private static Optional<PeerIdentity> identity(
+      long clusterId, long member, ByteString storeUuid, long bootEpoch, long fingerprint) {
+    if (storeUuid.size() != UUID_BYTES || bootEpoch <= 0) {
+      return Optional.empty();
+    }
+    ByteBuffer uuid = storeUuid.asReadOnlyByteBuffer();
+    return Optional.of(
+        new PeerIdentity(
+            clusterId,
+            new MemberId(member),
+            new UUID(uuid.getLong(), uuid.getLong()),
+            bootEpoch,
+            fingerprint == 0 ? OptionalLong.empty() : OptionalLong.of(fingerprint)));
+  }
+
+  private static ByteString bytesOf(UUID uuid) {
+    return ByteString.copyFrom(
+        ByteBuffer.allocate(UUID_BYTES)
+            .putLong(uuid.getMostSignificantBits())
+            .putLong(uuid.getLeastSignificantBits())
+            .flip());
+  }
+
+  /// Returns why this reply prevents sending to `peer`, worded for a log message, or empty if it
+  /// does not.
+  static Optional<String> validateReply(HandshakeReply reply, PeerIdentity self, MemberId peer) {
+    if (reply.getVerdict() == HandshakeReply.Verdict.WRONG_CLUSTER
+        || reply.getClusterId() != self.clusterId()) {
+      return Optional.of("it belongs to the cluster " + Long.toHexString(reply.getClusterId()));
+    }
+    if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED) {
+      return Optional.of("this member was removed from the cluster");
+    }
+    if (reply.getMemberId() != peer.value()) {
+      return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " answers there");
+    }
+    if (reply.getVerdict() != HandshakeReply.Verdict.ACCEPTED) {
+      return Optional.of(
+          "it refuses this member: "
+              + describe(reply.getVerdict())
+              + adviceFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
+    }
+    return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
+        ? Optional.of("it speaks protocol version " + reply.getProtocolVersion())
+        : Optional.empty();
+  }
+
+  /// Returns the cause and remedy if the verdict rejects this member's data directory.
+  static Optional<String> adviceFor(HandshakeReply.Verdict verdict) {
+    String remedy =
+        "; remove this member from the cluster and add it again with empty data and log"
+            + " directories";
+    return switch (verdict) {
+      case STORE_REPLACED ->
+          Optional.of(
+              "it knows this member with another data directory, so the directory was wiped or"
+                  + " restored while the cluster was not"
+                  + remedy);
+      case DIFFERENT_BACKUP ->
+          Optional.of("restore all members from the same file, with the same --bump-revision");
+      case OUTDATED_BOOT ->
+          Optional.of(
+              "it has seen a later start of this member, so the volume was rolled back" + remedy);
+      case UNKNOWN,
+          ACCEPTED,
+          UNSUPPORTED_VERSION,
+          WRONG_CLUSTER,
+          REMOVED,
+          WRONG_CERTIFICATE,
+          UNRECOGNIZED ->
+          Optional.empty();
+    };
+  }
+
+  /// Formats a verdict for log messages, for example `wrong cluster`.
+  static String describe(Enum<?> verdict) {
+    return verdict.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  private static HandshakeReply.Verdict wireVerdict(Verdict verdict) {
+    return switch (verdict) {
+      case UNSUPPORTED_VERSION -> HandshakeReply.Verdict.UNSUPPORTED_VERSION;
+      case WRONG_CLUSTER -> HandshakeReply.Verdict.WRONG_CLUSTER;
+      case REMOVED -> HandshakeReply.Verdict.REMOVED;
+      case DIFFERENT_BACKUP -> HandshakeReply.Verdict.DIFFERENT_BACKUP;
+      case STORE_REPLACED -> HandshakeReply.Verdict.STORE_REPLACED;
+      case OUTDATED_BOOT -> HandshakeReply.Verdict.OUTDATED_BOOT;
+      case WRONG_CERTIFICATE -> HandshakeReply.Verdict.WRONG_CERTIFICATE;
+      case ACCEPTED -> HandshakeReply.Verdict.ACCEPTED;
+    };
+  }
+
+  private static ByteBuf frame(MessageLite message, ByteBufAllocator allocator) {
+    byte[] bytes = message.toByteArray();
+    return allocator
+        .ioBuffer(FrameDecoder.LENGTH_BYTES + bytes.length)
+        .writeInt(bytes.length)
+        .writeBytes(bytes);
+  }
+}

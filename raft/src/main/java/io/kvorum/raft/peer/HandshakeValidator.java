@@ -1,0 +1,84 @@
+package io.kvorum.raft.peer;
+
+import io.kvorum.raft.membership.MemberId;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/// Validates the identity presented in a peer's handshake (raft-M11, raft-M12). Has no side
+/// effects.
+///
+/// Checks run in [Verdict] order, from most to least general: if the sender uses an unsupported
+/// protocol or belongs to another cluster, its member id is irrelevant.
+final class HandshakeValidator {
+  /// The oldest supported protocol version. If the sender supports a newer version than this
+  /// member, the two use the lower of their maximum versions.
+  static final int MIN_VERSION = 1;
+
+  /// The first protocol version in which a member also reads messages on its outbound connections.
+  static final int BIDIRECTIONAL_VERSION = 2;
+
+  /// The latest supported protocol version.
+  static final int MAX_VERSION = BIDIRECTIONAL_VERSION;
+
+  private final PeerIdentity self;
+  private final Predicate<MemberId> isRemoved;
+
+  HandshakeValidator(PeerIdentity self, Predicate<MemberId> isRemoved) {
+    this.self = self;
+    this.isRemoved = isRemoved;
+  }
+
+  /// @param version the sender's maximum protocol version
+  /// @param known the stored record for the sender's member id, if any
+  Verdict validate(int version, PeerIdentity sender, Optional<KnownPeer> known) {
+    if (version < MIN_VERSION) {
+      return Verdict.UNSUPPORTED_VERSION;
+    }
+    if (sender.clusterId() != self.clusterId()) {
+      return Verdict.WRONG_CLUSTER;
+    }
+    if (isRemoved.test(sender.member())) {
+      return Verdict.REMOVED;
+    }
+    if (self.backupFingerprint().isPresent()
+        && sender.backupFingerprint().isPresent()
+        && !self.backupFingerprint().equals(sender.backupFingerprint())) {
+      return Verdict.DIFFERENT_BACKUP;
+    }
+    if (sender.member().equals(self.member())) {
+      return Verdict.STORE_REPLACED; // a clone of this member, or a self-connection
+    }
+    if (known.isPresent() && !known.get().storeUuid().equals(sender.storeUuid())) {
+      return Verdict.STORE_REPLACED;
+    }
+    if (known.isPresent() && sender.bootEpoch() < known.get().bootEpoch()) {
+      return Verdict.OUTDATED_BOOT;
+    }
+    return Verdict.ACCEPTED;
+  }
+
+  /// The permanent record kept for each peer.
+  ///
+  /// @param bootEpoch the highest boot epoch seen
+  record KnownPeer(UUID storeUuid, long bootEpoch) {}
+
+  /// The result of validating a handshake.
+  enum Verdict {
+    UNSUPPORTED_VERSION,
+    WRONG_CLUSTER,
+    /// The member was permanently removed from the cluster.
+    REMOVED,
+    /// The members were restored from different backups, so identical logs do not imply identical
+    /// state.
+    DIFFERENT_BACKUP,
+    /// The member id was previously seen with a different store.
+    STORE_REPLACED,
+    /// The member id was previously seen with a higher boot epoch.
+    OUTDATED_BOOT,
+    /// The connection's certificate belongs to a different member. Checked by [PeerServer], since
+    /// this class has no access to the certificate.
+    WRONG_CERTIFICATE,
+    ACCEPTED
+  }
+}

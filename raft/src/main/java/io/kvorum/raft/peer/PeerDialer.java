@@ -1,0 +1,327 @@
+package io.kvorum.raft.peer;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.proto.HandshakeReply;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Dials a peer whenever its [PeerLink] is disconnected, rotating through the peer's addresses and
+/// backing off after each failure.
+///
+/// Confined to the event loop.
+final class PeerDialer {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
+
+  private final PeerLinks links;
+  private final PeerLink link;
+  private final MemberId peer;
+  private final Backoff backoff;
+  private final Map<PeerAddress, String> lastErrors = new HashMap<>();
+  private List<PeerAddress> addresses = List.of();
+  private int failures; // since the last connection to or from the peer
+  private int refusedConnects; // consecutive
+  private boolean isDownReported = true; // cleared when an outbound connection is lost
+  private boolean isRejected; // by the peer, since the last connection to or from it
+  private @Nullable Attempt attempt;
+  private @Nullable ScheduledFuture<?> retry;
+
+  PeerDialer(PeerLinks links, PeerLink link, MemberId peer, Backoff backoff) {
+    this.links = links;
+    this.link = link;
+    this.peer = peer;
+    this.backoff = backoff;
+  }
+
+  /// Updates the peer's addresses.
+  void updateAddresses(List<PeerAddress> newAddresses) {
+    if (newAddresses.equals(addresses)) {
+      return;
+    }
+    addresses = newAddresses;
+    lastErrors.keySet().retainAll(addresses);
+    if (attempt != null && !addresses.contains(attempt.address)) {
+      attempt.abort();
+    }
+    if (attempt == null && !link.isConnected()) {
+      cancelRetry();
+      dial();
+    }
+  }
+
+  /// Whether messages can be sent on this connection. An outbound connection must be to an address
+  /// that is still listed. An inbound one must be encrypted if all of the peer's addresses are, and
+  /// the peer must not have rejected this member.
+  boolean allows(MessageConnection connection) {
+    return connection
+        .dialedAddress()
+        .map(addresses::contains)
+        .orElseGet(
+            () ->
+                !isRejected
+                    && (connection.isEncrypted() || PeerAddress.allowsPlaintext(addresses)));
+  }
+
+  /// Resets the backoff and dials immediately, because the peer is known to be up.
+  void redialNow() {
+    failures = 0;
+    isRejected = false;
+    backoff.reset();
+    if (attempt != null && !attempt.isConnected()) {
+      attempt.abort(); // it may predate the peer's listener
+    }
+    if (attempt == null) {
+      cancelRetry();
+      dial();
+    }
+  }
+
+  /// Whether all addresses have failed and the dialer is backing off.
+  boolean hasFailed() {
+    return retry != null && failures >= addresses.size();
+  }
+
+  /// Cancels the current attempt and any scheduled retry.
+  void cancel() {
+    cancelRetry();
+    if (attempt != null) {
+      attempt.abort();
+    }
+  }
+
+  /// Schedules a reconnect after the active connection is lost.
+  void onConnectionLost(MessageConnection connection) {
+    if (connection.dialedAddress().isPresent()) {
+      isDownReported = false;
+    }
+    scheduleRetry();
+  }
+
+  private void cancelRetry() {
+    if (retry != null) {
+      retry.cancel(false);
+      retry = null;
+    }
+  }
+
+  private void scheduleRetry() {
+    retry =
+        links.sockets().loop().schedule(this::dial, backoff.nextMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private void dial() {
+    retry = null;
+    if (!addresses.isEmpty()) {
+      Attempt next = new Attempt(addresses.get(failures % addresses.size()));
+      int round = failures / addresses.size();
+      attempt = next;
+      Thread.ofVirtual().name("peer-dialer").start(() -> next.run(round));
+    }
+  }
+
+  /// Handles a failed attempt. Logs it only if the reason has changed.
+  private void onAttemptFailed(PeerAddress address, String reason) {
+    failures++;
+    if (!reason.equals(lastErrors.put(address, reason))) {
+      LOG.atWarn()
+          .addKeyValue("peer", peer)
+          .addKeyValue("address", address.socket())
+          .addKeyValue("reason", reason)
+          .log("cannot connect to peer");
+    }
+    links.listener().onConnectFailed(peer);
+    if (failures < addresses.size() || !link.tryFallBackToInbound()) {
+      reportIfDown();
+      scheduleRetry();
+    }
+  }
+
+  /// A running peer always listens, so if all its addresses refuse connections after one was lost,
+  /// its process has exited.
+  private void reportIfDown() {
+    if (!isDownReported && refusedConnects >= addresses.size()) {
+      isDownReported = true;
+      links.listener().onPeerDown(peer);
+    }
+  }
+
+  /// A single connection attempt: connects, sends the handshake, and validates the reply.
+  private final class Attempt extends ChannelInboundHandlerAdapter {
+    private final PeerAddress address;
+    private final PeerIdentity self = links.self();
+    private final FrameDecoder decoder = new FrameDecoder();
+    private @Nullable Channel channel; // null until the hostname is resolved
+    private @Nullable ScheduledFuture<?> deadline;
+    private boolean hasReply;
+
+    Attempt(PeerAddress address) {
+      this.address = address;
+    }
+
+    /// Resolves the hostname, then connects. Blocks, so it must run on a dedicated thread.
+    void run(int round) {
+      try {
+        PeerSockets.Destination destination = links.sockets().resolve(address, round);
+        links.sockets().runOnLoop(() -> connect(destination));
+      } catch (UnknownHostException e) {
+        links.sockets().runOnLoop(() -> fail("unknown host"));
+      } catch (IOException | RuntimeException e) {
+        links.sockets().runOnLoop(() -> fail(String.valueOf(e.getMessage())));
+      }
+    }
+
+    private void connect(PeerSockets.Destination to) {
+      if (attempt == this) {
+        links
+            .sockets()
+            .connect(to, this::initChannel)
+            .addListener((ChannelFuture done) -> onConnectComplete(done.cause()));
+      }
+    }
+
+    private void initChannel(Channel opened) {
+      channel = opened;
+      opened.pipeline().addLast(decoder, this);
+    }
+
+    boolean isConnected() {
+      return channel != null && channel.isActive();
+    }
+
+    private void onConnectComplete(@Nullable Throwable failure) {
+      if (attempt == this) {
+        refusedConnects = isConnectionRefused(failure) ? refusedConnects + 1 : 0;
+        if (failure != null) {
+          fail(String.valueOf(failure.getMessage()));
+        }
+      }
+    }
+
+    /// Netty's connect timeout is also a `ConnectException`, but only a refused connection proves
+    /// that nothing is listening.
+    private static boolean isConnectionRefused(@Nullable Throwable failure) {
+      return failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      deadline =
+          context
+              .executor()
+              .schedule(
+                  () -> fail("timed out waiting for the handshake reply"),
+                  links.sockets().limits().handshakeTimeout().toMillis(),
+                  TimeUnit.MILLISECONDS);
+      var unused =
+          context.writeAndFlush(
+              HandshakeCodec.encodeRequest(self, HandshakeCodec.Purpose.MESSAGES, context.alloc()));
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      if (message instanceof FrameDecoder.BadFrame bad) {
+        fail(bad.reason());
+      } else if (!hasReply && message instanceof byte[] frame) {
+        hasReply = true;
+        HandshakeCodec.decodeReply(frame)
+            .ifPresentOrElse(
+                reply -> onReply(reply, context.channel()), () -> fail("invalid handshake reply"));
+      }
+    }
+
+    private void onReply(HandshakeReply reply, Channel replyChannel) {
+      Optional<String> error = HandshakeCodec.validateReply(reply, links.self(), peer);
+      if (error.isEmpty()) {
+        cancelDeadline();
+        links.verifyIdentity(reply, isBidirectional -> succeed(replyChannel, isBidirectional));
+        return;
+      }
+      if (HandshakeCodec.adviceFor(reply.getVerdict()).isPresent()) {
+        isRejected = true;
+        links.listener().onRejected(peer, error.get());
+      }
+      fail(error.get());
+      if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED
+          && reply.getClusterId() == links.self().clusterId()) {
+        Set<MemberId> voters = new TreeSet<>();
+        reply.getVotersList().forEach(voter -> voters.add(new MemberId(voter)));
+        links.listener().onRemoved(new MemberId(reply.getMemberId()), voters);
+      }
+    }
+
+    private void succeed(Channel accepted, boolean isBidirectional) {
+      if (attempt != this) {
+        return;
+      }
+      if (!self.equals(links.self())) { // the peer accepted a stale fingerprint
+        abort();
+        scheduleRetry();
+        return;
+      }
+      attempt = null;
+      failures = 0;
+      isRejected = false;
+      backoff.reset();
+      lastErrors.clear();
+      decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
+      MessageConnection connection =
+          new MessageConnection(
+              links, peer, accepted, decoder, Optional.of(address), isBidirectional);
+      accepted.pipeline().replace(this, null, connection);
+      LOG.atInfo()
+          .addKeyValue("peer", peer)
+          .addKeyValue("address", address.socket())
+          .log("connected to peer");
+      link.activate(connection);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      fail("the connection was closed");
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      fail(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+    }
+
+    /// Fails the attempt. `reason` is used in log messages.
+    void fail(String reason) {
+      if (attempt == this) {
+        abort();
+        onAttemptFailed(address, reason);
+      }
+    }
+
+    /// Closes the connection and ignores all further events.
+    void abort() {
+      attempt = null;
+      cancelDeadline();
+      if (channel != null) {
+        var unused = channel.close();
+      }
+    }
+
+    private void cancelDeadline() {
+      if (deadline != null) {
+        deadline.cancel(false);
+      }
+    }
+  }
+}

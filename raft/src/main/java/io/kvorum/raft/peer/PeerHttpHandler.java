@@ -1,0 +1,99 @@
+package io.kvorum.raft.peer;
+
+import static io.netty.handler.codec.http.HttpHeaderNames.CONNECTION;
+import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_LENGTH;
+import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_TYPE;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.ReferenceCountUtil;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Responds to a single HTTP/1 GET with a JSON body and closes the connection. Unknown paths return
+/// 404. Every response includes the cluster id. Netty's HTTP codec precedes this handler and limits
+/// the size of the request line and headers.
+///
+/// Confined to the connection's event loop.
+final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
+  private static final String CLUSTER_ID_HEADER = "X-Etcd-Cluster-ID";
+
+  /// Identifies the member, so that a clone can detect that the original is still running.
+  private static final String MEMBER_ID_HEADER = "X-Kvorum-Member-ID";
+
+  private final PeerIdentity self;
+  private final Function<String, Optional<String>> endpoints;
+  private final PendingConnection pendingConnection;
+  private boolean hasResponded;
+
+  PeerHttpHandler(
+      PeerIdentity self,
+      Function<String, Optional<String>> endpoints,
+      PendingConnection pendingConnection) {
+    this.self = self;
+    this.endpoints = endpoints;
+    this.pendingConnection = pendingConnection;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    try {
+      if (!hasResponded && message instanceof HttpRequest request) {
+        hasResponded = true;
+        handleRequest(context, request);
+      } // ignore the body and any further requests
+    } finally {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  private void handleRequest(ChannelHandlerContext context, HttpRequest request) {
+    if (request.decoderResult().isFailure() || !request.method().equals(HttpMethod.GET)) {
+      pendingConnection.reject("a malformed HTTP request");
+      return;
+    }
+    String path = request.uri().split("\\?", 2)[0];
+    Optional<String> body = endpoints.apply(path);
+    if (body.isPresent()) {
+      respond(context, HttpResponseStatus.OK, body.get()).addListener(ChannelFutureListener.CLOSE);
+    } else {
+      respond(context, HttpResponseStatus.NOT_FOUND, "{}");
+      pendingConnection.reject("an HTTP request for an unknown path");
+    }
+  }
+
+  @CanIgnoreReturnValue
+  private ChannelFuture respond(
+      ChannelHandlerContext context, HttpResponseStatus status, String json) {
+    ByteBuf body =
+        ByteBufUtil.encodeString(context.alloc(), CharBuffer.wrap(json), StandardCharsets.UTF_8);
+    FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
+    response
+        .headers()
+        .set(CLUSTER_ID_HEADER, Long.toHexString(self.clusterId()))
+        .set(MEMBER_ID_HEADER, self.member().toString())
+        .set(CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON)
+        .setInt(CONTENT_LENGTH, body.readableBytes())
+        .set(CONNECTION, HttpHeaderValues.CLOSE);
+    return context.writeAndFlush(response);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    pendingConnection.reject(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+  }
+}

@@ -1,0 +1,81 @@
+package io.kvorum.raft.peer;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/// Detects the protocol of an inbound connection from its first four bytes and replaces itself with
+/// the matching handlers.
+///
+/// ```
+/// "GET "                    HTTP/1
+/// a valid handshake length  framed peer protocol
+/// a TLS handshake           rejected with an HTTP/1 response, so that the client can tell
+///                           that the port is plaintext
+/// anything else             rejected: other HTTP methods, garbage
+/// ```
+///
+/// On a TLS connection, detection applies to the first bytes after the TLS handshake.
+///
+/// Confined to the connection's event loop.
+final class PeerProtocolDetector extends ByteToMessageDecoder {
+  private static final int GET = 0x47455420;
+  private static final int TLS_HANDSHAKE = 0x1603; // the first two bytes
+  private static final byte[] NO_TLS_RESPONSE =
+      "HTTP/1.0 400 Bad Request\r\n\r\nClient sent a TLS handshake to a port without TLS.\n"
+          .getBytes(StandardCharsets.US_ASCII);
+
+  private final PeerServer server;
+  private final PendingConnection pendingConnection;
+
+  PeerProtocolDetector(PeerServer server, PendingConnection pendingConnection) {
+    this.server = server;
+    this.pendingConnection = pendingConnection;
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    if (pendingConnection.isRejected()) {
+      in.skipBytes(in.readableBytes());
+      return;
+    }
+    if (in.readableBytes() < Integer.BYTES) {
+      return;
+    }
+    int first = in.getInt(in.readerIndex());
+    if (first == GET) {
+      server.addHttpHandlers(context.pipeline(), pendingConnection);
+      context.pipeline().remove(this); // forwards the buffered bytes
+    } else if (first > 0 && first <= FrameDecoder.MAX_HANDSHAKE_BYTES) {
+      server.addFrameHandlers(context.pipeline(), pendingConnection);
+      context.pipeline().remove(this);
+    } else if (first >>> Short.SIZE == TLS_HANDSHAKE) {
+      in.skipBytes(in.readableBytes());
+      var unused = context.writeAndFlush(Unpooled.wrappedBuffer(NO_TLS_RESPONSE));
+      pendingConnection.reject("a TLS handshake, but this port speaks plain text");
+    } else {
+      String reason =
+          describeUnsupported(
+              in.toString(in.readerIndex(), Integer.BYTES, StandardCharsets.US_ASCII));
+      in.skipBytes(in.readableBytes());
+      pendingConnection.reject(reason);
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    pendingConnection.reject(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+  }
+
+  private static String describeUnsupported(String first) {
+    return switch (first) {
+      case "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC" ->
+          "an HTTP request other than GET";
+      case "PRI " -> "HTTP/2 is not supported";
+      default -> "neither a handshake nor an HTTP request";
+    };
+  }
+}

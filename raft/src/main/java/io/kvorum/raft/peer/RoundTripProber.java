@@ -1,0 +1,62 @@
+package io.kvorum.raft.peer;
+
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Measures round-trip time by pinging a connected peer once per second. Only the reply to the
+/// latest ping is counted. Confined to the link's event loop.
+final class RoundTripProber {
+  /// Negligible overhead, yet enough samples for a histogram that is scraped every few minutes.
+  private static final long INTERVAL_MILLIS = 1_000;
+
+  private final EventLoop loop;
+  private final LongConsumer sender;
+  private final LongConsumer roundTrips;
+  private @Nullable ScheduledFuture<?> next;
+  private long number;
+  private long sentNanos;
+  private boolean isAwaitingPong;
+
+  /// @param firstNumber must not collide with ping numbers from earlier boots, whose replies can
+  ///   still arrive
+  /// @param sender sends a ping with the given number
+  /// @param roundTrips receives each round-trip time in nanoseconds
+  RoundTripProber(EventLoop loop, long firstNumber, LongConsumer sender, LongConsumer roundTrips) {
+    this.loop = loop;
+    this.number = firstNumber;
+    this.sender = sender;
+    this.roundTrips = roundTrips;
+  }
+
+  /// Starts pinging when the peer connects.
+  void start() {
+    stop();
+    next = loop.scheduleAtFixedRate(this::ping, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /// Stops pinging when the peer disconnects.
+  void stop() {
+    isAwaitingPong = false;
+    if (next != null) {
+      next.cancel(false);
+    }
+  }
+
+  private void ping() {
+    number++;
+    sentNanos = loop.ticker().nanoTime();
+    isAwaitingPong = true;
+    sender.accept(number);
+  }
+
+  /// Handles the reply to a ping.
+  void onPong(long pongNumber) {
+    if (isAwaitingPong && pongNumber == number) {
+      isAwaitingPong = false;
+      roundTrips.accept(loop.ticker().nanoTime() - sentNanos);
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.kvorum.raft.peer;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.HandshakeCodec.Purpose;
+import io.kvorum.raft.proto.HandshakeReply;
+import io.kvorum.raft.snapshot.SnapshotConnection;
+import io.kvorum.raft.snapshot.SnapshotConnector;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// Opens a dedicated connection for each snapshot. Tries the peer's addresses in order and performs
+/// the handshake, blocking the calling thread. If none is reachable, it invites the peer to dial
+/// back and waits for that connection.
+final class SnapshotDialer implements SnapshotConnector {
+  private final Supplier<PeerIdentity> self;
+  private final PeerSockets sockets;
+  private final Function<MemberId, List<PeerAddress>> addresses;
+  private final Predicate<MemberId> invitations;
+  private final PeerListener listener;
+
+  /// Outstanding invitations, at most one per peer.
+  private final Map<MemberId, CompletableFuture<SnapshotConnection>> invited =
+      new ConcurrentHashMap<>();
+
+  /// @param addresses returns a peer's current addresses; see [PeerLinks#addressesOf]
+  /// @param invitations sends an invitation to a peer; see [PeerLinks#invite]
+  /// @param listener notified of bytes sent and received
+  SnapshotDialer(
+      Supplier<PeerIdentity> self,
+      PeerSockets sockets,
+      Function<MemberId, List<PeerAddress>> addresses,
+      Predicate<MemberId> invitations,
+      PeerListener listener) {
+    this.self = self;
+    this.sockets = sockets;
+    this.addresses = addresses;
+    this.invitations = invitations;
+    this.listener = listener;
+  }
+
+  /// A snapshot connection and the peer's handshake reply.
+  record DialResult(SnapshotChannel channel, HandshakeReply reply) {}
+
+  @Override
+  public SnapshotConnection open(MemberId peer) throws IOException {
+    try {
+      return open(peer, Purpose.SNAPSHOT).channel();
+    } catch (IOException unreachable) {
+      return invite(peer, unreachable);
+    }
+  }
+
+  private SnapshotConnection invite(MemberId peer, IOException unreachable) throws IOException {
+    CompletableFuture<SnapshotConnection> connection = new CompletableFuture<>();
+    if (invited.putIfAbsent(peer, connection) != null) {
+      throw unreachable;
+    }
+    try {
+      if (!invitations.test(peer)) {
+        throw unreachable;
+      }
+      return connection.get(sockets.limits().handshakeTimeout().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ExecutionException e) {
+      return cancelOrGet(connection, unreachable);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return cancelOrGet(connection, unreachable);
+    } finally {
+      invited.remove(peer, connection);
+    }
+  }
+
+  /// Abandons the wait, unless the connection won the race with the timeout.
+  private static SnapshotConnection cancelOrGet(
+      CompletableFuture<SnapshotConnection> connection, IOException unreachable)
+      throws IOException {
+    if (connection.completeExceptionally(unreachable)) {
+      throw unreachable;
+    }
+    return connection.join();
+  }
+
+  /// Completes an invitation with the connection that the peer opened. Returns false if none is
+  /// pending.
+  boolean onInvitedConnection(MemberId peer, SnapshotConnection connection) {
+    CompletableFuture<SnapshotConnection> pending = invited.get(peer);
+    return pending != null && pending.complete(connection);
+  }
+
+  /// Opens a connection to a peer.
+  DialResult open(MemberId peer, Purpose purpose) throws IOException {
+    IOException failure = new IOException("member " + peer + " has no address");
+    for (PeerAddress address : addresses.apply(peer)) {
+      try {
+        return open(peer, address, purpose);
+      } catch (IOException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  private DialResult open(MemberId peer, PeerAddress address, Purpose purpose) throws IOException {
+    PeerLimits limits = sockets.limits();
+    FrameDecoder decoder = new FrameDecoder();
+    ChannelFuture connecting =
+        sockets
+            .connect(
+                sockets.resolve(address, 0),
+                channel ->
+                    channel
+                        .pipeline()
+                        .addLast(decoder, new SnapshotChannel(channel, peer, limits, listener)))
+            .awaitUninterruptibly();
+    if (!connecting.isSuccess()) {
+      throw new IOException("cannot connect to " + address.socket(), connecting.cause());
+    }
+    Channel channel = connecting.channel();
+    SnapshotChannel opened = channel.pipeline().get(SnapshotChannel.class);
+    try {
+      opened.write(HandshakeCodec.encodeRequest(self.get(), purpose, channel.alloc()));
+      Optional<HandshakeReply> reply =
+          HandshakeCodec.decodeReply(opened.read(limits.handshakeTimeout()));
+      Optional<String> error =
+          reply.isEmpty()
+              ? Optional.of("invalid handshake reply")
+              : HandshakeCodec.validateReply(reply.get(), self.get(), peer);
+      if (error.isPresent()) {
+        throw new IOException(address.socket() + ": " + error.get());
+      }
+      decoder.setMaxFrameBytes(limits.snapshotFrameBytes()); // must precede the next read
+      return new DialResult(opened, reply.orElseThrow());
+    } catch (IOException | RuntimeException e) {
+      opened.close();
+      throw e;
+    } catch (OutOfMemoryError e) {
+      opened.close();
+      throw new IOException("failed to allocate a buffer", e);
+    }
+  }
+}

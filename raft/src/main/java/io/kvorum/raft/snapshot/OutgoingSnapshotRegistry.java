@@ -1,0 +1,140 @@
+package io.kvorum.raft.snapshot;
+
+import io.kvorum.raft.Ready.SnapshotRequest;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.membership.MemberId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Retains the checkpoints created for other members for as long as any of them might be needed.
+/// Confined to the `snapshots` thread, except for [#pinnedIndex] and [#verify].
+public final class OutgoingSnapshotRegistry {
+  private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshotRegistry.class);
+  private static final long NOT_PINNED = Long.MAX_VALUE;
+
+  private final MemberId self;
+  private final long bootEpoch;
+  private final SnapshotDirectory snapshotDirectory;
+  private final SnapshotStore store;
+  private final SnapshotLimits limits;
+  private final LongSupplier nanoClock;
+  private final List<OutgoingSnapshot> retained = new ArrayList<>();
+  private long lastNumber;
+  private Optional<Long> lastFailureNanos = Optional.empty();
+  private volatile long pinnedIndex = NOT_PINNED; // read from any thread
+
+  /// @param bootEpoch this member's boot epoch
+  public OutgoingSnapshotRegistry(
+      MemberId self,
+      long bootEpoch,
+      SnapshotDirectory snapshotDirectory,
+      SnapshotStore store,
+      SnapshotLimits limits,
+      LongSupplier nanoClock) {
+    this.self = self;
+    this.bootEpoch = bootEpoch;
+    this.snapshotDirectory = snapshotDirectory;
+    this.store = store;
+    this.limits = limits;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Returns the latest checkpoint that satisfies the request, creating one if necessary, and
+  /// reserves it until it is offered. Empty if no checkpoint can be created.
+  Optional<OutgoingSnapshot> reserve(SnapshotRequest request) {
+    sweep();
+    Optional<OutgoingSnapshot> found =
+        retained.stream()
+            .filter(snapshot -> snapshot.satisfies(request))
+            .reduce((first, newer) -> newer)
+            .or(() -> createCheckpoint().filter(snapshot -> snapshot.satisfies(request)));
+    found.ifPresent(
+        snapshot ->
+            snapshot.reserveFor(
+                request.peer(), nanoClock.getAsLong() + limits.reservationTimeout().toNanos()));
+    updatePinnedIndex();
+    return found;
+  }
+
+  /// Returns the checkpoint reserved for `peer`, if it still exists.
+  Optional<OutgoingSnapshot> findReserved(MemberId peer, SnapshotMarker marker) {
+    return retained.stream()
+        .filter(snapshot -> snapshot.marker().equals(marker) && snapshot.isReservedFor(peer))
+        .findFirst();
+  }
+
+  private Optional<OutgoingSnapshot> createCheckpoint() {
+    long nowNanos = nanoClock.getAsLong();
+    if (lastFailureNanos.isPresent()
+        && nowNanos - lastFailureNanos.get() < limits.retryBackoff().toNanos()) {
+      return Optional.empty();
+    }
+    lastNumber++;
+    pinnedIndex =
+        Math.min(pinnedIndex, store.appliedIndex()); // a lower bound for the new checkpoint
+    Path directory = snapshotDirectory.outgoing(lastNumber);
+    try {
+      SnapshotMarker marker = store.checkpoint(directory);
+      SnapshotId id = new SnapshotId(self, bootEpoch, lastNumber);
+      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, marker, nowNanos);
+      retained.add(snapshot);
+      lastFailureNanos = Optional.empty();
+      LOG.atInfo().addKeyValue("entry", marker.id()).log("took snapshot");
+      return Optional.of(snapshot);
+    } catch (IOException | RuntimeException e) {
+      lastFailureNanos = Optional.of(nowNanos);
+      LOG.atWarn().addKeyValue("reason", e).log("cannot take a snapshot");
+      delete(directory);
+      return Optional.empty();
+    }
+  }
+
+  /// Stops the member if the checkpoint's files are corrupt. Called on the sending thread.
+  void verify(OutgoingSnapshot snapshot) {
+    store.verifyOutgoing(snapshot.directory());
+  }
+
+  /// Deletes the checkpoints that are no longer needed.
+  void sweep() {
+    long nowNanos = nanoClock.getAsLong();
+    retained.removeIf(
+        snapshot -> {
+          boolean isNeeded = snapshot.isNeeded(nowNanos);
+          if (!isNeeded) {
+            delete(snapshot.directory());
+          }
+          return !isNeeded;
+        });
+    updatePinnedIndex();
+  }
+
+  private void updatePinnedIndex() {
+    long since = nanoClock.getAsLong() - limits.pinTimeout().toNanos();
+    pinnedIndex =
+        retained.stream()
+            .filter(snapshot -> snapshot.isCreatedSince(since))
+            .mapToLong(OutgoingSnapshot::index)
+            .min()
+            .orElse(NOT_PINNED);
+  }
+
+  private static void delete(Path directory) {
+    try {
+      SnapshotDirectory.deleteTree(directory);
+    } catch (IOException | RuntimeException e) {
+      LOG.atWarn().setCause(e).log("failed to delete outgoing snapshot");
+    }
+  }
+
+  /// The index beyond which the log must not be compacted, or a snapshot being sent would leave a
+  /// gap before the remaining entries (raft-S8). Thread-safe.
+  public long pinnedIndex() {
+    return pinnedIndex;
+  }
+}

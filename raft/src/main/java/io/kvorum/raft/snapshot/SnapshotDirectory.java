@@ -1,0 +1,137 @@
+package io.kvorum.raft.snapshot;
+
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// The directory holding a member's outgoing, incoming and received snapshots (decision 10). Each
+/// of the three kinds must be accessed by only one thread at a time.
+///
+/// ```
+/// outgoing-<n>               a checkpoint being sent
+/// incoming                   the files received so far
+/// received-<term>-<index>    complete and durable
+/// ```
+public final class SnapshotDirectory {
+  private static final String OUTGOING = "outgoing-";
+  private static final String INCOMING = "incoming";
+  private static final Pattern RECEIVED =
+      Pattern.compile("received-([0-7][0-9a-f]{15})-([0-7][0-9a-f]{15})");
+  private static final int HEX = 16;
+
+  private final Path root;
+
+  private SnapshotDirectory(Path root) {
+    this.root = root;
+  }
+
+  /// Opens the directory, creating it if necessary, and deletes unfinished snapshots left by a
+  /// previous run.
+  public static SnapshotDirectory open(Path root) throws IOException {
+    DirectoryFiles.at(root).forceDirectory();
+    SnapshotDirectory snapshots = new SnapshotDirectory(root);
+    for (String name : snapshots.names()) {
+      if (name.startsWith(OUTGOING) || name.equals(INCOMING)) {
+        deleteTree(root.resolve(name));
+      }
+    }
+    return snapshots;
+  }
+
+  /// The directory for checkpoint `number` of this boot.
+  Path outgoing(long number) {
+    return root.resolve(OUTGOING + hex(number));
+  }
+
+  /// The directory for the incoming snapshot.
+  Path incoming() {
+    return root.resolve(INCOMING);
+  }
+
+  /// Returns an empty directory for a new incoming snapshot, deleting any previous files.
+  LogFiles newIncoming() throws IOException {
+    deleteTree(incoming());
+    return DirectoryFiles.at(incoming());
+  }
+
+  /// The free space available, in bytes.
+  long usableBytes() throws IOException {
+    return Files.getFileStore(root).getUsableSpace();
+  }
+
+  /// Durably marks the incoming snapshot as complete. Its files must already be durable, and there
+  /// must not be a complete snapshot with the same last entry.
+  void complete(EntryId last) throws IOException {
+    DirectoryFiles.at(incoming()).forceDirectory();
+    Files.move(incoming(), pathOf(last), StandardCopyOption.ATOMIC_MOVE);
+    DirectoryFiles.at(root).forceDirectory();
+  }
+
+  /// The complete snapshot whose last entry is `last`, if any.
+  public Optional<Path> received(EntryId last) {
+    return Optional.of(pathOf(last)).filter(Files::isDirectory);
+  }
+
+  /// The last entries of all complete snapshots, ordered by index.
+  public List<EntryId> received() throws IOException {
+    List<EntryId> received = new ArrayList<>();
+    for (String name : names()) {
+      Matcher matcher = RECEIVED.matcher(name);
+      if (matcher.matches()) {
+        received.add(
+            new EntryId(
+                Long.parseLong(matcher.group(1), HEX), Long.parseLong(matcher.group(2), HEX)));
+      }
+    }
+    received.sort(Comparator.comparingLong(EntryId::index));
+    return received;
+  }
+
+  /// Deletes the complete snapshots up to `index`, which the state machine has applied and no
+  /// longer needs.
+  public void deleteReceivedUpTo(long index) throws IOException {
+    for (EntryId last : received()) {
+      if (last.index() <= index) {
+        deleteTree(pathOf(last));
+      }
+    }
+  }
+
+  private Path pathOf(EntryId last) {
+    return root.resolve("received-" + hex(last.term()) + "-" + hex(last.index()));
+  }
+
+  private static String hex(long number) {
+    return String.format(Locale.ROOT, "%016x", number);
+  }
+
+  private List<String> names() throws IOException {
+    try (Stream<Path> paths = Files.list(root)) {
+      return paths.map(path -> String.valueOf(path.getFileName())).sorted().toList();
+    }
+  }
+
+  /// Recursively deletes a directory, if it exists.
+  public static void deleteTree(Path directory) throws IOException {
+    if (!Files.exists(directory)) {
+      return;
+    }
+    try (Stream<Path> paths = Files.walk(directory)) {
+      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(path);
+      }
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.kvorum.raft.peer;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// A TCP proxy that drops the connection after a given number of client bytes.
+final class DisconnectingProxy implements Closeable {
+  private final ServerSocket acceptor = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+  private final InetSocketAddress target;
+  private final AtomicLong forwardedBytes = new AtomicLong();
+  private volatile long cutAfter = Long.MAX_VALUE;
+
+  DisconnectingProxy(InetSocketAddress target) throws IOException {
+    this.target = target;
+    Thread.ofVirtual().start(this::accept);
+  }
+
+  InetSocketAddress address() {
+    return (InetSocketAddress) acceptor.getLocalSocketAddress();
+  }
+
+  /// The next connection breaks after this many bytes.
+  void cutAfter(long bytes) {
+    forwardedBytes.set(0);
+    cutAfter = bytes;
+  }
+
+  /// How many bytes the client has sent since the last [#cutAfter].
+  long forwardedBytes() {
+    return forwardedBytes.get();
+  }
+
+  private void accept() {
+    try {
+      while (true) {
+        Socket client = acceptor.accept();
+        Socket server = new Socket(target.getAddress(), target.getPort());
+        Thread.ofVirtual().start(() -> forward(server, client, Long.MAX_VALUE, new AtomicLong()));
+        Thread.ofVirtual().start(() -> forward(client, server, cutAfter, forwardedBytes));
+      }
+    } catch (IOException _) {
+      // closed
+    }
+  }
+
+  private static void forward(Socket from, Socket to, long limit, AtomicLong count) {
+    try (from;
+        to) {
+      InputStream in = from.getInputStream();
+      OutputStream out = to.getOutputStream();
+      byte[] bytes = new byte[4096];
+      while (count.get() < limit) {
+        int read = in.read(bytes, 0, (int) Math.min(bytes.length, limit - count.get()));
+        if (read < 0) {
+          return;
+        }
+        out.write(bytes, 0, read);
+        count.addAndGet(read);
+      }
+    } catch (IOException _) {
+      // one side closed, so close the other
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    acceptor.close();
+  }
+}

@@ -1,0 +1,413 @@
+package io.kvorum.raft.peer;
+
+import static io.kvorum.raft.peer.PeerFixture.LIMITS;
+import static io.kvorum.raft.peer.PeerFixture.SECOND;
+import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
+import static io.kvorum.raft.peer.PeerFixture.THIRD;
+import static io.kvorum.raft.peer.PeerFixture.THIRD_IDENTITY;
+import static io.kvorum.raft.peer.PeerFixture.addressOf;
+import static io.kvorum.raft.peer.PeerFixture.identity;
+import static io.kvorum.raft.peer.PeerFixture.numberOf;
+import static io.kvorum.raft.peer.PeerFixture.numbered;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.raft.log.FaultyFiles;
+import io.kvorum.raft.log.FaultyFiles.Operation;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.proto.Envelope;
+import io.kvorum.raft.proto.HandshakeReply.Verdict;
+import io.kvorum.raft.proto.Part;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests invalid connections to the peer port. Each is rejected with one log line and does not
+/// affect a connected peer.
+class PeerRejectionIT {
+  private final PeerFixture fixture = new PeerFixture();
+  private final Recorder atThird = new Recorder();
+  private final LogLines lines = LogLines.collect();
+  @TempDir Path directory;
+
+  private PeerServer server;
+  private PeerLinks third;
+
+  @BeforeEach
+  void connectThird() throws Exception {
+    server = fixture.server(directory);
+    third = fixture.links(THIRD_IDENTITY, addressOf(server), LIMITS, atThird);
+    atThird.await("connected 1 OUTGOING");
+  }
+
+  @AfterEach
+  void closeFixture() throws Exception {
+    fixture.close();
+    lines.close();
+  }
+
+  @Test
+  void garbage_sent_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).write("\u00ff\u00feanything at all");
+
+    assertRejected(raw, "neither a handshake nor an HTTP request");
+  }
+
+  @Test
+  void hundredMegabytes_announcedFirst_areRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).writeInt(100_000_000);
+
+    assertRejected(raw, "neither a handshake nor an HTTP request");
+  }
+
+  @Test
+  void hundredMegabytes_announcedByAPeer_areRejected() throws Exception {
+    RawPeer raw = accepted(SECOND_IDENTITY).writeInt(100_000_000);
+
+    assertRejected(raw, "a frame of 100000000 bytes is longer than the limit of 1048576");
+    fixture.atServer.await("disconnected 2 INCOMING");
+  }
+
+  @Test
+  void negativeLength_announcedByAPeer_isRejected() throws Exception {
+    RawPeer raw = accepted(SECOND_IDENTITY).writeInt(-1);
+
+    assertRejected(raw, "a frame of 4294967295 bytes is longer than the limit of 1048576");
+  }
+
+  @Test
+  void malformedMessage_sentByAPeer_isRejected() throws Exception {
+    RawPeer raw = accepted(SECOND_IDENTITY).frame(new byte[] {0x0a, 0x05});
+
+    assertRejected(raw, "member 2 sent a malformed message: not a protobuf message");
+  }
+
+  @Test
+  void fragmentsExceedingMaxMessageSize_sentByPeer_areRejected() throws Exception {
+    RawPeer raw =
+        accepted(SECOND_IDENTITY).frame(fragment(LIMITS.messageBytes() + 1, new byte[100]));
+
+    assertRejected(raw, "member 2 sent a part of 16777217 bytes");
+  }
+
+  @Test
+  void unknownPeers_incompleteMessagesExceedTheBudget_theLargestIsRejected() throws Exception {
+    int budget = LIMITS.messageBytes() / 4;
+    RawPeer largest = accepted(SECOND_IDENTITY).frame(fragment(budget - 100, new byte[100]));
+
+    accepted(PeerFixture.identity(new MemberId(4), 1)).writeInt(101);
+
+    assertRejected(largest, "incomplete messages from unknown members exceed 4194304 bytes");
+  }
+
+  @Test
+  void unknownPeers_tooManyConnect_theOldestIsRejected() throws Exception {
+    server.links().update(Map.of(THIRD_IDENTITY.member(), List.of()));
+    RawPeer oldest = accepted(SECOND_IDENTITY);
+
+    for (int i = 0; i < UnknownPeerLimiter.MAX_CONNECTIONS; i++) {
+      accepted(PeerFixture.identity(new MemberId(100 + i), 1));
+    }
+
+    assertRejected(oldest, "too many connections from unknown members");
+  }
+
+  @Test
+  void nestedFragments_sentByPeer_areRejected() throws Exception {
+    byte[] inner = fragment(500, new byte[100]);
+
+    RawPeer raw = accepted(SECOND_IDENTITY).frame(fragment(inner.length, inner));
+
+    assertRejected(raw, "member 2 sent a nested fragment");
+  }
+
+  private static byte[] fragment(int totalBytes, byte[] content) {
+    return Envelope.newBuilder()
+        .setPart(
+            Part.newBuilder().setTotalBytes(totalBytes).setContent(ByteString.copyFrom(content)))
+        .build()
+        .toByteArray();
+  }
+
+  @Test
+  void firstFrame_isNoHandshake_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).frame(new byte[] {1, 2, 3});
+
+    assertRejected(raw, "no handshake");
+  }
+
+  @Test
+  void tlsHandshake_sent_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).write("\u0016\u0003\u0001\u0002\u0000");
+
+    assertRejected(raw, "a TLS handshake, but this port speaks plain text");
+  }
+
+  @Test
+  void httpPost_sent_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).write("POST /raft HTTP/1.1\r\nHost: x\r\n\r\n");
+
+    assertRejected(raw, "an HTTP request other than GET");
+  }
+
+  @Test
+  void httpGetOfUnknownPath_sent_returns404() throws Exception {
+    RawPeer raw = fixture.raw(server).write("GET /raft HTTP/1.1\r\nHost: x\r\n\r\n");
+
+    assertThat(raw.readToEof()).startsWith("HTTP/1.1 404");
+    assertRejected(raw, "an HTTP request for an unknown path");
+  }
+
+  @Test
+  void httpGetOfKnownPath_sent_succeeds() throws Exception {
+    RawPeer raw = fixture.raw(server).write("GET /ver").write("sion?x HTTP/1.1\r\nHost: x\r\n\r\n");
+
+    assertThat(raw.readToEof())
+        .startsWith("HTTP/1.1 200")
+        .contains("content-type: application/json")
+        .endsWith("{\"etcdserver\":\"3.6.0\"}");
+    assertThat(lines.containing("refused peer connection")).isEmpty();
+  }
+
+  @Test
+  void messageBeforeTheResponse_sent_isRejected() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    PeerServer slow = slowServer(release);
+    RawPeer raw = fixture.raw(slow).sendHandshake(SECOND_IDENTITY);
+
+    raw.frame(WireCodec.encode(numbered(SECOND, 3)).toByteArray());
+
+    assertRejected(raw, "data received before the handshake reply");
+    release.countDown();
+  }
+
+  @Test
+  void otherVersion_presented_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).frame(RawPeer.handshakeBytes(0, SECOND_IDENTITY));
+
+    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.UNSUPPORTED_VERSION);
+    assertRejected(raw, "member 2: unsupported version");
+  }
+
+  @Test
+  void otherCluster_presented_isRejected() throws Exception {
+    RawPeer raw =
+        fixture
+            .raw(server)
+            .sendHandshake(new PeerIdentity(0xc2, SECOND, SECOND_IDENTITY.storeUuid(), 5));
+
+    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.WRONG_CLUSTER);
+    assertRejected(raw, "member 2: wrong cluster");
+  }
+
+  @Test
+  void otherStore_presentedByKnownMember_isRejectedEvenAfterRestart() throws Exception {
+    accepted(SECOND_IDENTITY);
+    PeerIdentity wiped = new PeerIdentity(0xc1, SECOND, new UUID(9, 9), 9);
+    RawPeer raw = fixture.raw(server).sendHandshake(wiped);
+
+    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.STORE_REPLACED);
+    assertRejected(raw, "member 2: store replaced");
+
+    server.close();
+    PeerServer again = fixture.server(directory);
+    assertThat(fixture.raw(again).sendHandshake(wiped).reply().getVerdict())
+        .isEqualTo(Verdict.STORE_REPLACED);
+  }
+
+  @Test
+  void lowerBoot_presentedByAKnownMember_isRejected() throws Exception {
+    accepted(SECOND_IDENTITY);
+    RawPeer raw = fixture.raw(server).sendHandshake(identity(SECOND, 4));
+
+    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.OUTDATED_BOOT);
+    assertRejected(raw, "member 2: outdated boot");
+  }
+
+  @Test
+  void removedMember_connecting_receivesCurrentVoters() throws Exception {
+    fixture.removed.add(SECOND);
+    Recorder atSecond = new Recorder();
+    fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atSecond);
+
+    atSecond.await("removed by 1 of [1, 3]");
+    atSecond.await("removed by 1 of [1, 3]"); // repeated, since the voters may have changed
+
+    assertThat(lines.containing("cannot connect to peer")).hasSize(1);
+    assertThirdIsServed();
+  }
+
+  @Test
+  void wrongMember_responds_isNotConnected() throws Exception {
+    Recorder atSecond = new Recorder();
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atSecond);
+    atSecond.await("connected 1 OUTGOING");
+
+    links.update(java.util.Map.of(THIRD, List.of(PeerAddress.plain(addressOf(server)))));
+    atSecond.await("failed to connect 3");
+    atSecond.await("failed to connect 3");
+
+    assertThat(lines.containing("member 1 answers there")).hasSize(1);
+  }
+
+  @Test
+  void silence_tooLong_isRejected() throws Exception {
+    PeerServer impatient =
+        fixture.server(directory.resolve("other"), 0, limits(16, Duration.ofMillis(50)));
+
+    assertRejected(fixture.raw(impatient), "handshake timed out");
+    assertRejected(fixture.raw(impatient).write("GET /"), "handshake timed out");
+    assertRejected(fixture.raw(impatient).writeInt(48), "handshake timed out");
+  }
+
+  @Test
+  void idleSocketsFillThePort_peerConnects_theOldestSocketIsClosed() throws Exception {
+    PeerServer small =
+        fixture.server(directory.resolve("other"), 0, limits(2, Duration.ofSeconds(60)));
+    RawPeer oldest = fixture.raw(small);
+    fixture.raw(small);
+
+    RawPeer peer = fixture.raw(small).sendHandshake(SECOND_IDENTITY);
+
+    assertThat(peer.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertRejected(oldest, "too many connections without a handshake");
+    for (int i = 0; i < 3; i++) {
+      fixture.raw(small);
+    }
+    fixture.atServer.await("refused: too many connections without a handshake");
+    peer.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
+    assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX) // needs a second loopback address
+  void anotherAddressFloodsThePort_slowPeer_keepsItsConnection() throws Exception {
+    PeerServer small =
+        fixture.server(directory.resolve("other"), 0, limits(2, Duration.ofSeconds(60)));
+    RawPeer slow = fixture.raw(small);
+    InetSocketAddress port = addressOf(small);
+    InetAddress other = InetAddress.getByAddress(new byte[] {127, 0, 0, 2});
+
+    try (Socket first = new Socket(port.getAddress(), port.getPort(), other, 0);
+        Socket _ = new Socket(port.getAddress(), port.getPort(), other, 0)) {
+      first.setSoTimeout(15_000);
+      assertThat(first.getInputStream().read()).isEqualTo(-1);
+
+      assertThat(slow.sendHandshake(SECOND_IDENTITY).reply().getVerdict())
+          .isEqualTo(Verdict.ACCEPTED);
+    }
+  }
+
+  @Test
+  void floodOfGarbage_rejected_logsALimitedNumberOfLines() throws Exception {
+    for (int i = 0; i < RejectionLog.MAX_LINES_PER_MINUTE + 20; i++) {
+      try (RawPeer raw = fixture.raw(server)) {
+        raw.write("noise").readToEof();
+      }
+    }
+
+    assertThat(lines.containing("refused peer connection"))
+        .hasSize(RejectionLog.MAX_LINES_PER_MINUTE);
+  }
+
+  @Test
+  void handshake_notYetDurable_getsNoResponse() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    PeerServer slow = slowServer(release);
+    RawPeer raw = fixture.raw(slow).sendHandshake(SECOND_IDENTITY);
+    raw.setReadTimeout(100);
+
+    assertThatThrownBy(raw::reply).isInstanceOf(SocketTimeoutException.class);
+    assertThirdIsServed();
+    release.countDown();
+    raw.setReadTimeout(15_000);
+
+    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+  }
+
+  @Test
+  void handshake_cannotBeMadeDurable_isRejectedAndReported() throws Exception {
+    FaultyFiles disk = new FaultyFiles();
+    disk.setHook(
+        (operation, _) -> {
+          if (operation == Operation.FORCE_DIRECTORY) {
+            throw new IOException("the disk fails to force a directory");
+          }
+        });
+    PeerServer failing = fixture.server(disk, 0, LIMITS);
+
+    assertRejected(
+        fixture.raw(failing).sendHandshake(SECOND_IDENTITY), "its identity could not be stored");
+    assertRejected(
+        fixture.raw(failing).sendHandshake(SECOND_IDENTITY), "its identity could not be stored");
+    assertThat(fixture.atServer.count("failed")).isEqualTo(2);
+  }
+
+  private PeerServer slowServer(CountDownLatch release) throws Exception {
+    FaultyFiles disk = new FaultyFiles();
+    disk.setHook(
+        (_, _) -> {
+          try {
+            release.await();
+          } catch (InterruptedException e) {
+            throw new InterruptedIOException("the test ends");
+          }
+        });
+    return fixture.server(disk, 0, LIMITS);
+  }
+
+  private RawPeer accepted(PeerIdentity as) throws Exception {
+    RawPeer raw = fixture.raw(server).sendHandshake(as);
+    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    return raw;
+  }
+
+  private void assertRejected(RawPeer raw, String reason) throws Exception {
+    raw.readToEof();
+    fixture.atServer.await("refused: " + reason);
+    assertThat(lines.containing("refused peer connection"))
+        .filteredOn(line -> line.contains(raw.localAddress()))
+        .hasSize(1);
+    assertThat(lines.containing("refused peer connection"))
+        .anySatisfy(line -> assertThat(line).contains(raw.localAddress()).contains(reason));
+    assertThirdIsServed();
+  }
+
+  private void assertThirdIsServed() throws InterruptedException {
+    third.send(numbered(THIRD, 99));
+    assertThat(numberOf(fixture.nextDelivered())).isEqualTo(99);
+    assertThat(atThird.all).containsExactly("connected 1 OUTGOING");
+  }
+
+  private static PeerLimits limits(int halfOpen, Duration handshake) {
+    return new PeerLimits(
+        LIMITS.frameBytes(),
+        LIMITS.messageBytes(),
+        LIMITS.queueMessages(),
+        LIMITS.queueBytes(),
+        LIMITS.inFlightBytes(),
+        halfOpen,
+        handshake,
+        LIMITS.initialBackoff(),
+        LIMITS.maxBackoff(),
+        LIMITS.tcpUserTimeout(),
+        LIMITS.snapshotIdleTimeout(),
+        LIMITS.snapshotConnections());
+  }
+}

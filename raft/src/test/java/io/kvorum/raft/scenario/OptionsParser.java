@@ -1,0 +1,33 @@
+package io.kvorum.raft.scenario;
+
+import io.kvorum.raft.RaftOptions;
+
+/// Applies `key=value` overrides to core options.
+final class OptionsParser {
+  private OptionsParser() {}
+
+  static RaftOptions change(RaftOptions options, ScenarioLine scenarioLine) {
+    RaftOptions.Election election = options.election();
+    RaftOptions.Replication replication = options.replication();
+    RaftOptions.Limits limits = options.limits();
+    return new RaftOptions(
+        new RaftOptions.Election(
+            (int) scenarioLine.named("election", election.timeoutTicks()),
+            (int) scenarioLine.named("heartbeat", election.heartbeatTicks()),
+            scenarioLine.isOn("prevote", election.preVote()),
+            scenarioLine.isOn("checkquorum", election.checkQuorum())),
+        new RaftOptions.Replication(
+            scenarioLine.named("appendbytes", replication.appendBytes()),
+            (int) scenarioLine.named("window", replication.windowMessages()),
+            scenarioLine.named("windowbytes", replication.windowBytes())),
+        new RaftOptions.Limits(
+            scenarioLine.named("uncommitted", limits.uncommittedBytes()),
+            scenarioLine.named("applybytes", limits.applyBytes()),
+            (int) scenarioLine.named("reads", limits.pendingReads()),
+            (int) scenarioLine.named("writes", limits.outstandingWrites()),
+            scenarioLine.named("writebytes", limits.writeBytes())),
+        new RaftOptions.Tail(
+            (int) scenarioLine.named("tail", options.tail().entries()),
+            scenarioLine.named("tailbytes", options.tail().bytes())));
+  }
+}

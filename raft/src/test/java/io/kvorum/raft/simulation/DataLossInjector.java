@@ -1,0 +1,95 @@
+package io.kvorum.raft.simulation;
+
+import io.kvorum.raft.log.FaultyFiles;
+import io.kvorum.raft.log.LostSector;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.quorum.Quorum;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Injects unrecoverable data loss, always leaving a quorum intact.
+final class DataLossInjector {
+  private final World world;
+  private final RandomGenerator random;
+
+  DataLossInjector(World world, RandomGenerator random) {
+    this.world = world;
+    this.random = random;
+  }
+
+  /// Stops a member and flips a bit in its log.
+  void flipBit() {
+    Host host = victim();
+    if (host == null) {
+      return;
+    }
+    world.processes().powerOff(host);
+    host.isDamaged = true;
+    try {
+      List<String> segments = new ArrayList<>();
+      for (String name : host.files.list()) {
+        if (name.endsWith(".segment")) {
+          segments.add(name);
+        }
+      }
+      byte[] bytes = host.files.contents(segments.get(random.nextInt(segments.size())));
+      bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /// Stops a member and zeros a synced sector of its log.
+  void loseSector() {
+    Host host = victim();
+    if (host == null) {
+      return;
+    }
+    world.processes().powerOff(host);
+    try {
+      host.hasLostSector = LostSector.lose(host.files, random);
+      host.isDamaged = host.hasLostSector;
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /// Deletes the log directory but keeps the state machine's.
+  void wipe() {
+    Host host = victim();
+    if (host != null) {
+      world.processes().powerOff(host);
+      host.isDamaged = true;
+      host.files = new FaultyFiles();
+    }
+  }
+
+  /// Returns a host whose loss leaves a quorum of every current and possible configuration.
+  private @Nullable Host victim() {
+    Host host = world.hosts().get(random.nextInt(world.hosts().size()));
+    return host.process().isPresent() && !host.isDamaged && isDispensable(host.id) ? host : null;
+  }
+
+  private boolean isDispensable(MemberId candidate) {
+    if (world.isChangePending()) {
+      return false;
+    }
+    List<Configuration> configurations = new ArrayList<>();
+    configurations.add(world.checkers().memberships().latest());
+    for (Host host : world.hosts()) {
+      configurations.add(host.flushed.configuration());
+    }
+    for (Configuration configuration : configurations) {
+      if (!configuration.isEmpty()
+          && !Quorum.of(configuration)
+              .hasQuorum(member -> !member.equals(candidate) && !world.host(member).isDamaged)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

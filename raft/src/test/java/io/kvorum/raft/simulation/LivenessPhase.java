@@ -1,0 +1,257 @@
+package io.kvorum.raft.simulation;
+
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.log.FaultyFiles;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.quorum.Quorum;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+
+/// The final, fault-free phase of a run. A subset of members that is a quorum of every
+/// configuration is running and connected, and must converge within a deadline (raft-I24,
+/// spec/raft.md §4.2).
+final class LivenessPhase {
+  private static final int SETTLE_TIMEOUTS = 20;
+  private static final int STABLE_TIMEOUTS = 10;
+
+  /// A leadership transfer requested before this phase can still complete within this time.
+  private static final int TRANSFER_TIMEOUTS = 2;
+
+  /// Time for snapshots, and for logs that catch up entry by entry.
+  private static final int CATCH_UP_TICKS = 400;
+
+  private final World world;
+  private final RandomGenerator random;
+  private final long timeoutMicros;
+  private final TreeSet<MemberId> core = new TreeSet<>();
+
+  /// The members of the converged group and the latest put of each.
+  private final Map<MemberProcess, Long> settled = new LinkedHashMap<>();
+
+  private final List<Long> reads = new ArrayList<>();
+  private long deadlineMicros;
+  private long undisturbedMicros;
+  private long stableUntilMicros;
+  private long settledTerm;
+  private long nextCheckMicros;
+
+  LivenessPhase(World world, RandomGenerator random) {
+    this.world = world;
+    this.random = random;
+    this.timeoutMicros = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
+  }
+
+  /// Stops injecting faults. Returns false if the group cannot recover because a change requires a
+  /// member that lost its disk. A stopped, removed member does not count: the others must be able
+  /// to proceed without it.
+  boolean begin() {
+    world.stopFaults();
+    world.network().healCuts();
+    List<Configuration> configurations = world.possibleConfigurations();
+    for (Configuration configuration : configurations) {
+      core.addAll(configuration.members());
+    }
+    core.removeIf(member -> isGone(world.host(member)));
+    if (!isQuorumOf(configurations)) {
+      return false;
+    }
+    excludeSomeMembers(configurations);
+    for (Host host : world.hosts()) {
+      if (core.contains(host.id)) {
+        revive(host);
+      } else {
+        core.forEach(member -> separate(host.id, member));
+      }
+    }
+    undisturbedMicros = world.nowMicros() + TRANSFER_TIMEOUTS * timeoutMicros;
+    deadlineMicros =
+        world.nowMicros() + SETTLE_TIMEOUTS * timeoutMicros + CATCH_UP_TICKS * Profile.TICK_MICROS;
+    return true;
+  }
+
+  private static boolean isGone(Host host) {
+    return host.isLost || host.isDamaged || host.hasLeft;
+  }
+
+  private boolean isQuorumOf(List<Configuration> configurations) {
+    return configurations.stream()
+        .allMatch(
+            configuration ->
+                Quorum.of(configuration)
+                    .hasQuorum(member -> core.contains(member) || world.host(member).hasLeft));
+  }
+
+  private void excludeSomeMembers(List<Configuration> configurations) {
+    for (MemberId member : List.copyOf(core)) {
+      if (random.nextInt(3) == 0) {
+        core.remove(member);
+        if (isQuorumOf(configurations)) {
+          world.coverage().hit(CoveragePoint.SETTLED_WITH_PART_OF_THE_GROUP);
+        } else {
+          core.add(member);
+        }
+      }
+    }
+  }
+
+  private void separate(MemberId outside, MemberId inside) {
+    world.network().cut(outside, inside);
+    world.network().cut(inside, outside);
+  }
+
+  private void revive(Host host) {
+    host.pausedUntilMicros = 0;
+    world.after(0, new Event.Resume(host));
+    host.stalledUntilMicros = 0;
+    host.slowUntilMicros = 0;
+    host.stateBlockedUntilMicros = 0;
+    host.tickMicros = Profile.TICK_MICROS;
+    FaultyFiles files = host.files;
+    files.setUsableBytes(Long.MAX_VALUE);
+    files.crashAtStep(Long.MAX_VALUE / 2);
+    files.setHook((_, _) -> {});
+    host.process().ifPresent(process -> process.crashAfterEffects(Long.MAX_VALUE));
+    world.processes().start(host);
+  }
+
+  /// Whether the group has converged and remained stable. Fails after the deadline.
+  boolean isOver() {
+    if (world.nowMicros() < nextCheckMicros) {
+      return false;
+    }
+    nextCheckMicros = world.nowMicros() + Profile.TICK_MICROS;
+    if (!settled.keySet().stream().allMatch(world::isRunning)) {
+      restartWait();
+    }
+    if (world.running().stream().anyMatch(this::isStalledInCore)) {
+      undisturbedMicros = world.nowMicros() + TRANSFER_TIMEOUTS * timeoutMicros; // raft-H3
+    }
+    String missing = missing();
+    if (stableUntilMicros == 0) {
+      if (missing.isEmpty() && world.nowMicros() >= undisturbedMicros) {
+        settled();
+      }
+    } else {
+      settled.replaceAll(this::retryIfRejected);
+      SimulationFailureException.check(
+          leader().map(one -> one.observedState.role.term()).orElse(0L) == settledTerm,
+          "raft-I24",
+          "the term %d ends in the calm: %s",
+          settledTerm,
+          missing);
+      if (missing.isEmpty() && world.nowMicros() > stableUntilMicros) {
+        requireService();
+        world.coverage().hit(CoveragePoint.SETTLED);
+        return true;
+      }
+    }
+    SimulationFailureException.check(
+        world.nowMicros() < deadlineMicros, "raft-I24", "not settled in the calm: %s", missing);
+    return false;
+  }
+
+  private boolean isStalledInCore(MemberProcess process) {
+    return core.contains(process.id())
+        && process.core.diskLatencyTicks() * Profile.TICK_MICROS >= timeoutMicros;
+  }
+
+  /// Restarts the wait for convergence after a process died in this phase, which happens when an
+  /// earlier disk error surfaces late.
+  private void restartWait() {
+    settled.clear();
+    reads.clear();
+    stableUntilMicros = 0;
+    deadlineMicros = world.nowMicros() + SETTLE_TIMEOUTS * timeoutMicros;
+  }
+
+  private void settled() {
+    settledTerm = leader().orElseThrow().observedState.role.term();
+    stableUntilMicros = world.nowMicros() + STABLE_TIMEOUTS * timeoutMicros;
+    deadlineMicros = stableUntilMicros + SETTLE_TIMEOUTS * timeoutMicros;
+    var members = leader().orElseThrow().configuration().members();
+    for (MemberId outside : core) {
+      if (!members.contains(outside)) { // its peers would reject it (raft-M11)
+        members.forEach(member -> separate(outside, member));
+      }
+    }
+    for (MemberId member : members) {
+      if (core.contains(member)) {
+        MemberProcess process = world.host(member).process().orElseThrow();
+        settled.put(process, world.clients().put(process));
+        reads.add(world.clients().read(process));
+      }
+    }
+  }
+
+  /// Retries a rejected put, as a client would. Rejections in this phase are transient.
+  private long retryIfRejected(MemberProcess process, long token) {
+    return world.clients().isRejected(token) ? world.clients().put(process) : token;
+  }
+
+  private void requireService() {
+    settled.forEach(
+        (process, token) ->
+            SimulationFailureException.check(
+                world.clients().isApplied(token),
+                "raft-I24",
+                "%s applies no put in the calm, the last one was %d",
+                process,
+                token));
+    for (long token : reads) {
+      SimulationFailureException.check(
+          !world.clients().isUndecided(token), "raft-I24", "read %d has no verdict", token);
+    }
+  }
+
+  private Optional<MemberProcess> leader() {
+    MemberProcess found = null;
+    for (MemberId member : core) {
+      MemberProcess process = world.host(member).process().orElse(null);
+      if (process != null
+          && process.core.currentRole().role() == RoleKind.LEADER
+          && (found == null
+              || process.observedState.role.term() > found.observedState.role.term())) {
+        found = process;
+      }
+    }
+    return Optional.ofNullable(found);
+  }
+
+  /// Describes why the group has not converged, or returns an empty string if it has.
+  private String missing() {
+    Optional<MemberProcess> leader = leader();
+    if (leader.isEmpty()) {
+      return "nobody leads";
+    }
+    Configuration configuration = leader.get().configuration();
+    if (configuration.autoLeave()) {
+      return "the joint configuration is not left";
+    }
+    for (MemberId member : configuration.members()) {
+      if (!core.contains(member)) {
+        continue;
+      }
+      MemberProcess process = world.host(member).process().orElse(null);
+      if (process == null) {
+        return member + " is down";
+      }
+      if (process.observedState.role.term() != leader.get().observedState.role.term()
+          || !process.core.currentRole().leader().equals(Optional.of(leader.get().id()))) {
+        return member + " does not follow " + leader.get();
+      }
+      if (process.isWriting()) {
+        return member + " waits for its disk";
+      }
+      if (process.state().appliedIndex() != leader.get().core.lastIndex()) {
+        return member + " has not applied everything";
+      }
+    }
+    return "";
+  }
+}

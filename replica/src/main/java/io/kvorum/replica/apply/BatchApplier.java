@@ -1,0 +1,237 @@
+package io.kvorum.replica.apply;
+
+import io.kvorum.invariant.Invariant;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.replica.auth.SimpleTokenProvider;
+import io.kvorum.replica.command.ApplyContext;
+import io.kvorum.replica.command.ApplyContext.ResponseMode;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.CommandTraits;
+import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.kv.LargeCommands;
+import io.kvorum.replica.lease.LeaseCommands;
+import io.kvorum.replica.proposal.CallbackBatch;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.read.AppliedIndex;
+import io.kvorum.replica.state.ClusterState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/// Applies committed entries to the store in batches. After each batch, it publishes the results in
+/// the order that readers rely on: the store, watch events, the [ClusterState], the applied index,
+/// and finally the responses.
+///
+/// Confined to the `apply` thread.
+public final class BatchApplier {
+  /// Caps the duration of a batch, so that its responses are not delayed by subsequent slow
+  /// commands.
+  private static final long MAX_BATCH_NANOS = 10_000_000;
+
+  private final MvccStore store;
+  private final ProposalTracker proposalTracker;
+  private final ApplyListener listener;
+  private final ApplyRecorder meter;
+  private final AppliedIndex appliedIndex;
+  private final SimpleTokenProvider tokens;
+  private final List<ConfigChange> configChanges = new ArrayList<>(); // in the open batch
+  private StateMachine stateMachine;
+  private volatile ClusterState published;
+  private EntryId applied;
+  private boolean isBatchOpen;
+
+  /// Resumes from the store's last applied entry.
+  ///
+  /// @param tokens receives the tokens issued by Authenticate commands
+  BatchApplier(
+      MvccStore store,
+      ProposalTracker proposalTracker,
+      ApplyListener listener,
+      ApplyRecorder meter,
+      SimpleTokenProvider tokens) {
+    this.store = store;
+    this.proposalTracker = proposalTracker;
+    this.listener = listener;
+    this.meter = meter;
+    this.tokens = tokens;
+    this.stateMachine = new StateMachine(store, tokens);
+    this.published = stateMachine.clusterState();
+    this.applied = new EntryId(store.appliedTerm(), store.appliedIndex());
+    this.appliedIndex = new AppliedIndex(applied.index());
+  }
+
+  private record Completion(ProposalId id, ApplyResult result) {}
+
+  private record ConfigChange(long index, Configuration configuration) {}
+
+  /// Returns the ID of the last applied entry.
+  EntryId applied() {
+    return applied;
+  }
+
+  /// Returns the leases as of the last applied entry. [#install] replaces the instance.
+  public LeaseCommands leases() {
+    return stateMachine.leases();
+  }
+
+  /// Returns the applied index visible to readers. Thread-safe.
+  AppliedIndex appliedIndex() {
+    return appliedIndex;
+  }
+
+  /// Returns the state as of the last batch. Thread-safe.
+  public ClusterState clusterState() {
+    return published;
+  }
+
+  /// Applies entries, skipping already applied ones that the log redelivers after a restart.
+  ///
+  /// @param yieldHook the yield hook, called before each command and between its steps. Earlier
+  ///   commands in the batch may still be unpublished at that point, but never one that revoked a
+  ///   lease: a client must not see a lease as gone while its keys are still visible
+  void apply(List<Entry> entries, LongSupplier clock, Runnable yieldHook) {
+    long compactedBefore = store.compactedRevision();
+    ApplyBatch batch = store.newBatch(yieldHook);
+    isBatchOpen = true;
+    long batchDeadlineNanos = clock.getAsLong() + MAX_BATCH_NANOS;
+    boolean hasRevokedLeases = false;
+    List<Completion> completions = new ArrayList<>();
+    for (Entry entry : entries) {
+      if (entry.index() <= applied.index()) {
+        continue;
+      }
+      Optional<LogCommand> command = commandOf(entry);
+      if (applied.index() > appliedIndex.get()
+          && (hasRevokedLeases
+              || batch.isLarge()
+              || clock.getAsLong() > batchDeadlineNanos
+              || (command.isPresent() && LargeCommands.isLarge(command.get(), batch)))) {
+        publish(commit(batch, clock), completions);
+        batch = store.newBatch(yieldHook);
+        batchDeadlineNanos = clock.getAsLong() + MAX_BATCH_NANOS;
+        completions.clear();
+      }
+      batch.pause();
+      apply(entry, command, batch, clock, completions);
+      hasRevokedLeases = command.isPresent() && revokesLeases(command.get());
+    }
+    isBatchOpen = false;
+    publish(commit(batch, clock), completions);
+    if (store.compactedRevision() > compactedBefore) {
+      // Failures are reported through MvccStore.onFailure.
+      store.compactPhysically(store.compactedRevision());
+    }
+  }
+
+  private static boolean revokesLeases(LogCommand command) {
+    return CommandTraits.of(command.getCommandCase()).effect()
+        == CommandTraits.Effect.REVOKES_LEASES;
+  }
+
+  /// Commits an empty batch so that the store can write its internal data. Does nothing while
+  /// another batch is open, since committing that one has the same effect.
+  void commitEmpty() {
+    if (isBatchOpen) {
+      return;
+    }
+    publish(store.newBatch().commit(applied.index(), applied.term()), List.of());
+  }
+
+  /// Installs a snapshot, which covers entries that this member will never receive.
+  void install(SnapshotMarker snapshot) {
+    listener.install(snapshot);
+    Invariant.check(
+        store.appliedIndex() == snapshot.id().index()
+            && store.appliedTerm() == snapshot.id().term(),
+        "installed %s, but the store's applied index is %d",
+        snapshot.id(),
+        store.appliedIndex());
+    tokens.invalidateAll(); // the skipped entries may have invalidated any of them
+    stateMachine = new StateMachine(store, tokens);
+    applied = snapshot.id();
+    publish(List.of(), List.of());
+    proposalTracker.onSnapshotInstalled();
+  }
+
+  /// Decodes an entry's command. Returns empty for the no-op entry that a leader appends at the
+  /// start of its term.
+  private static Optional<LogCommand> commandOf(Entry entry) {
+    if (entry.payload().isEmpty()) {
+      return Optional.empty();
+    }
+    LogCommand command = CommandCodec.decode(entry.payload());
+    Invariant.check(
+        command.hasMemberChange() == (entry.kind() == EntryKind.CONFIGURATION),
+        "entry %s of kind %s contains %s",
+        entry.id(),
+        entry.kind(),
+        command.getCommandCase());
+    return Optional.of(command);
+  }
+
+  private void apply(
+      Entry entry,
+      Optional<LogCommand> decoded,
+      ApplyBatch batch,
+      LongSupplier clock,
+      List<Completion> completions) {
+    Invariant.check(
+        entry.index() == applied.index() + 1, "entry %s follows %s", entry.id(), applied);
+    if (decoded.isPresent()) {
+      LogCommand command = decoded.get();
+      ProposalId id = ProposalId.of(command);
+      ResponseMode responseMode =
+          proposalTracker.isPending(id) ? ResponseMode.AWAITED : ResponseMode.DISCARDED;
+      ApplyContext applyContext = new ApplyContext(batch, entry.id(), responseMode, clock);
+      long startNanos = clock.getAsLong();
+      ApplyResult result = stateMachine.execute(command, applyContext);
+      meter.recordExecution(command, result, clock.getAsLong() - startNanos);
+      if (applyContext.isAwaited()) {
+        completions.add(new Completion(id, result));
+      }
+    }
+    if (entry.kind() == EntryKind.CONFIGURATION) {
+      Configuration effective = stateMachine.clusterState().configurationAt(entry.index());
+      configChanges.add(new ConfigChange(entry.index(), effective));
+    }
+    applied = entry.id();
+  }
+
+  private List<ChangeSet> commit(ApplyBatch batch, LongSupplier clock) {
+    long startNanos = clock.getAsLong();
+    List<ChangeSet> changes = batch.commit(applied.index(), applied.term());
+    meter.recordCommit(clock.getAsLong() - startNanos);
+    return changes;
+  }
+
+  private void publish(List<ChangeSet> changes, List<Completion> completions) {
+    listener.onChanges(changes, store.currentRevision(), store.compactedRevision());
+    ClusterState before = published;
+    published = stateMachine.clusterState();
+    for (ConfigChange change : configChanges) {
+      listener.onConfigurationApplied(change.index(), change.configuration());
+    }
+    configChanges.clear();
+    if (!before.membership().equals(published.membership())) {
+      listener.onMembershipChanged(published);
+    }
+    CallbackBatch responses = new CallbackBatch();
+    for (Completion command : completions) {
+      proposalTracker
+          .take(command.id())
+          .ifPresent(completionHandle -> completionHandle.complete(command.result(), responses));
+    }
+    appliedIndex.advanceTo(applied.index(), responses);
+    responses.dispatch();
+  }
+}

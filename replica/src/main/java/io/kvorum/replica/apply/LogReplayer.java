@@ -1,0 +1,37 @@
+package io.kvorum.replica.apply;
+
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.Entry;
+import io.kvorum.replica.auth.SimpleTokenProvider;
+import io.kvorum.replica.command.ApplyContext;
+import io.kvorum.replica.command.ApplyContext.ResponseMode;
+import io.kvorum.replica.command.CommandCodec;
+import java.time.Duration;
+import java.util.List;
+
+/// Applies log entries to an offline store. Not thread-safe.
+public final class LogReplayer {
+  private final MvccStore store;
+  private final StateMachine stateMachine;
+
+  public LogReplayer(MvccStore store) {
+    this.store = store;
+    // Tokens and lease deadlines are not persisted, so a fixed clock is sufficient.
+    this.stateMachine =
+        new StateMachine(store, new SimpleTokenProvider(Duration.ofMinutes(1), () -> 0));
+  }
+
+  /// Applies entries. The first one must immediately follow the store's applied index.
+  public void apply(List<Entry> entries) {
+    for (Entry entry : entries) {
+      ApplyBatch batch = store.newBatch();
+      if (!entry.payload().isEmpty()) {
+        stateMachine.execute(
+            CommandCodec.decode(entry.payload()),
+            new ApplyContext(batch, entry.id(), ResponseMode.DISCARDED, () -> 0));
+      }
+      batch.commit(entry.index(), entry.id().term());
+    }
+  }
+}

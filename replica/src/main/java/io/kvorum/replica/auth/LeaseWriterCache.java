@@ -1,0 +1,52 @@
+package io.kvorum.replica.auth;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.lease.LeaseId;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+
+/// Caches which users can write all keys of a lease. Every put that attaches a key to the lease
+/// requires that permission; without the cache, each such put to a lease with a million keys would
+/// stall the `apply` thread for all clients.
+///
+/// The cache never changes the outcome of a check. Confined to the `apply` thread.
+final class LeaseWriterCache {
+  /// The cache is cleared when it reaches this size.
+  private static final int MAX_LEASES = 10_000;
+
+  private final Map<LeaseId, NavigableSet<String>> writersByLease = new TreeMap<>();
+
+  /// Returns whether a user can write all keys of a lease.
+  ///
+  /// @param scan computes the result from the keys on a cache miss
+  boolean canWriteAll(LeaseId lease, String user, BooleanSupplier scan) {
+    NavigableSet<String> writers = writersByLease.get(lease);
+    if (writers != null && writers.contains(user)) {
+      return true;
+    }
+    if (!scan.getAsBoolean()) {
+      return false;
+    }
+    if (writersByLease.size() >= MAX_LEASES) {
+      writersByLease.clear();
+    }
+    writersByLease.computeIfAbsent(lease, key -> new TreeSet<>()).add(user);
+    return true;
+  }
+
+  /// Evicts the users who cannot write a key that may be about to be attached to the lease.
+  void onAttach(ByteString key, LeaseId lease, AuthState state) {
+    NavigableSet<String> writers = writersByLease.get(lease);
+    if (writers != null) {
+      writers.removeIf(user -> !state.canWrite(user, key));
+    }
+  }
+
+  /// Clears the cache after a change to users or roles.
+  void invalidateAll() {
+    writersByLease.clear();
+  }
+}

@@ -1,0 +1,20 @@
+package io.kvorum.replica.auth;
+
+import io.kvorum.replica.command.Principal;
+import java.util.Optional;
+
+/// Resolves auth tokens to users. Thread-safe.
+public interface TokenProvider {
+  /// Returns the token's user, or empty if the token is malformed, unknown or expired.
+  ///
+  /// @param authRevision the current auth revision
+  Optional<Principal.User> resolve(String token, long authRevision);
+
+  /// Returns whether an unknown token could become valid once this member applies more entries.
+  boolean mayBecomeValid(String token, long appliedIndex);
+
+  /// Returns whether this is a valid JWT issued within the last few seconds.
+  default boolean isJustIssued(String token) {
+    return false;
+  }
+}

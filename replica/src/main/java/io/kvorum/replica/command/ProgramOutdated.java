@@ -1,9 +1,0 @@
-package io.kvorum.replica.command;
-
-/// Thrown on encountering a log command, stored record or feature level from a newer build.
-/// Ignoring it would cause this member's state to diverge, so the member stops.
-public final class ProgramOutdated extends RuntimeException {
-  public ProgramOutdated(String message) {
-    super(message);
-  }
-}

@@ -1,0 +1,95 @@
+package io.kvorum.replica.data;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.raft.Ballot;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Persist;
+import io.kvorum.raft.log.OpenedLog;
+import io.kvorum.raft.log.RecoveredLog;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Implements `--force-new-cluster` by modifying a stopped member's log to make it the only member
+/// of its cluster (decision 12).
+///
+/// Appends one configuration entry in a new term, records a vote for this member, and commits
+/// through that entry. The log then looks as if the member had won an election and committed the
+/// change, so startup proceeds normally.
+final class ForceNewCluster {
+  private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
+
+  private ForceNewCluster() {}
+
+  /// Durably appends the entry and logs a warning.
+  ///
+  /// @param stored the cluster state at the applied index
+  /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
+  /// @throws DataDirectoryException if the member has no data to start a cluster from
+  static void apply(
+      OpenedLog openedLog, StoreIdentity identity, ClusterState stored, List<String> peerUrls)
+      throws IOException, DataDirectoryException {
+    RecoveredLog recovered = openedLog.recovered();
+    Persist entry = buildWrite(recovered, identity, peerUrls);
+    log.atWarn()
+        .addKeyValue("cluster-id", Long.toHexString(identity.clusterId()))
+        .addKeyValue("local-member-id", identity.memberId())
+        .addKeyValue("removed-members", otherMembers(identity.memberId(), stored))
+        .addKeyValue("commit-index", recovered.hardState().commitIndex())
+        .addKeyValue("last-index", recovered.lastIndex())
+        .log(
+            "FORCING A NEW CLUSTER: all other members are permanently"
+                + " removed, and data that only they hold is lost; restart without --force-new-cluster"
+                + " from now on");
+    openedLog.log().append(List.of(entry));
+  }
+
+  /// Returns the log write: the entry, and a hard state that commits it and all earlier entries.
+  static Persist buildWrite(RecoveredLog recovered, StoreIdentity identity, List<String> peerUrls)
+      throws DataDirectoryException {
+    if (recovered.last().equals(EntryId.NONE)) {
+      throw new DataDirectoryException(
+          "--force-new-cluster: member "
+              + identity.memberId()
+              + " has joined a cluster and received none of its data: there is nothing to go on"
+              + " with");
+    }
+    long term = recovered.hardState().ballot().term() + 1;
+    EntryId id = new EntryId(term, recovered.lastIndex() + 1);
+    MemberChange.Builder change =
+        MemberChange.newBuilder()
+            .setAlone(
+                MemberChange.Alone.newBuilder()
+                    .setId(identity.memberId().value())
+                    .addAllPeerUrls(peerUrls));
+    ProposalId proposal =
+        new ProposalId(new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch()), 1);
+    ByteString payload =
+        CommandCodec.encode(
+            Principal.MEMBER, LogCommand.newBuilder().setMemberChange(change), proposal);
+    return new Persist(
+        1,
+        Optional.of(new HardState(new Ballot(term, Optional.of(identity.memberId())), id.index())),
+        List.of(new Entry(id, EntryKind.CONFIGURATION, payload)),
+        Optional.empty());
+  }
+
+  private static List<MemberId> otherMembers(MemberId self, ClusterState stored) {
+    return stored.membership().getMembersList().stream()
+        .map(member -> new MemberId(member.getId()))
+        .filter(member -> !member.equals(self))
+        .toList();
+  }
+}

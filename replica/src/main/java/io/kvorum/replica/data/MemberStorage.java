@@ -1,0 +1,219 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.OpenedLog;
+import io.kvorum.raft.log.UnusableLogException;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.AppliedState;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.raft.peer.UnusableKnownPeersException;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.command.IncompatibleVersionException;
+import io.kvorum.replica.limits.HeapLimits;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A member's open, mutually consistent storage: the data directory, the store and the log.
+///
+/// @param knownPeers maps members to their stores
+/// @param snapshots creates and installs store snapshots
+/// @param configuration the configuration at the store's applied index
+/// @param openedLog the open log, owned by the Raft node once it starts
+public record MemberStorage(
+    DataDirectory directory,
+    KnownPeers knownPeers,
+    StoreSnapshots snapshots,
+    MvccStore store,
+    Configuration configuration,
+    OpenedLog openedLog)
+    implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(MemberStorage.class);
+
+  /// Options for opening the files.
+  ///
+  /// @param version the API version of this member. Data of a cluster that has reached a later
+  ///   version is rejected
+  /// @param engineMemoryBytes the native memory budget of the storage engine
+  /// @param forceNewCluster if present, all other members are removed from the cluster, and this
+  ///   member gets these peer URLs
+  public record Options(
+      ApiVersion version,
+      long engineMemoryBytes,
+      LogOptions log,
+      Optional<List<String>> forceNewCluster) {}
+
+  /// Opens the log and the store in `directory`, creating them if the directory is new. Takes
+  /// ownership of `directory`, even on failure.
+  ///
+  /// @throws DataDirectoryException if the files are unusable
+  public static MemberStorage open(DataDirectory directory, Options options)
+      throws DataDirectoryException {
+    try {
+      return openIn(directory, options);
+    } catch (Throwable failure) {
+      close(directory);
+      throw failure;
+    }
+  }
+
+  private static MemberStorage openIn(DataDirectory directory, Options options)
+      throws DataDirectoryException {
+    StoreOptions storeOptions =
+        StoreOptions.defaults()
+            .withRecordCacheBytes(
+                HeapLimits.ofProcess().cache(StoreOptions.defaults().recordCacheBytes()))
+            .withNativeBudgetBytes(options.engineMemoryBytes())
+            .withNativeLibraryDirectory(directory.tempDirectory());
+    boolean isForced = options.forceNewCluster().isPresent();
+    try {
+      Optional<Foundation> bootstrap = directory.bootstrap();
+      if (bootstrap.isPresent()) {
+        if (isForced) {
+          log.atWarn().log("--force-new-cluster has no effect on a new data directory");
+        }
+        bootstrap.get().fill(directory, storeOptions, options.log());
+      } else if (isForced) {
+        forceNewCluster(directory, options, storeOptions);
+      }
+      return openExisting(directory, options, storeOptions);
+    } catch (UnusableLogException
+        | UnusableKnownPeersException
+        | StoreOpenException
+        | StorageException e) {
+      throw new DataDirectoryException(e);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory.path(), e);
+    }
+  }
+
+  /// Appends a log entry that makes this member the only one in its cluster. Opens the store and
+  /// the log just for this purpose and closes them again.
+  private static void forceNewCluster(
+      DataDirectory directory, Options options, StoreOptions storeOptions)
+      throws IOException, DataDirectoryException {
+    SnapshotFiles received = SnapshotFiles.open(directory);
+    try (StateAndLog opened = StateAndLog.open(directory, received, storeOptions, options.log())) {
+      ForceNewCluster.apply(
+          opened.openedLog(),
+          directory.identity(),
+          loadClusterState(opened.store(), options),
+          options.forceNewCluster().orElseThrow());
+    }
+  }
+
+  private static MemberStorage openExisting(
+      DataDirectory directory, Options options, StoreOptions storeOptions)
+      throws IOException, DataDirectoryException {
+    KnownPeers knownPeers =
+        KnownPeers.open(DirectoryFiles.at(directory.peers()), directory.identity().storeUuid());
+    SnapshotFiles received = SnapshotFiles.open(directory);
+    StateAndLog opened = StateAndLog.open(directory, received, storeOptions, options.log());
+    try {
+      received.deleteObsolete();
+      MvccStore store = opened.store();
+      ClusterState.backupFingerprint(store::meta)
+          .ifPresent(
+              fingerprint ->
+                  log.atInfo()
+                      .addKeyValue("backup-fingerprint", Long.toHexString(fingerprint))
+                      .log("the cluster was restored from a backup"));
+      return new MemberStorage(
+          directory,
+          knownPeers,
+          new StoreSnapshots(store, directory, received),
+          store,
+          loadClusterState(store, options).configurationAt(store.appliedIndex()),
+          opened.openedLog());
+    } catch (Throwable failure) {
+      try (opened) {
+        throw failure;
+      }
+    }
+  }
+
+  private static ClusterState loadClusterState(MvccStore store, Options options)
+      throws DataDirectoryException {
+    try {
+      ClusterState state = ClusterState.load(store::meta);
+      checkNotDowngraded(state, options);
+      return state;
+    } catch (InvariantViolationException | IncompatibleVersionException e) {
+      throw new DataDirectoryException("the state database cannot be used", e);
+    }
+  }
+
+  private static void checkNotDowngraded(ClusterState state, Options options)
+      throws DataDirectoryException {
+    ApiVersion localVersion = options.version();
+    Optional<ApiVersion> clusterVersion =
+        state.version().flatMap(stored -> ApiVersion.of(stored.getClusterVersion()));
+    if (clusterVersion.filter(version -> version.compareTo(localVersion) > 0).isPresent()) {
+      throw new DataDirectoryException(
+          "cluster cannot be downgraded: it has reached version %s, this member supports %s"
+              .formatted(clusterVersion.get(), localVersion));
+    }
+  }
+
+  /// Returns the identity presented to peers: the member, its store and the boot epoch.
+  public PeerIdentity identity() {
+    StoreIdentity identity = directory.identity();
+    return new PeerIdentity(
+        identity.clusterId(),
+        identity.memberId(),
+        identity.storeUuid(),
+        openedLog.recovered().bootEpoch(),
+        ClusterState.backupFingerprint(store::meta));
+  }
+
+  /// Returns this member's ID.
+  public MemberId self() {
+    return directory.identity().memberId();
+  }
+
+  /// Returns the directory for temporary files, which is cleared at startup.
+  public Path tempDirectory() {
+    return directory.tempDirectory();
+  }
+
+  /// Returns whether this is the first start with this data directory.
+  public boolean isFirstBoot() {
+    return openedLog.recovered().bootEpoch() == 1;
+  }
+
+  /// Returns the last applied entry and the configuration at that entry.
+  public AppliedState applied() {
+    return new AppliedState(new EntryId(store.appliedTerm(), store.appliedIndex()), configuration);
+  }
+
+  /// Closes the log and the store, and releases the lock. Any Raft node must have stopped, in which
+  /// case it has already closed the log.
+  @Override
+  public void close() throws IOException {
+    try (directory;
+        store) {
+      openedLog.log().close();
+    }
+  }
+
+  private static void close(DataDirectory directory) {
+    try {
+      directory.close();
+    } catch (IOException e) {
+      // The lock is released at process exit anyway.
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// The staging area for a restore. The member's files are moved into place with a single rename
+/// once complete, so a member never starts from a partial restore (decision 33).
+///
+/// ```
+/// <data-dir>/restoring/LOCK       held for the duration of the restore
+/// <data-dir>/restoring/mark       a random ID
+/// <data-dir>/restoring/new/       a data directory, whose `member` is moved to <data-dir>
+/// <wal-dir>/restoring             the same ID, which ties the log directory to this restore
+/// ```
+///
+/// Closing it deletes an incomplete restore. If the process is killed, the next restore cleans up.
+public final class RestoreStagingArea implements AutoCloseable {
+  static final String NAME = "restoring";
+
+  private static final String MARKER = "mark";
+
+  private final Path dataDirectory;
+  private final Optional<Path> logDirectory;
+  private final FileChannel lock;
+  private final boolean isNew;
+  private boolean isCommitted;
+
+  private RestoreStagingArea(
+      Path dataDirectory, Optional<Path> logDirectory, FileChannel lock, boolean isNew) {
+    this.dataDirectory = dataDirectory;
+    this.logDirectory = logDirectory;
+    this.lock = lock;
+    this.isNew = isNew;
+  }
+
+  /// Prepares a data directory, which must be empty or absent, and cleans up after any interrupted
+  /// restore.
+  ///
+  /// @param logDirectory the log directory, if it is outside the data directory
+  /// @throws DataDirectoryException with etcd's message, if a directory is in use
+  public static RestoreStagingArea open(Path dataDirectory, Optional<Path> logDirectory)
+      throws IOException, DataDirectoryException {
+    Path staging = dataDirectory.resolve(NAME);
+    boolean isNew = !Files.exists(dataDirectory);
+    if (!isNew && !containsOnly(dataDirectory, List.of(NAME))) {
+      throw new DataDirectoryException(
+          "data-dir \"" + dataDirectory + "\" not empty or could not be read");
+    }
+    if (logDirectory.isPresent() && !isFree(logDirectory.get(), staging)) {
+      throw new DataDirectoryException("wal-dir \"" + logDirectory.get() + "\" exists");
+    }
+    PrivateFiles.createDirectories(staging);
+    RestoreStagingArea opened =
+        new RestoreStagingArea(
+            dataDirectory, logDirectory, DataDirectory.lock(staging.resolve("LOCK")), isNew);
+    try {
+      opened.deleteFiles();
+      PrivateFiles.writeString(staging.resolve(MARKER), UUID.randomUUID().toString());
+      return opened;
+    } catch (Throwable failure) {
+      opened.close();
+      throw failure;
+    }
+  }
+
+  /// Returns whether a directory contains nothing but `names` and `lost+found`.
+  private static boolean containsOnly(Path directory, List<String> names) {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries
+          .filter(entry -> !entry.endsWith(DataDirectory.LOST_AND_FOUND))
+          .allMatch(entry -> names.contains(String.valueOf(entry.getFileName())));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /// Returns whether a log directory is absent, empty, or left over from the same restore as
+  /// `staging`.
+  private static boolean isFree(Path logDirectory, Path staging) throws IOException {
+    Path marker = staging.resolve(MARKER);
+    Path copy = logDirectory.resolve(NAME);
+    return !Files.exists(logDirectory)
+        || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD))
+        || (Files.exists(marker)
+            && Files.exists(copy)
+            && Files.readString(marker).equals(Files.readString(copy)));
+  }
+
+  /// Returns the staged data directory for the restore to populate.
+  public Path stagedDataDirectory() {
+    return dataDirectory.resolve(NAME).resolve("new");
+  }
+
+  /// Marks the new log directory as belonging to this restore. Must be called before anything else
+  /// is written to it.
+  public void claimLog() throws IOException {
+    if (logDirectory.isPresent()) {
+      Files.copy(dataDirectory.resolve(NAME).resolve(MARKER), logDirectory.get().resolve(NAME));
+    }
+  }
+
+  /// Moves the complete, durable member directory into place. The member can start after this.
+  public void commit() throws IOException {
+    Files.move(
+        stagedDataDirectory().resolve(DataDirectory.MEMBER),
+        dataDirectory.resolve(DataDirectory.MEMBER),
+        StandardCopyOption.ATOMIC_MOVE);
+    DataDirectory.syncDirectory(dataDirectory);
+    isCommitted = true;
+  }
+
+  private void deleteFiles() throws IOException {
+    SnapshotDirectory.deleteTree(stagedDataDirectory());
+    if (logDirectory.isPresent()) {
+      DataDirectory.clear(logDirectory.get());
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (lock) {
+      if (isCommitted) {
+        if (logDirectory.isPresent()) {
+          Files.deleteIfExists(logDirectory.get().resolve(NAME));
+        }
+      } else {
+        deleteFiles();
+      }
+      SnapshotDirectory.deleteTree(dataDirectory.resolve(NAME));
+      if (isNew && !isCommitted) {
+        Files.deleteIfExists(dataDirectory);
+      }
+    }
+  }
+}

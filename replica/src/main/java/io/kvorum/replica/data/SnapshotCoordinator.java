@@ -1,0 +1,89 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.node.RaftNode;
+import io.kvorum.raft.snapshot.OutgoingSnapshotRegistry;
+import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
+import io.kvorum.raft.snapshot.SnapshotConnector;
+import io.kvorum.raft.snapshot.SnapshotLimits;
+import io.kvorum.raft.snapshot.SnapshotReceiver;
+import io.kvorum.raft.snapshot.SnapshotSender;
+import io.kvorum.raft.snapshot.SnapshotTransferListener;
+import java.util.function.LongSupplier;
+
+/// Sends snapshots to lagging members and receives snapshots from peers.
+public final class SnapshotCoordinator implements AutoCloseable {
+  /// The default number of applied entries that Raft retains for slow followers, subject to a byte
+  /// limit. If more are configured, the log retains them on disk regardless of their size.
+  private static final long IN_MEMORY_ENTRIES = RaftOptions.defaults().tail().entries();
+
+  private final StoreSnapshots snapshots;
+  private final RaftNode raft;
+  private final MvccStore store;
+  private final long catchUpEntries;
+  private final OutgoingSnapshotRegistry outgoing;
+  private final SnapshotSender sender;
+  private final SnapshotReceiver receiver;
+
+  /// @param catchUpEntries the number of log entries to retain for slow followers
+  /// @param network the snapshot transport
+  public SnapshotCoordinator(
+      MemberStorage files,
+      long catchUpEntries,
+      SnapshotConnector network,
+      RaftNode raft,
+      SnapshotTransferListener meter,
+      LongSupplier nanoClock) {
+    this.snapshots = files.snapshots();
+    this.raft = raft;
+    this.store = files.store();
+    this.catchUpEntries = catchUpEntries;
+    SnapshotLimits limits = SnapshotLimits.defaults();
+    this.outgoing =
+        new OutgoingSnapshotRegistry(
+            files.self(),
+            files.identity().bootEpoch(),
+            snapshots.snapshotDirectory(),
+            snapshots,
+            limits,
+            nanoClock);
+    this.sender = new SnapshotSender(outgoing, network, raft, meter, limits, nanoClock);
+    this.receiver =
+        new SnapshotReceiver(
+            files.self(),
+            snapshots.snapshotDirectory(),
+            snapshots,
+            raft::receive,
+            meter,
+            nanoClock);
+  }
+
+  public SnapshotSender sender() {
+    return sender;
+  }
+
+  /// Returns the receiver for incoming snapshots.
+  public SnapshotConnectionHandler inbox() {
+    return receiver;
+  }
+
+  /// Allows Raft to discard the log up to `index`, which is now durable in the store. Entries are
+  /// retained if an outgoing snapshot has pinned them or slow followers may need them.
+  public void onStateDurable(long index) {
+    long discardIndex = Math.min(index, outgoing.pinnedIndex());
+    if (catchUpEntries > IN_MEMORY_ENTRIES) {
+      discardIndex = Math.min(discardIndex, Math.max(0, store.appliedIndex() - catchUpEntries));
+    }
+    raft.reportStateDurable(discardIndex);
+    snapshots.onStateDurable(index);
+  }
+
+  /// Aborts in-flight transfers.
+  @Override
+  public void close() {
+    try (receiver) {
+      sender.close();
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.kvorum.replica.kv;
+
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.Revision;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.replica.command.ApplyContext;
+import io.kvorum.replica.command.ApplyResult.DeferredRead;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Performs the reads of one command. Small lookups run inline; larger reads are deferred until
+/// after the command is applied ([DeferredRead]), so that they neither stall the `apply` thread nor
+/// buffer a large response here. Reads are skipped entirely if no request is waiting for the
+/// response.
+///
+/// Confined to the `apply` thread.
+final class CommandReads {
+  /// The maximum key and value bytes held inline in a command's result. The first read that exceeds
+  /// it is deferred, as are all later ones.
+  static final long MAX_INLINE_BYTES = 64 << 10;
+
+  private final WriteTxn txn;
+  private final ApplyContext.ResponseMode responseMode;
+  private final List<DeferredRead> deferred = new ArrayList<>();
+  private int operationIndex;
+  private long inlineBytes;
+
+  CommandReads(WriteTxn txn, ApplyContext.ResponseMode responseMode) {
+    this.txn = txn;
+    this.responseMode = responseMode;
+  }
+
+  /// Reads a range for the current operation. Returns empty if the read is deferred.
+  Optional<RangeResult> read(RangeQuery query, long revision) {
+    if (responseMode == ApplyContext.ResponseMode.DISCARDED) {
+      return Optional.empty();
+    }
+    if (query.range().isSingleKey() && inlineBytes <= MAX_INLINE_BYTES) {
+      RangeResult result = txn.range(query, revision);
+      if (result.kvs().stream().allMatch(this::fits)) {
+        return Optional.of(result);
+      }
+    }
+    deferred.add(new DeferredRead(operationIndex, query, txn.rangeEnd(revision)));
+    return Optional.empty();
+  }
+
+  /// Returns the key-value that the current operation overwrote, for use in the response. Returns
+  /// empty if it has to be reread later.
+  ///
+  /// @param end the revision of the overwriting change
+  Optional<KeyValue> capturePrevKv(Optional<KeyValue> previous, Revision end) {
+    if (responseMode == ApplyContext.ResponseMode.DISCARDED || previous.isEmpty()) {
+      return Optional.empty();
+    }
+    if (fits(previous.get())) {
+      return previous;
+    }
+    KeyRange key = KeyRange.single(previous.get().key());
+    deferred.add(new DeferredRead(operationIndex, RangeQuery.all(key), end));
+    return Optional.empty();
+  }
+
+  /// Accounts for a key-value and returns whether it fits inline.
+  private boolean fits(KeyValue kv) {
+    inlineBytes += (long) kv.key().size() + kv.value().size();
+    return inlineBytes <= MAX_INLINE_BYTES;
+  }
+
+  /// Advances to the next operation, which subsequent reads are attributed to.
+  void nextOperation() {
+    operationIndex++;
+  }
+
+  List<DeferredRead> deferredReads() {
+    return deferred;
+  }
+}

@@ -1,0 +1,47 @@
+package io.kvorum.replica.kv;
+
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.Compare.CompareTarget;
+
+/// Evaluates a transaction compare against a single key-value (etcd API: Compare). Used both at
+/// apply time and for read-only transactions.
+public final class CompareEvaluator {
+  private CompareEvaluator() {}
+
+  /// Returns whether the stored key-value satisfies the compare. If the operand does not match the
+  /// target, 0 or an empty value is used. An unknown target compares as equal, and an unknown
+  /// operator always succeeds.
+  public static boolean matches(Compare compare, KeyValue stored) {
+    int order =
+        switch (compare.getTarget()) {
+          case VERSION -> Long.compare(stored.version(), compare.getVersion());
+          case CREATE -> Long.compare(stored.createRevision(), compare.getCreateRevision());
+          case MOD -> Long.compare(stored.modRevision(), compare.getModRevision());
+          case LEASE -> Long.compare(stored.lease(), compare.getLease());
+          case VALUE -> KEY_ORDER.compare(stored.value(), compare.getValue());
+          case UNRECOGNIZED -> 0;
+        };
+    return matches(compare, order);
+  }
+
+  /// Returns whether the compare succeeds for a missing key. All numeric fields are treated as 0,
+  /// and a value compare always fails, even with `NOT_EQUAL`.
+  public static boolean matchesMissingKey(Compare compare) {
+    return compare.getTarget() != CompareTarget.VALUE
+        && matches(compare, new KeyValue(compare.getKey(), ByteString.EMPTY, 0, 0, 0, 0));
+  }
+
+  private static boolean matches(Compare compare, int order) {
+    return switch (compare.getResult()) {
+      case EQUAL -> order == 0;
+      case GREATER -> order > 0;
+      case LESS -> order < 0;
+      case NOT_EQUAL -> order != 0;
+      case UNRECOGNIZED -> true;
+    };
+  }
+}

@@ -1,0 +1,64 @@
+package io.kvorum.replica.kv;
+
+import io.kvorum.proto.etcd.DeleteRangeResponse;
+import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.ResponseOp;
+import io.kvorum.proto.etcd.TxnResponse;
+import java.util.Map;
+import java.util.Optional;
+
+/// Merges the results of [ApplyResult.DeferredRead]s into a response. Each instance handles a
+/// single response, whose operations must be visited in order.
+public final class DeferredReadMerger {
+  private final Map<Integer, RangeResponse> results;
+  private int operation;
+
+  /// @param results the results, keyed by operation index as defined by [ApplyResult.DeferredRead]
+  public DeferredReadMerger(Map<Integer, RangeResponse> results) {
+    this.results = results;
+  }
+
+  public PutResponse mergeInto(PutResponse response) {
+    return next()
+        .map(range -> response.toBuilder().setPrevKv(range.getKvs(0)).build())
+        .orElse(response);
+  }
+
+  public DeleteRangeResponse mergeInto(DeleteRangeResponse response) {
+    return next()
+        .map(range -> response.toBuilder().addAllPrevKvs(range.getKvsList()).build())
+        .orElse(response);
+  }
+
+  /// Fills in a transaction response. Recursion is bounded because the request's nesting depth has
+  /// been validated.
+  public TxnResponse mergeInto(TxnResponse response) {
+    TxnResponse.Builder filled = response.toBuilder().clearResponses();
+    response.getResponsesList().forEach(op -> filled.addResponses(mergeInto(op)));
+    return filled.build();
+  }
+
+  private RangeResponse mergeInto(RangeResponse response) {
+    return next()
+        .map(range -> range.toBuilder().setHeader(response.getHeader()).build())
+        .orElse(response);
+  }
+
+  private ResponseOp mergeInto(ResponseOp op) {
+    ResponseOp.Builder filled = ResponseOp.newBuilder();
+    switch (op.getResponseCase()) {
+      case RESPONSE_RANGE -> filled.setResponseRange(mergeInto(op.getResponseRange()));
+      case RESPONSE_PUT -> filled.setResponsePut(mergeInto(op.getResponsePut()));
+      case RESPONSE_DELETE_RANGE ->
+          filled.setResponseDeleteRange(mergeInto(op.getResponseDeleteRange()));
+      case RESPONSE_TXN -> filled.setResponseTxn(mergeInto(op.getResponseTxn()));
+      case RESPONSE_NOT_SET -> {}
+    }
+    return filled.build();
+  }
+
+  private Optional<RangeResponse> next() {
+    return Optional.ofNullable(results.get(operation++));
+  }
+}

@@ -1,0 +1,100 @@
+package io.kvorum.replica.kv;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.RangeCursor;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadView;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Evaluates a transaction's compares against the state before the transaction (spec/api.md §3.2).
+///
+/// A single-key compare is a point lookup. The first range compare to be evaluated triggers one
+/// [CompareSweep] for all of them, including those in nested transactions, so a transaction scans
+/// each key at most once. Not thread-safe.
+public final class TxnCompareEvaluator {
+  private final TxnRequest txn;
+  private final Function<ByteString, Optional<KeyValue>> lookup;
+  private final Function<RangeQuery, RangeCursor> cursors;
+  private final Runnable betweenReads;
+  private @Nullable Set<Compare> failedRanges; // null until the sweep has run
+
+  /// @param betweenReads called before each lookup and each range chunk, while no iterator is open.
+  ///   It can throw to cancel the evaluation
+  public TxnCompareEvaluator(
+      TxnRequest txn,
+      Function<ByteString, Optional<KeyValue>> lookup,
+      Function<RangeQuery, RangeCursor> cursors,
+      Runnable betweenReads) {
+    this.txn = txn;
+    this.lookup = lookup;
+    this.cursors = cursors;
+    this.betweenReads = betweenReads;
+  }
+
+  /// Returns whether the compares of a read-only transaction succeed against a pinned state.
+  ///
+  /// @param betweenReads see the constructor
+  public static boolean evaluateAt(ReadView state, TxnRequest txn, Runnable betweenReads) {
+    Function<ByteString, Optional<KeyValue>> lookup =
+        key -> state.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
+    return new TxnCompareEvaluator(txn, lookup, state::cursor, betweenReads)
+        .allMatch(txn.getCompareList());
+  }
+
+  /// Returns whether all compares succeed. They must belong to this transaction or a nested one.
+  public boolean allMatch(List<Compare> compares) {
+    for (Compare compare : compares) {
+      if (!matches(compare)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean matches(Compare compare) {
+    if (isRange(compare)) {
+      if (failedRanges == null) {
+        failedRanges = CompareSweep.findFailures(allRangeCompares(), cursors, betweenReads);
+      }
+      return !failedRanges.contains(compare);
+    }
+    betweenReads.run();
+    return lookup
+        .apply(compare.getKey())
+        .map(stored -> CompareEvaluator.matches(compare, stored))
+        .orElseGet(() -> CompareEvaluator.matchesMissingKey(compare));
+  }
+
+  private static boolean isRange(Compare compare) {
+    return !compare.getRangeEnd().isEmpty();
+  }
+
+  private List<Compare> allRangeCompares() {
+    List<Compare> found = new ArrayList<>();
+    Deque<TxnRequest> pending = new ArrayDeque<>(List.of(txn));
+    while (!pending.isEmpty()) {
+      TxnRequest next = pending.pop();
+      next.getCompareList().stream().filter(TxnCompareEvaluator::isRange).forEach(found::add);
+      for (List<RequestOp> branch : List.of(next.getSuccessList(), next.getFailureList())) {
+        for (RequestOp operation : branch) {
+          if (operation.hasRequestTxn()) {
+            pending.push(operation.getRequestTxn());
+          }
+        }
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,109 @@
+package io.kvorum.replica.maintenance;
+
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Proposes compactions according to a [CompactionPolicy] while this member is the leader.
+///
+/// Confined to the thread that calls [#tick]. Results arrive from other threads and are processed
+/// on the next tick.
+public final class AutoCompactor {
+  private static final Logger log = LoggerFactory.getLogger(AutoCompactor.class);
+
+  private final CompactionPolicy schedule;
+  private final LongSupplier currentRevision;
+  private final BooleanSupplier isLeader;
+  private final ProposalTracker proposalTracker;
+  private final Queue<Outcome> outcomes = new ArrayBlockingQueue<>(1);
+  private boolean inFlight;
+
+  /// @param currentRevision supplies the latest published revision
+  public AutoCompactor(
+      CompactionPolicy schedule,
+      LongSupplier currentRevision,
+      BooleanSupplier isLeader,
+      ProposalTracker proposalTracker) {
+    this.schedule = schedule;
+    this.currentRevision = currentRevision;
+    this.isLeader = isLeader;
+    this.proposalTracker = proposalTracker;
+  }
+
+  private record Outcome(long revision, boolean compacted, Object detail) {}
+
+  /// Proposes a compaction if one is due. Called at most a few times per second.
+  public void tick(long nowNanos) {
+    Outcome outcome = outcomes.poll();
+    if (outcome != null) {
+      inFlight = false;
+      logOutcome(outcome);
+      if (outcome.compacted()) {
+        schedule.onSuccess(outcome.revision(), nowNanos);
+      }
+    }
+    schedule
+        .dueRevision(nowNanos, currentRevision.getAsLong())
+        .ifPresent(
+            revision -> {
+              if (!inFlight && isLeader.getAsBoolean()) {
+                propose(revision);
+              }
+            });
+  }
+
+  private void propose(long revision) {
+    inFlight = true;
+    log.atInfo()
+        .addKeyValue("revision", revision)
+        .log("starting auto {} compaction", schedule.mode());
+    proposalTracker.submit(
+        Principal.MEMBER,
+        LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)),
+        Runnable::run,
+        new ProposalTracker.Callback() {
+          @Override
+          public void onApplied(ApplyResult result) {
+            outcomes.add(new Outcome(revision, isCompacted(result), result));
+          }
+
+          @Override
+          public void failed(ProposalFailure failure) {
+            outcomes.add(new Outcome(revision, false, failure));
+          }
+        });
+  }
+
+  private void logOutcome(Outcome outcome) {
+    if (outcome.compacted()) {
+      log.atInfo()
+          .addKeyValue("revision", outcome.revision())
+          .log("completed auto {} compaction", schedule.mode());
+    } else {
+      log.atWarn()
+          .addKeyValue("revision", outcome.revision())
+          .addKeyValue("outcome", outcome.detail())
+          .log("failed auto {} compaction", schedule.mode());
+    }
+  }
+
+  /// Returns whether history is now compacted up to the requested revision, including when a client
+  /// compacted it first.
+  private static boolean isCompacted(ApplyResult result) {
+    return switch (result) {
+      case ApplyResult.Applied applied -> true;
+      case ApplyResult.Rejected(Rejection.Compacted compacted) -> true;
+      case ApplyResult.Rejected rejected -> false;
+    };
+  }
+}

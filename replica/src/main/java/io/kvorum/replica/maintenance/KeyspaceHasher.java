@@ -1,0 +1,183 @@
+package io.kvorum.replica.maintenance;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.mvcc.HashResult;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.replica.peer.PeerResponse;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/// Computes hashes of this member's keyspace, serially on the `hash` thread. Each hash scans the
+/// whole store, so concurrent ones would slow down client requests.
+///
+/// With [CompactionHashing#ENABLED], it also hashes the revision of each compaction and caches the
+/// last ten results, which members can compare even after compacting further. Such a hash does not
+/// depend on the compacted data, so it is computed in the background after the compaction. It is
+/// skipped if another compaction happens first.
+///
+/// Thread-safe.
+public final class KeyspaceHasher implements Executor, AutoCloseable {
+  /// Enough for one request from every member of a large cluster, including this one.
+  private static final int MAX_QUEUED_SCANS = 16;
+
+  /// Same as etcd.
+  private static final int MAX_CACHED_HASHES = 10;
+
+  private static final int CLOSE_TIMEOUT_SECONDS = 5;
+
+  private final MvccStore store;
+  private final CompactionHashing compactionHashing;
+  private final Consumer<Throwable> failureHandler;
+  private final ThreadPoolExecutor executor;
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final Deque<HashResult> compactionHashes = new ArrayDeque<>(); // latest first
+
+  private long lastHashedCompaction; // confined to the thread that calls tick()
+
+  /// Whether compaction hashes are computed and cached.
+  public enum CompactionHashing {
+    ENABLED,
+    DISABLED
+  }
+
+  /// Starts the `hash` thread.
+  ///
+  /// @param failureHandler notified if the store cannot be read
+  public KeyspaceHasher(
+      MvccStore store, CompactionHashing compactionHashing, Consumer<Throwable> failureHandler) {
+    this.store = store;
+    this.compactionHashing = compactionHashing;
+    this.failureHandler = failureHandler;
+    this.lastHashedCompaction = store.compactedRevision();
+    this.executor =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(MAX_QUEUED_SCANS),
+            Thread.ofPlatform()
+                .name("hash")
+                .daemon(true)
+                .uncaughtExceptionHandler((worker, failure) -> failureHandler.accept(failure))
+                .factory());
+  }
+
+  /// Runs a client-requested full scan of the store on the `hash` thread.
+  ///
+  /// @throws RejectedExecutionException if the queue is full
+  @Override
+  public void execute(Runnable scan) {
+    executor.execute(scan);
+  }
+
+  /// Returns the hash at a revision, or at the current revision if 0. The future fails with
+  /// [RejectedExecutionException] if the queue is full, and with [CancellationException] on
+  /// shutdown.
+  public CompletableFuture<PeerResponse.Hash> hashAt(long revision) {
+    Optional<HashResult> cached = cachedHash(revision);
+    if (cached.isPresent()) {
+      return CompletableFuture.completedFuture(
+          new PeerResponse.Hashed(cached.get(), store.currentRevision()));
+    }
+    CompletableFuture<PeerResponse.Hash> hash = new CompletableFuture<>();
+    try {
+      executor.execute(() -> complete(hash, revision));
+    } catch (RejectedExecutionException e) {
+      hash.completeExceptionally(e);
+    }
+    return hash;
+  }
+
+  /// Returns the cached compaction hashes, latest first. Each is taken at its compaction's
+  /// revision.
+  public List<HashResult> compactionHashes() {
+    synchronized (lock) {
+      return List.copyOf(compactionHashes);
+    }
+  }
+
+  private Optional<HashResult> cachedHash(long revision) {
+    return compactionHashes().stream().filter(cached -> cached.revision() == revision).findFirst();
+  }
+
+  /// Schedules a hash if a compaction has happened since the last call. Called from a single
+  /// thread, a few times per second.
+  public void tick() {
+    long compacted = store.compactedRevision();
+    if (compactionHashing == CompactionHashing.DISABLED || compacted <= lastHashedCompaction) {
+      return;
+    }
+    try {
+      executor.execute(() -> cacheCompactionHash(compacted));
+      lastHashedCompaction = compacted;
+    } catch (RejectedExecutionException e) {
+      // The queue is full; retry on the next tick.
+    }
+  }
+
+  private void cacheCompactionHash(long compacted) {
+    CompletableFuture<PeerResponse.Hash> hash = new CompletableFuture<>();
+    complete(hash, compacted);
+    if (!hash.isCompletedExceptionally()
+        && hash.join() instanceof PeerResponse.Hashed(HashResult result, var head)
+        && result.compactRevision() == compacted) {
+      synchronized (lock) {
+        compactionHashes.addFirst(result);
+        if (compactionHashes.size() > MAX_CACHED_HASHES) {
+          compactionHashes.removeLast();
+        }
+      }
+    }
+  }
+
+  private void complete(CompletableFuture<PeerResponse.Hash> hash, long revision) {
+    try (ReadTxn pinned = store.read()) {
+      hash.complete(computeHash(pinned, revision));
+    } catch (CancellationException e) {
+      hash.completeExceptionally(e);
+    } catch (RuntimeException | Error e) {
+      hash.completeExceptionally(e);
+      failureHandler.accept(e);
+    }
+  }
+
+  private PeerResponse.Hash computeHash(ReadTxn pinned, long revision) {
+    try {
+      HashResult result = pinned.hashWithEvents(revision);
+      return new PeerResponse.Hashed(result, store.currentRevision());
+    } catch (RevisionOutOfRangeException e) {
+      return switch (e.kind()) {
+        case FUTURE -> new PeerResponse.FutureRevision(store.currentRevision());
+        case COMPACTED -> new PeerResponse.CompactedRevision(e.compacted());
+      };
+    }
+  }
+
+  /// Interrupts any running scan. Must be called before the store is closed.
+  @Override
+  public void close() {
+    executor.shutdownNow();
+    try {
+      if (!executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        throw new IllegalStateException("timed out waiting for the hash thread to stop");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

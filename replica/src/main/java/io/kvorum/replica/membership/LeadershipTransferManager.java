@@ -1,0 +1,153 @@
+package io.kvorum.replica.membership;
+
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.LeaderOperations;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.peer.PeerConnectionTracker;
+import io.kvorum.replica.state.ClusterState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Transfers leadership to another member and reports the outcome (thesis §3.10).
+///
+/// Thread-safe.
+public final class LeadershipTransferManager {
+  private static final Logger log = LoggerFactory.getLogger(LeadershipTransferManager.class);
+
+  /// The number of heartbeat intervals to keep rejecting late proposals after a leadership
+  /// transfer.
+  private static final int LINGER_HEARTBEATS = 5;
+
+  private final MemberId self;
+  private final LeaderOperations raft;
+  private final Supplier<ClusterState> cluster;
+  private final PeerConnectionTracker connections;
+  private final Duration timeout;
+  private final AtomicLong lastToken =
+      new AtomicLong(); // negative, so as not to collide with proposal tokens
+  private final List<Transfer> pending = new CopyOnWriteArrayList<>();
+
+  /// @param timeout the timeout for a transfer
+  public LeadershipTransferManager(
+      MemberId self,
+      LeaderOperations raft,
+      Supplier<ClusterState> cluster,
+      PeerConnectionTracker connections,
+      Duration timeout) {
+    this.self = self;
+    this.raft = raft;
+    this.cluster = cluster;
+    this.connections = connections;
+    this.timeout = timeout;
+  }
+
+  /// The outcome of a transfer.
+  public enum Outcome {
+    /// The target is now the leader.
+    DONE,
+    /// This member is not the leader.
+    NOT_LEADER,
+    /// The target is not a voting member.
+    BAD_TARGET,
+    /// The target did not become leader in time. This member may still be the leader.
+    TIMED_OUT
+  }
+
+  private record Transfer(MemberId target, CompletableFuture<Outcome> outcome) {}
+
+  /// Transfers leadership to `target`. The future may complete on any thread.
+  public CompletableFuture<Outcome> transferTo(MemberId target) {
+    if (raft.status().role() != RoleKind.LEADER) {
+      return CompletableFuture.completedFuture(Outcome.NOT_LEADER);
+    }
+    if (!voters().contains(target)) {
+      return CompletableFuture.completedFuture(Outcome.BAD_TARGET);
+    }
+    if (target.equals(self)) {
+      return CompletableFuture.completedFuture(Outcome.DONE);
+    }
+    Transfer transfer = new Transfer(target, new CompletableFuture<>());
+    pending.add(transfer);
+    var unused = transfer.outcome().whenComplete((result, failure) -> pending.remove(transfer));
+    transfer
+        .outcome()
+        .completeOnTimeout(Outcome.TIMED_OUT, timeout.toMillis(), TimeUnit.MILLISECONDS);
+    if (!raft.transferLeadership(lastToken.decrementAndGet(), target)) {
+      transfer.outcome().complete(Outcome.TIMED_OUT);
+    }
+    onStatusChange(raft.status());
+    return transfer.outcome();
+  }
+
+  /// Completes the transfers whose target is now the leader. Called on the `raft` thread on every
+  /// status change.
+  public void onStatusChange(RaftStatus status) {
+    for (Transfer transfer : pending) {
+      if (status.leader().equals(Optional.of(transfer.target()))) {
+        transfer.outcome().complete(Outcome.DONE);
+      }
+    }
+  }
+
+  /// Transfers leadership before shutdown so that the cluster does not have to wait for an election
+  /// timeout. Blocks until the transfer finishes. Returns immediately if this member is not the
+  /// leader or no other voter is eligible.
+  public void transferBeforeShutdown(Duration electionTimeout, Duration heartbeatInterval) {
+    Optional<MemberId> successor = pickTransferee();
+    if (successor.isEmpty()) {
+      return;
+    }
+    log.atInfo().addKeyValue("transferee", successor.get()).log("leadership transfer starting");
+    Outcome outcome =
+        transferTo(successor.get())
+            .completeOnTimeout(
+                Outcome.TIMED_OUT,
+                electionTimeout.toMillis(), // Raft aborts the transfer after this long (raft-L4)
+                TimeUnit.MILLISECONDS)
+            .join();
+    log.atInfo().addKeyValue("outcome", outcome).log("leadership transfer finished");
+    linger(heartbeatInterval);
+  }
+
+  /// Delays shutdown by a few heartbeats. Followers keep forwarding proposals here until they learn
+  /// of the new leader. Rejecting those proposals lets followers retry them safely; if this member
+  /// had already exited, their outcome would be unknown.
+  private static void linger(Duration heartbeat) {
+    try {
+      Thread.sleep(heartbeat.multipliedBy(LINGER_HEARTBEATS));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Returns the longest-connected voter whose disk is not stalled, or empty if there is none or
+  /// this member is not the leader.
+  private Optional<MemberId> pickTransferee() {
+    if (raft.status().role() != RoleKind.LEADER) {
+      return Optional.empty();
+    }
+    return voters().stream()
+        .filter(member -> connections.uptime(member).isPresent())
+        .filter(member -> !raft.isDiskStalled(member))
+        .max(
+            (a, b) ->
+                connections
+                    .uptime(a)
+                    .orElse(Duration.ZERO)
+                    .compareTo(connections.uptime(b).orElse(Duration.ZERO)));
+  }
+
+  private List<MemberId> voters() {
+    return List.copyOf(
+        ClusterState.configurationOf(cluster.get().membership().getMembersList()).voters());
+  }
+}

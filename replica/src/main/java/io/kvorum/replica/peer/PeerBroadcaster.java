@@ -1,0 +1,70 @@
+package io.kvorum.replica.peer;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.state.ClusterState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Broadcasts a request to all other members and collects the responses. Thread-safe.
+public final class PeerBroadcaster {
+  private final MemberId self;
+  private final PeerRpc calls;
+  private final Supplier<ClusterState> cluster;
+
+  /// @param cluster supplies the cluster state as of the last applied batch
+  public PeerBroadcaster(MemberId self, PeerRpc calls, Supplier<ClusterState> cluster) {
+    this.self = self;
+    this.calls = calls;
+    this.cluster = cluster;
+  }
+
+  /// Sends the request to every other member. The future completes once each call has succeeded or
+  /// failed. A member's entry is empty if it is disconnected, does not support the request, or does
+  /// not respond within `timeout`.
+  public <A extends PeerResponse> CompletableFuture<NavigableMap<MemberId, Optional<A>>> broadcast(
+      PeerRequest<A> request, Duration timeout) {
+    NavigableMap<MemberId, CompletableFuture<Optional<A>>> futures = new TreeMap<>();
+    for (MemberId peer : otherMembers()) {
+      CompletableFuture<Optional<A>> response = new CompletableFuture<>();
+      futures.put(peer, response);
+      calls.call(peer, request, timeout, Runnable::run, callbackFor(response));
+    }
+    return CompletableFuture.allOf(futures.values().toArray(CompletableFuture[]::new))
+        .thenApply(
+            ignored -> {
+              NavigableMap<MemberId, Optional<A>> responses = new TreeMap<>();
+              for (Map.Entry<MemberId, CompletableFuture<Optional<A>>> peer : futures.entrySet()) {
+                responses.put(peer.getKey(), peer.getValue().join());
+              }
+              return responses;
+            });
+  }
+
+  private List<MemberId> otherMembers() {
+    return cluster.get().membership().getMembersList().stream()
+        .map(member -> new MemberId(member.getId()))
+        .filter(member -> !member.equals(self))
+        .toList();
+  }
+
+  private static <A extends PeerResponse> PeerRpc.Callback<A> callbackFor(
+      CompletableFuture<Optional<A>> response) {
+    return new PeerRpc.Callback<>() {
+      @Override
+      public void onResponse(A value) {
+        response.complete(Optional.of(value));
+      }
+
+      @Override
+      public void onFailure(CallFailure failure) {
+        response.complete(Optional.empty());
+      }
+    };
+  }
+}

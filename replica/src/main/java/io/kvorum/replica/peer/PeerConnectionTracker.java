@@ -1,0 +1,78 @@
+package io.kvorum.replica.peer;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.PeerListener.Direction;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
+
+/// Tracks which peers are connected, and since when. A peer counts as connected only while both
+/// directions are up, since a one-way link cannot carry responses.
+///
+/// Updated on the peer event loop; reads are thread-safe.
+public final class PeerConnectionTracker {
+  private final LongSupplier nanoClock;
+  private final Map<MemberId, Map<Direction, Long>> connectedSince = new ConcurrentSkipListMap<>();
+  private final Map<MemberId, Long> disconnectedSince = new ConcurrentSkipListMap<>();
+
+  public PeerConnectionTracker(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
+
+  /// Sets the peers that are expected to be connected. [#isDisconnectedFor] only reports these.
+  public void setExpectedPeers(Set<MemberId> peers) {
+    disconnectedSince.keySet().retainAll(peers);
+    peers.forEach(peer -> disconnectedSince.putIfAbsent(peer, nanoClock.getAsLong()));
+  }
+
+  public void onConnected(MemberId peer, Direction direction) {
+    connectedSince.merge(
+        peer,
+        Map.of(direction, nanoClock.getAsLong()),
+        (before, added) -> {
+          Map<Direction, Long> merged = new EnumMap<>(before);
+          merged.putAll(added);
+          return Map.copyOf(merged);
+        });
+  }
+
+  public void onDisconnected(MemberId peer, Direction direction) {
+    if (uptime(peer).isPresent()) {
+      disconnectedSince.computeIfPresent(peer, (key, value) -> nanoClock.getAsLong());
+    }
+    connectedSince.computeIfPresent(
+        peer,
+        (key, before) -> {
+          Map<Direction, Long> remaining = new EnumMap<>(before);
+          remaining.remove(direction);
+          return remaining.isEmpty() ? null : Map.copyOf(remaining);
+        });
+  }
+
+  /// Returns whether the peer has been continuously connected for at least `duration`.
+  public boolean isConnectedFor(MemberId peer, Duration duration) {
+    return uptime(peer).filter(up -> up.compareTo(duration) >= 0).isPresent();
+  }
+
+  /// Returns whether an expected peer has been disconnected for at least `duration`.
+  public boolean isDisconnectedFor(MemberId peer, Duration duration) {
+    Long from = disconnectedSince.get(peer);
+    return from != null
+        && uptime(peer).isEmpty()
+        && nanoClock.getAsLong() - from >= duration.toNanos();
+  }
+
+  /// Returns how long the peer has been connected, or empty if it is not connected.
+  public Optional<Duration> uptime(MemberId peer) {
+    Map<Direction, Long> directions = connectedSince.getOrDefault(peer, Map.of());
+    if (directions.size() < Direction.values().length) {
+      return Optional.empty();
+    }
+    long latest = directions.values().stream().mapToLong(Long::longValue).max().orElseThrow();
+    return Optional.of(Duration.ofNanos(nanoClock.getAsLong() - latest));
+  }
+}

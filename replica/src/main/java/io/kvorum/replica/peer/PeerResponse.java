@@ -1,0 +1,52 @@
+package io.kvorum.replica.peer;
+
+import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.mvcc.HashResult;
+
+/// The response to a [PeerRequest].
+public sealed interface PeerResponse {
+  /// The response to a lease keep-alive.
+  record KeepAlive(KeepAliveResult response) implements PeerResponse {}
+
+  /// The response to a lease TTL lookup.
+  ///
+  /// @param response omits the attached keys, which are unbounded in number and can be read locally
+  ///   by any member
+  record TimeToLive(TimeToLiveResult response) implements PeerResponse {}
+
+  /// The response to a hash request.
+  sealed interface Hash extends PeerResponse {}
+
+  /// The hash of the member's keyspace.
+  ///
+  /// @param currentRevision the member's current revision, which is at least the hashed revision
+  record Hashed(HashResult result, long currentRevision) implements Hash {}
+
+  /// The member has not reached the requested revision yet.
+  record FutureRevision(long currentRevision) implements Hash {}
+
+  /// The member has already compacted the requested revision.
+  record CompactedRevision(long compactRevision) implements Hash {}
+
+  /// The versions supported by the member's binary.
+  ///
+  /// @param version the API version, as `major.minor.patch`
+  /// @param featureLevel the highest supported level; the cluster may be running at a lower one
+  record Version(String version, int featureLevel) implements PeerResponse {}
+
+  /// The leader's response to a membership change.
+  record Change(ChangeError error) implements PeerResponse {
+    /// Why the change was not appended to the log.
+    public enum ChangeError {
+      /// The change has not been rejected and may be committed.
+      NONE,
+      /// Retryable: another change or a leadership transfer is in progress.
+      RETRYABLE,
+      /// The learner is too far behind to be promoted.
+      LEARNER_NOT_READY,
+      /// The change would result in an invalid configuration.
+      ILLEGAL
+    }
+  }
+}

@@ -1,0 +1,302 @@
+package io.kvorum.replica.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.peer.CallFailure.RejectionReason;
+import io.kvorum.replica.proposal.CallbackBatch;
+import io.kvorum.replica.proto.peer.Answer;
+import io.kvorum.replica.proto.peer.Note;
+import io.kvorum.replica.proto.peer.Question;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A request-response RPC layer between members, on top of the peer transport.
+///
+/// ```
+/// send --flush--> sent --response--> succeeded | rejected
+///  |      |        |--timeout, connection lost--> no response (the peer may have acted)
+///  |      |--dropped--> not sent (no effect)
+///  |--limit reached, closed--> not sent
+/// ```
+///
+/// Requests issued in the same event loop iteration are batched, because clients renew all their
+/// leases together. Tokens are never reused, even across restarts, and a response is accepted only
+/// from the member the request was sent to, so a late response cannot be matched to the wrong
+/// request.
+///
+/// Thread-safe. Callbacks are never invoked while holding a lock.
+public final class PeerRpc implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerRpc.class);
+
+  private final Transport transport;
+  private final Limits limits;
+  private final LongSupplier nanoClock;
+  private final AtomicLong nextToken;
+  private final Map<Long, PendingCall<?>> pending = new ConcurrentHashMap<>();
+  private final AtomicInteger inboundCount = new AtomicInteger();
+  private final PeerMessageBatcher outgoing = new PeerMessageBatcher();
+  private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
+  private final Executor replies = this::runAndFlush;
+  private volatile boolean isClosed;
+
+  /// @param firstToken must be greater than every token used before the last restart
+  public PeerRpc(long firstToken, Transport transport, Limits limits, LongSupplier nanoClock) {
+    this.nextToken = new AtomicLong(firstToken);
+    this.transport = transport;
+    this.limits = limits;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Sends messages to other members, without blocking and with at-most-once delivery.
+  public interface Transport {
+    /// Returns false if the message was dropped. A true result does not guarantee delivery.
+    boolean send(MemberId to, ByteString message);
+  }
+
+  /// Limits on in-flight requests.
+  ///
+  /// @param maxOutbound the maximum number of outbound requests; excess ones are not sent
+  /// @param maxInbound the maximum number of inbound requests; excess ones are rejected
+  public record Limits(int maxOutbound, int maxInbound) {
+    /// Matches the limit on pending client lease requests. Uses about 10 MB when full.
+    public static final Limits DEFAULT = new Limits(64 << 10, 64 << 10);
+
+    public Limits {
+      if (maxOutbound < 1 || maxInbound < 1) {
+        throw new IllegalArgumentException("limits must be positive");
+      }
+    }
+  }
+
+  /// Receives the outcome of a request exactly once, on the event loop passed with the request.
+  public interface Callback<A extends PeerResponse> {
+    void onResponse(A response);
+
+    void onFailure(CallFailure failure);
+  }
+
+  /// Sends a request to another member asynchronously.
+  public <A extends PeerResponse> void call(
+      MemberId peer,
+      PeerRequest<A> request,
+      Duration timeout,
+      Executor loop,
+      Callback<A> callback) {
+    long deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
+    PendingCall<A> call = new PendingCall<>(peer, request, deadlineNanos, loop, callback);
+    if (isClosed || pending.size() >= limits.maxOutbound()) {
+      loop.execute(() -> callback.onFailure(new CallFailure.NotSent()));
+      return;
+    }
+    long token = nextToken.getAndIncrement();
+    pending.put(token, call);
+    outgoing.add(peer, CallCodec.encodeRequest(token, request));
+    if (isFlushScheduled.compareAndSet(false, true)) {
+      loop.execute(this::flush);
+    }
+    if (isClosed) {
+      failAll(any -> true);
+    }
+  }
+
+  /// Handles a message from a peer. Called on the event loop of the peer's connection.
+  ///
+  /// @param handler serves the requests in the message
+  public void onMessage(MemberId from, ByteString message, PeerHandler handler) {
+    Note parsed;
+    try {
+      parsed = Note.parseFrom(message);
+    } catch (InvalidProtocolBufferException e) {
+      LOG.atWarn().addKeyValue("peer", from).setCause(e).log("failed to parse peer message");
+      return;
+    }
+    CallbackBatch tasks = new CallbackBatch();
+    for (Answer response : parsed.getAnswersList()) {
+      onResponseReceived(from, response, tasks);
+    }
+    tasks.dispatch();
+    runAndFlush(
+        () ->
+            parsed
+                .getQuestionsList()
+                .forEach(request -> onRequestReceived(from, request, handler)));
+  }
+
+  /// Fails the requests already sent to this peer, since they or their responses may have been
+  /// lost. Called when a connection to the peer closes or the peer is reported unreachable.
+  public void onConnectionLost(MemberId peer) {
+    failAll(call -> call.isSent && call.peer.equals(peer));
+  }
+
+  /// Fails timed-out calls and flushes buffered messages. Called a few times per second.
+  public void tick(long nowNanos) {
+    failAll(call -> call.isExpired(nowNanos));
+    flush();
+  }
+
+  /// Fails all pending and future outbound requests. Inbound requests are served until the
+  /// transport closes.
+  @Override
+  public void close() {
+    isClosed = true;
+    failAll(any -> true);
+  }
+
+  private void onResponseReceived(MemberId from, Answer response, CallbackBatch tasks) {
+    PendingCall<?> call = pending.get(response.getToken());
+    if (call == null || !call.peer.equals(from) || !pending.remove(response.getToken(), call)) {
+      return;
+    }
+    CallCodec.decode(response)
+        .ifPresentOrElse(
+            decoded -> call.complete(decoded, tasks),
+            () -> call.fail(CallCodec.decodeFailure(response), tasks));
+  }
+
+  private void onRequestReceived(MemberId from, Question wire, PeerHandler handler) {
+    Optional<PeerRequest<?>> request = CallCodec.decode(wire);
+    if (request.isEmpty()) {
+      outgoing.add(from, CallCodec.encodeRejection(wire.getToken(), RejectionReason.UNSUPPORTED));
+    } else if (inboundCount.incrementAndGet() > limits.maxInbound()) {
+      inboundCount.decrementAndGet();
+      outgoing.add(from, CallCodec.encodeRejection(wire.getToken(), RejectionReason.OVERLOADED));
+    } else {
+      handle(request.get(), new RequestOrigin(from, wire.getToken()), handler);
+    }
+  }
+
+  private void handle(PeerRequest<?> request, RequestOrigin origin, PeerHandler handler) {
+    switch (request) {
+      case PeerRequest.KeepAlive(var lease) ->
+          handler.keepAlive(lease, replies, new InboundReply<>(origin));
+      case PeerRequest.TimeToLive(var lease) ->
+          handler.timeToLive(lease, replies, new InboundReply<>(origin));
+      case PeerRequest.Change(var command) ->
+          handler.change(command, replies, new InboundReply<>(origin));
+      case PeerRequest.Hash(var revision) ->
+          handler.hash(revision, replies, new InboundReply<>(origin));
+      case PeerRequest.Version() -> handler.version(replies, new InboundReply<>(origin));
+    }
+  }
+
+  private void runAndFlush(Runnable task) {
+    task.run();
+    flush();
+  }
+
+  private void flush() {
+    isFlushScheduled.set(false);
+    for (PeerMessageBatcher.OutboundMessage next : outgoing.drain()) {
+      boolean isSent = transport.send(next.to(), next.message().toByteString());
+      CallbackBatch tasks = new CallbackBatch();
+      for (Question request : next.message().getQuestionsList()) {
+        if (isSent) {
+          markSent(request.getToken());
+        } else {
+          fail(request.getToken(), new CallFailure.NotSent(), tasks);
+        }
+      }
+      tasks.dispatch();
+    }
+  }
+
+  private void markSent(long token) {
+    PendingCall<?> call = pending.get(token);
+    if (call != null) {
+      call.isSent = true;
+    }
+  }
+
+  private void fail(long token, CallFailure failure, CallbackBatch tasks) {
+    PendingCall<?> call = pending.remove(token);
+    if (call != null) {
+      call.fail(failure, tasks);
+    }
+  }
+
+  private void failAll(Predicate<PendingCall<?>> filter) {
+    CallbackBatch tasks = new CallbackBatch();
+    pending.forEach(
+        (token, call) -> {
+          if (filter.test(call)) {
+            fail(token, new CallFailure.NoResponse(), tasks);
+          }
+        });
+    tasks.dispatch();
+  }
+
+  /// An outbound request awaiting its response. Only the thread that removes it from the pending
+  /// map completes it, so it completes exactly once.
+  private static final class PendingCall<A extends PeerResponse> {
+    final MemberId peer;
+    private final PeerRequest<A> request;
+    private final long deadlineNanos;
+    private final Executor loop;
+    private final Callback<A> callback;
+    private volatile boolean isSent;
+
+    PendingCall(
+        MemberId peer,
+        PeerRequest<A> request,
+        long deadlineNanos,
+        Executor loop,
+        Callback<A> callback) {
+      this.peer = peer;
+      this.request = request;
+      this.deadlineNanos = deadlineNanos;
+      this.loop = loop;
+      this.callback = callback;
+    }
+
+    boolean isExpired(long nowNanos) {
+      return nowNanos - deadlineNanos >= 0;
+    }
+
+    void complete(PeerResponse response, CallbackBatch tasks) {
+      if (request.responseType().isInstance(response)) {
+        A typed = request.responseType().cast(response);
+        tasks.add(loop, () -> callback.onResponse(typed));
+      } else {
+        fail(new CallFailure.NoResponse(), tasks);
+      }
+    }
+
+    void fail(CallFailure failure, CallbackBatch tasks) {
+      tasks.add(loop, () -> callback.onFailure(failure));
+    }
+  }
+
+  /// The sender and token of an inbound request.
+  private record RequestOrigin(MemberId from, long token) {}
+
+  private final class InboundReply<A extends PeerResponse> implements PeerHandler.Reply<A> {
+    private final RequestOrigin origin;
+
+    InboundReply(RequestOrigin origin) {
+      this.origin = origin;
+    }
+
+    @Override
+    public void respond(A response) {
+      inboundCount.decrementAndGet();
+      outgoing.add(origin.from(), CallCodec.encodeResponse(origin.token(), response));
+    }
+
+    @Override
+    public void reject(RejectionReason reason) {
+      inboundCount.decrementAndGet();
+      outgoing.add(origin.from(), CallCodec.encodeRejection(origin.token(), reason));
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package io.kvorum.replica.proposal;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+
+/// Batches callbacks into a single task per event loop, so that all of a connection's responses in
+/// a batch are sent with one flush.
+///
+/// Not thread-safe: one thread adds the callbacks and then calls [#dispatch].
+public final class CallbackBatch {
+  /// One task per event loop. There are few loops, so a linear search is fast.
+  private final List<LoopTask> loops = new ArrayList<>();
+
+  /// Adds a callback to run on `loop`, after those already added for it.
+  @SuppressWarnings("ReferenceEquality") // event loops are compared by identity
+  public void add(Executor loop, Runnable callback) {
+    for (LoopTask task : loops) {
+      if (task.loop == loop) {
+        task.callbacks.add(callback);
+        return;
+      }
+    }
+    LoopTask task = new LoopTask(loop);
+    task.callbacks.add(callback);
+    loops.add(task);
+  }
+
+  /// Submits the batched callbacks to their event loops.
+  public void dispatch() {
+    for (LoopTask task : loops) {
+      task.loop.execute(task);
+    }
+    loops.clear();
+  }
+
+  private static final class LoopTask implements Runnable {
+    private final Executor loop;
+    private final Queue<Runnable> callbacks = new ArrayDeque<>();
+
+    LoopTask(Executor loop) {
+      this.loop = loop;
+    }
+
+    /// Runs all callbacks. If one throws, for example on out-of-memory, the rest are resubmitted:
+    /// they belong to other clients, which would otherwise hang.
+    @Override
+    public void run() {
+      while (!callbacks.isEmpty()) {
+        try {
+          callbacks.remove().run();
+        } catch (Throwable failure) {
+          if (!callbacks.isEmpty()) {
+            loop.execute(this);
+          }
+          throw failure;
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,362 @@
+package io.kvorum.replica.proposal;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.CommandTraits;
+import io.kvorum.replica.command.CommandTraits.Priority;
+import io.kvorum.replica.command.CommandTraits.RetryPolicy;
+import io.kvorum.replica.command.MembershipError;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.proto.command.LogCommand;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Tracks this member's pending proposals.
+///
+/// ```
+/// submit --accepted--> PROPOSED --applied--> completed
+///    |                   |  ^  |--timeout, stop--> failed (indeterminate)
+///    |          no leader|  |leader known, and all members support the entry
+///    |                   v  |
+///    |                  PARKED --timeout, stop--> failed (not applied)
+///    |--limit reached, too large, stopped--> failed (not applied)
+/// ```
+///
+/// A command is retried only after a rejection, which guarantees that it is not in any log
+/// (raft-B4). Commands that could be stale by then are never retried ([RetryPolicy]). Callbacks
+/// always run on their event loop, never inside [#submit].
+///
+/// Thread-safe. The thread that removes a command from the map reports its outcome.
+public final class ProposalTracker implements AutoCloseable {
+  /// The size of etcd's request header, which counts against the request size limit. It is used in
+  /// place of this server's header, which is longer and grows with the sequence number, and so
+  /// would shrink the maximum request size.
+  private static final int ETCD_HEADER_BYTES = 12;
+
+  private static final int BOOT_EPOCH_SHIFT = 32;
+
+  /// How long a command waits for all members to support it. A new or just-upgraded cluster needs
+  /// about four seconds (spec/operations.md §5.11).
+  private static final long UPGRADE_TIMEOUT_NANOS = 4_500_000_000L;
+
+  private final ProposalId.Proposer self;
+  private final ProposalLimits limits;
+  private final Log log;
+  private final ApplyBacklog backlog;
+  private final LongSupplier nanoClock;
+  private final LeaderChangeTracker leaders;
+
+  /// Keyed by the token passed to the log with the proposal.
+  private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
+
+  private final Map<Executor, WakeupCoalescer> coalescers =
+      new ConcurrentHashMap<>(); // by event loop
+  private final AtomicLong lastSequence = new AtomicLong();
+  private final AtomicLong pendingBytes = new AtomicLong();
+  private volatile boolean closed;
+
+  public ProposalTracker(
+      ProposalId.Proposer self,
+      ProposalLimits limits,
+      Log log,
+      ApplyBacklog backlog,
+      LongSupplier nanoClock) {
+    this.self = self;
+    this.limits = limits;
+    this.log = log;
+    this.backlog = backlog;
+    this.nanoClock = nanoClock;
+    this.leaders = new LeaderChangeTracker(limits.leaderLossWindow(), nanoClock.getAsLong());
+  }
+
+  /// The log that receives the proposals.
+  @FunctionalInterface
+  public interface Log {
+    /// Submits a proposal without blocking. If the log later rejects it, it calls
+    /// [ProposalTracker#onRejected] with `token`. Returns `false` if the log's queue is full, in
+    /// which case the command will never be applied.
+    boolean propose(long token, EntryKind kind, ByteString payload);
+
+    /// Returns whether the cluster has reached a feature level. Commands that require it wait until
+    /// then.
+    default boolean hasReached(int level) {
+      return true;
+    }
+
+    /// Signals the log to process the submitted proposals. The log may defer processing until this
+    /// is called.
+    default void wake() {}
+  }
+
+  /// Receives the outcome of a proposal exactly once, on the event loop specified by the caller.
+  public interface Callback {
+    /// Called when the command has been applied on this member and is visible to local reads.
+    void onApplied(ApplyResult result);
+
+    /// Called when the proposal fails. The failure indicates whether the command can still take
+    /// effect.
+    void failed(ProposalFailure failure);
+  }
+
+  /// Completes an applied command. Only one thread ever obtains it.
+  public interface CompletionHandle {
+    /// Adds the completion callback to `tasks`.
+    void complete(ApplyResult result, CallbackBatch tasks);
+  }
+
+  /// Proposes a validated command on behalf of `principal`. Thread-safe and non-blocking.
+  public void submit(
+      Principal principal, LogCommand.Builder command, Executor loop, Callback callback) {
+    long nowNanos = nanoClock.getAsLong();
+    CommandTraits traits = CommandTraits.of(command.getCommandCase());
+    Priority priority = traits.priority();
+    if (closed) {
+      reject(loop, callback, new ProposalFailure.StoppedBeforePropose());
+      return;
+    }
+    if (isOverloaded(priority, nowNanos)) {
+      reject(loop, callback, new ProposalFailure.TooManyRequests());
+      return;
+    }
+    long sequence = lastSequence.incrementAndGet();
+    ProposalId id = new ProposalId(self, sequence);
+    ByteString payload = CommandCodec.encode(principal, command, id);
+    if (isTooLarge(priority, payload, id)) {
+      reject(loop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
+      return;
+    }
+    if (pendingBytes.get() + payload.size()
+        > ProposalLimits.effectiveLimit(limits.maxPendingBytes(), priority)) {
+      reject(loop, callback, new ProposalFailure.TooManyRequests());
+      return;
+    }
+    EntryKind kind = command.hasMemberChange() ? EntryKind.CONFIGURATION : EntryKind.NORMAL;
+    add(tokenOf(sequence), new PendingProposal(kind, traits, payload, nowNanos, loop, callback));
+    coalescers.computeIfAbsent(loop, each -> new WakeupCoalescer(each, log::wake)).add();
+  }
+
+  /// Returns whether [#submit] would reject the command as too large.
+  public boolean isTooLarge(Principal principal, LogCommand.Builder command) {
+    ProposalId id = new ProposalId(self, lastSequence.get());
+    Priority priority = CommandTraits.of(command.getCommandCase()).priority();
+    return isTooLarge(priority, CommandCodec.encode(principal, command.clone(), id), id);
+  }
+
+  private boolean isTooLarge(Priority priority, ByteString payload, ProposalId id) {
+    int countedBytes = payload.size() - CommandCodec.headerSize(id) + ETCD_HEADER_BYTES;
+    return priority == Priority.NORMAL && countedBytes > limits.requestBytes();
+  }
+
+  /// Returns a token that is unique across restarts. Otherwise a delayed rejection from a previous
+  /// boot could fail a new command.
+  private long tokenOf(long sequence) {
+    return (self.bootEpoch() << BOOT_EPOCH_SHIFT) + sequence;
+  }
+
+  /// Returns whether this member is still waiting for the command's result. If not, no response
+  /// needs to be built.
+  public boolean isPending(ProposalId id) {
+    return id.proposer().equals(self) && pending.containsKey(tokenOf(id.sequence()));
+  }
+
+  /// Removes a pending command and returns a handle to complete it. Returns empty if the command
+  /// has already completed, or was not proposed by this member since it last started.
+  public Optional<CompletionHandle> take(ProposalId id) {
+    return id.proposer().equals(self)
+        ? Optional.ofNullable(remove(tokenOf(id.sequence())))
+        : Optional.empty();
+  }
+
+  /// Returns the backlog, which the apply thread updates. New commands are rejected while it is too
+  /// large.
+  public ApplyBacklog backlog() {
+    return backlog;
+  }
+
+  /// Returns the encoded size of all pending commands.
+  public long pendingBytes() {
+    return pendingBytes.get();
+  }
+
+  /// Returns the number of pending commands.
+  public int pendingCount() {
+    return pending.size();
+  }
+
+  /// Handles a rejected proposal, which is not in any log. The command is parked for a retry if no
+  /// leader can accept it yet or a membership change is in progress, and fails otherwise. Called on
+  /// the Raft thread.
+  public void onRejected(long token, ProposalRejection rejection) {
+    switch (rejection) {
+      case NO_LEADER, NOT_LEADER, TRANSFERRING, CHANGE_PENDING -> park(token);
+      case UNCOMMITTED_LIMIT, TRANSFER_TARGET -> fail(token, new ProposalFailure.TooManyRequests());
+      case CHANGE_ILLEGAL ->
+          fail(token, new ProposalFailure.ChangeRejected(MembershipError.NOT_ENOUGH_STARTED));
+      case STOPPED -> fail(token, new ProposalFailure.StoppedBeforePropose());
+    }
+  }
+
+  private void park(long token) {
+    PendingProposal command = pending.get(token);
+    if (command == null) {
+      return;
+    }
+    if (command.traits.retryPolicy() == RetryPolicy.RETRY) {
+      command.park();
+    } else {
+      fail(token, new ProposalFailure.NoLeader());
+    }
+  }
+
+  /// Fails a proposal that is not in any log and is not worth retrying.
+  public void failed(long token, ProposalFailure.NotApplied failure) {
+    fail(token, failure);
+  }
+
+  private void fail(long token, ProposalFailure failure) {
+    PendingProposal refused = remove(token);
+    if (refused != null) {
+      refused.markCompleted();
+      CallbackBatch tasks = new CallbackBatch();
+      refused.fail(failure, tasks);
+      tasks.dispatch();
+    }
+  }
+
+  /// Retries parked commands if there is a new leader.
+  public void onLeaderChanged(Optional<MemberId> leader) {
+    if (leaders.update(leader, nanoClock.getAsLong())) {
+      proposeParked();
+    }
+  }
+
+  /// Fails commands that have exceeded the request timeout and retries parked ones. Called a few
+  /// times per second.
+  public void tick(long nowNanos) {
+    long timeoutNanos = limits.requestTimeout().toNanos();
+    CallbackBatch tasks = new CallbackBatch();
+    pending.forEach(
+        (token, command) -> {
+          long waitedNanos = nowNanos - command.submittedNanos;
+          if (waitedNanos >= timeoutNanos
+              || (waitedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
+            PendingProposal expired = remove(token);
+            if (expired != null) {
+              expired.fail(timeoutFailure(expired), tasks);
+            }
+          }
+        });
+    tasks.dispatch();
+    if (leaders.hasLeader()) {
+      proposeParked();
+    }
+  }
+
+  /// Fails all in-flight commands with [ProposalFailure.SupersededBySnapshot] after a snapshot is
+  /// installed, since it may include any of them. Called on the apply thread.
+  public void onSnapshotInstalled() {
+    CallbackBatch tasks = new CallbackBatch();
+    pending.forEach(
+        (token, command) -> {
+          PendingProposal overtaken = command.isParked() ? null : remove(token);
+          if (overtaken != null) {
+            overtaken.markCompleted();
+            overtaken.fail(new ProposalFailure.SupersededBySnapshot(), tasks);
+          }
+        });
+    tasks.dispatch();
+  }
+
+  /// Fails all pending and future commands.
+  @Override
+  public void close() {
+    closed = true;
+    CallbackBatch tasks = new CallbackBatch();
+    pending.forEach((token, proposal) -> stop(token, tasks));
+    tasks.dispatch();
+  }
+
+  private boolean isOverloaded(Priority priority, long nowNanos) {
+    return pending.size() >= ProposalLimits.effectiveLimit(limits.maxPending(), priority)
+        || backlog.bytes() > ProposalLimits.effectiveLimit(limits.backlogBytes(), priority)
+        || backlog.ageNanos(nowNanos)
+            > ProposalLimits.effectiveLimit(limits.backlogAge().toNanos(), priority);
+  }
+
+  private void add(long token, PendingProposal command) {
+    pendingBytes.addAndGet(command.payload.size());
+    pending.put(token, command);
+    if (requiresUpgrade(command)) {
+      park(token);
+    } else if (!log.propose(token, command.kind, command.payload)) {
+      fail(token, new ProposalFailure.TooManyRequests());
+    }
+    if (closed) {
+      CallbackBatch tasks = new CallbackBatch();
+      stop(token, tasks);
+      tasks.dispatch();
+    }
+  }
+
+  private void proposeParked() {
+    pending.forEach(
+        (token, command) -> {
+          if (!requiresUpgrade(command)
+              && command.tryUnpark()
+              && !log.propose(token, command.kind, command.payload)) {
+            command.park();
+          }
+        });
+    log.wake();
+  }
+
+  private void stop(long token, CallbackBatch tasks) {
+    PendingProposal stopped = remove(token);
+    if (stopped != null) {
+      stopped.fail(
+          stopped.markCompleted()
+              ? new ProposalFailure.StoppedBeforePropose()
+              : new ProposalFailure.StoppedAfterPropose(),
+          tasks);
+    }
+  }
+
+  /// Returns whether any member lacks support for the command.
+  private boolean requiresUpgrade(PendingProposal command) {
+    return !log.hasReached(command.traits.level());
+  }
+
+  private ProposalFailure timeoutFailure(PendingProposal expired) {
+    if (expired.markCompleted()) {
+      return requiresUpgrade(expired)
+          ? new ProposalFailure.UpgradeRequired()
+          : new ProposalFailure.NoLeader();
+    }
+    return new ProposalFailure.TimedOut(
+        leaders.overlapsElection(expired.submittedNanos)
+            ? ProposalFailure.TimeoutCause.LEADER_FAILURE
+            : ProposalFailure.TimeoutCause.NONE);
+  }
+
+  private @Nullable PendingProposal remove(long token) {
+    PendingProposal removed = pending.remove(token);
+    if (removed != null) {
+      pendingBytes.addAndGet(-removed.payload.size());
+    }
+    return removed;
+  }
+
+  private static void reject(Executor loop, Callback callback, ProposalFailure failure) {
+    loop.execute(() -> callback.failed(failure));
+  }
+}

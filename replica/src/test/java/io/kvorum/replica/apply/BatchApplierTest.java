@@ -1,0 +1,214 @@
+package io.kvorum.replica.apply;
+
+import static io.kvorum.replica.apply.ApplyFixture.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.IncompatibleVersionException;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BatchApplierTest {
+  @TempDir Path directory;
+  private ApplyFixture bench;
+
+  @BeforeEach
+  void open() {
+    bench = new ApplyFixture(directory);
+  }
+
+  @AfterEach
+  void close() {
+    bench.close();
+  }
+
+  @Test
+  void replayedEntries_submittedAgain_areSkipped() {
+    bench.put("a", "1");
+    bench.put("a", "2");
+
+    bench.batches.apply(List.copyOf(bench.log), bench.clock, () -> {});
+
+    assertThat(bench.store.currentRevision()).isEqualTo(3);
+    assertThat(bench.batches.applied()).isEqualTo(new EntryId(3, 2));
+  }
+
+  @Test
+  void restart_replayFromStoreIndex_appliesOnlyNewEntries() {
+    bench.put("a", "1");
+    List<Entry> log = new ArrayList<>(bench.log);
+    bench.propose(put("b"));
+    log.add(bench.log.getLast());
+    bench.close();
+    bench = new ApplyFixture(directory);
+
+    bench.batches.apply(log, bench.clock, () -> {});
+
+    assertThat(bench.keys()).containsExactly("a", "b");
+    assertThat(bench.store.currentRevision()).isEqualTo(3);
+  }
+
+  @Test
+  void missingEntry_stopsMember() {
+    Entry third = new Entry(new EntryId(3, 3), EntryKind.NORMAL, ByteString.EMPTY);
+
+    assertThatThrownBy(() -> bench.batches.apply(List.of(third), bench.clock, () -> {}))
+        .isInstanceOf(InvariantViolationException.class)
+        .hasMessageContaining("follows");
+  }
+
+  @Test
+  void commandFromNewerVersion_stopsMember() {
+    ByteString unknown = LogCommand.newBuilder().setVersion(1).build().toByteString();
+    Entry entry = new Entry(new EntryId(3, 1), EntryKind.NORMAL, unknown);
+
+    assertThatThrownBy(() -> bench.batches.apply(List.of(entry), bench.clock, () -> {}))
+        .isInstanceOf(IncompatibleVersionException.class)
+        .hasMessageContaining("does not know");
+  }
+
+  @Test
+  void leaderNoOpEntry_applied_onlyAdvancesIndex() {
+    bench.append(ByteString.EMPTY);
+
+    bench.applyAll();
+
+    assertThat(bench.store.appliedIndex()).isEqualTo(1);
+    assertThat(bench.store.currentRevision()).isEqualTo(1);
+    assertThat(bench.appliedIndex.get()).isEqualTo(1);
+  }
+
+  /// Read-your-writes (spec/api.md §3): by the time a write is acknowledged, it is visible to every
+  /// reader on this member and its events are published.
+  @Test
+  void response_isSentAfterEverythingElseIsPublished() {
+    List<String> seen = new ArrayList<>();
+    bench.proposalTracker.submit(
+        Principal.ANONYMOUS,
+        put("a"),
+        bench.loop,
+        new ProposalTracker.Callback() {
+          @Override
+          public void onApplied(ApplyResult result) {
+            seen.add(
+                "revision "
+                    + bench.store.currentRevision()
+                    + ", "
+                    + bench.changes.size()
+                    + " change sets");
+            seen.add("applied " + bench.appliedIndex.get());
+          }
+
+          @Override
+          public void failed(ProposalFailure failure) {
+            seen.add(failure.toString());
+          }
+        });
+
+    bench.applyAll();
+
+    assertThat(seen).containsExactly("revision 2, 1 change sets", "applied 1");
+  }
+
+  @Test
+  void commandsOfOneBatch_publishTheirChangesInRevisionOrder() {
+    bench.propose(put("a"));
+    bench.propose(put("b"));
+    bench.propose(put("c"));
+
+    bench.applyAll();
+
+    assertThat(bench.changes).extracting(ChangeSet::revision).containsExactly(2L, 3L, 4L);
+  }
+
+  /// Keep-alive responses are sent at a pause and must not report a revoked lease too early.
+  @Test
+  void leaseRevoked_nextPause_itsKeysAreNoLongerVisible() {
+    grant(7);
+    bench.put("a", "1", 7);
+    List<Boolean> orphaned = new ArrayList<>();
+    bench.onPause =
+        () ->
+            orphaned.add(
+                !bench.batches.leases().all().contains(new LeaseId(7))
+                    && bench.get("a").isPresent());
+
+    bench.propose(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+    bench.propose(put("b"));
+    bench.applyAll();
+
+    assertThat(orphaned).containsOnly(false);
+  }
+
+  @Test
+  void manyKeysOnALease_permissionScan_pausesAndReachesTheLastKey() {
+    grant(7);
+    ApplyBatch filling = bench.store.newBatch();
+    WriteTxn txn = filling.write();
+    for (int key = 1_000; key < 2_000; key++) {
+      var _ = txn.put(bytes("k" + key), ByteString.EMPTY, 7);
+    }
+    var _ = txn.end();
+    var _ = filling.commit(2, 3);
+    AtomicInteger pauses = new AtomicInteger();
+    ApplyBatch batch = bench.store.newBatch(pauses::incrementAndGet);
+
+    assertThat(batch.allAttachedKeysMatch(7, key -> !key.equals(bytes("k1999")))).isFalse();
+    assertThat(pauses).hasValueGreaterThan(2);
+    assertThat(batch.allAttachedKeysMatch(7, _ -> true)).isTrue();
+    batch.rollback();
+  }
+
+  @Test
+  void largeValue_readByAWrite_isNotHeldByTheResult() {
+    bench.put("a", "x".repeat(100_000));
+    TxnRequest.Builder get = TxnRequest.newBuilder();
+    get.addSuccessBuilder().getRequestRangeBuilder().setKey(bytes("a"));
+    PutRequest.Builder replace = PutRequest.newBuilder().setKey(bytes("a")).setPrevKv(true);
+
+    List<ApplyFixture.Outcome> outcomes =
+        List.of(
+            bench.propose(LogCommand.newBuilder().setTxn(get)),
+            bench.propose(LogCommand.newBuilder().setPut(replace)));
+    bench.applyAll();
+
+    for (ApplyFixture.Outcome outcome : outcomes) {
+      ApplyResult.Applied applied = (ApplyResult.Applied) outcome.result();
+      assertThat(applied.response().getSerializedSize()).isLessThan(100);
+      assertThat(applied.deferredReads()).hasSize(1);
+    }
+  }
+
+  private void grant(long id) {
+    bench.applied(
+        LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60)));
+  }
+
+  private static LogCommand.Builder put(String key) {
+    return LogCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(bytes(key)));
+  }
+}

@@ -1,0 +1,213 @@
+package io.kvorum.replica.membership;
+
+import static io.kvorum.raft.peer.PeerListener.Direction.INCOMING;
+import static io.kvorum.raft.peer.PeerListener.Direction.OUTGOING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.command.MembershipError;
+import io.kvorum.replica.peer.PeerConnectionTracker;
+import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.state.Alarms;
+import io.kvorum.replica.state.ClusterState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Tests the checks in spec/operations.md §5.6. Members 1 to n are voters and member 1 is the local
+/// member. Only started members have a name.
+class ReconfigurationValidatorTest {
+  private static final MemberId SELF = new MemberId(1);
+
+  private final ManualClock clock = new ManualClock();
+  private final PeerConnectionTracker connections = new PeerConnectionTracker(clock);
+  private final List<Member> members = new ArrayList<>();
+
+  private void voters(int count, int started) {
+    for (int id = 1; id <= count; id++) {
+      members.add(Member.newBuilder().setId(id).setName(id <= started ? "n" + id : "").build());
+    }
+  }
+
+  private void connect(int... peers) {
+    for (int peer : peers) {
+      connections.onConnected(new MemberId(peer), INCOMING);
+      connections.onConnected(new MemberId(peer), OUTGOING);
+    }
+  }
+
+  private Optional<MembershipError> rejectionOf(MemberChange.Builder change) {
+    return checking(ReconfigurationChecks.STRICT).validate(change.build());
+  }
+
+  private ReconfigurationValidator checking(ReconfigurationChecks checks) {
+    ClusterState state =
+        new ClusterState(
+            Alarms.NONE, Membership.newBuilder().addAllMembers(members).build(), Optional.empty());
+    return new ReconfigurationValidator(SELF, checks, 1, () -> state, connections);
+  }
+
+  private static MemberChange.Builder adding(boolean learner) {
+    return MemberChange.newBuilder().setAdded(MemberChange.Added.newBuilder().setLearner(learner));
+  }
+
+  private static MemberChange.Builder removing(long id) {
+    return MemberChange.newBuilder().setRemoved(id);
+  }
+
+  private static MemberChange.Builder promoting(long id) {
+    return MemberChange.newBuilder().setPromoted(id);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 1, ''", // a single-member cluster can always add a second member
+    "2, 1, NOT_ENOUGH_STARTED",
+    "3, 2, NOT_ENOUGH_STARTED", // four voters need three
+    "3, 3, ''",
+    "4, 3, ''", // five voters need three
+  })
+  void voter_added_needsStartedQuorumInNewConfiguration(int voters, int started, String rejection) {
+    voters(voters, started);
+    connect(2, 3, 4);
+    clock.advance(Duration.ofSeconds(5));
+
+    assertThat(rejectionOf(adding(false)).map(Enum::name).orElse("")).isEqualTo(rejection);
+  }
+
+  @Test
+  void member_added_needsStablyConnectedQuorum() {
+    voters(3, 3);
+    connect(2, 3);
+
+    clock.advance(Duration.ofMillis(4_999));
+    assertThat(rejectionOf(adding(true))).contains(MembershipError.UNHEALTHY);
+    clock.advance(Duration.ofMillis(1));
+    assertThat(rejectionOf(adding(false))).isEmpty();
+    connections.onDisconnected(new MemberId(3), INCOMING);
+    assertThat(rejectionOf(adding(false))).as("a fourth voter").contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(adding(true))).as("a learner").contains(MembershipError.UNHEALTHY);
+    assertThat(checking(ReconfigurationChecks.OFF).validate(adding(false).build())).isEmpty();
+  }
+
+  /// The new learner counts as a voter that is not connected.
+  @ParameterizedTest
+  @CsvSource({
+    "1, 1, ''", // a single-member cluster can always add a second member
+    "2, 1, UNHEALTHY",
+    "2, 2, ''",
+    "3, 2, UNHEALTHY", // four voters need three
+    "3, 3, ''",
+    "5, 3, UNHEALTHY", // six voters need four
+    "5, 4, ''",
+  })
+  void learner_addedWhileVotersAreDown_needsQuorumAfterPromotion(
+      int voters, int connected, String rejection) {
+    voters(voters, voters);
+    connect(IntStream.rangeClosed(2, connected).toArray());
+    clock.advance(Duration.ofSeconds(5));
+
+    assertThat(rejectionOf(adding(true)).map(Enum::name).orElse("")).isEqualTo(rejection);
+  }
+
+  @Test
+  void voter_removed_mustLeaveAStartedMajority() {
+    voters(1, 1);
+    assertThat(rejectionOf(removing(1))).contains(MembershipError.NOT_ENOUGH_STARTED);
+
+    members.clear();
+    voters(3, 2);
+    assertThat(rejectionOf(removing(2))).contains(MembershipError.NOT_ENOUGH_STARTED);
+    assertThat(rejectionOf(removing(9))).contains(MembershipError.MEMBER_NOT_FOUND);
+  }
+
+  @Test
+  void voterThatIsUp_removedWhileTooFewOthersAre_isRejected() {
+    voters(3, 3);
+    connect(2);
+    clock.advance(Duration.ofSeconds(5));
+
+    assertThat(rejectionOf(removing(2))).contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(removing(3))).as("one that is down").isEmpty();
+    assertThat(rejectionOf(removing(1))).as("this member").contains(MembershipError.UNHEALTHY);
+    connect(3);
+    clock.advance(Duration.ofSeconds(5));
+    assertThat(rejectionOf(removing(2))).isEmpty();
+  }
+
+  @Test
+  void learner_removed_isAlwaysAllowed() {
+    voters(1, 1);
+    members.add(Member.newBuilder().setId(7).setLearner(true).build());
+
+    assertThat(rejectionOf(removing(7))).isEmpty();
+  }
+
+  @Test
+  void learner_promoted_needsAStartedMajority() {
+    voters(3, 1);
+    members.add(Member.newBuilder().setId(7).setLearner(true).build());
+
+    assertThat(rejectionOf(promoting(7))).contains(MembershipError.NOT_ENOUGH_STARTED);
+    assertThat(rejectionOf(promoting(8))).contains(MembershipError.MEMBER_NOT_FOUND);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"899, LEARNER_NOT_READY", "900, ''"})
+  void learner_promoted_needsNinetyPercentOfLog(long matched, String rejection) {
+    RaftStatus leader =
+        new RaftStatus(SELF, RoleKind.LEADER, 3, Optional.of(SELF), 1_000, 1_000, 1_000);
+    Map<MemberId, Long> matches = Map.of(new MemberId(7), matched);
+
+    assertThat(
+            ReconfigurationValidator.validateOnLeader(promoting(7).build(), leader, matches)
+                .map(Enum::name)
+                .orElse(""))
+        .isEqualTo(rejection);
+    assertThat(ReconfigurationValidator.validateOnLeader(promoting(8).build(), leader, matches))
+        .contains(MembershipError.LEARNER_NOT_READY);
+    assertThat(
+            ReconfigurationValidator.validateOnLeader(
+                promoting(SELF.value()).build(), leader, matches))
+        .as("the leader, rejected because it is not a learner")
+        .isEmpty();
+    assertThat(ReconfigurationValidator.validateOnLeader(removing(8).build(), leader, matches))
+        .isEmpty();
+  }
+
+  /// The change carries the learner limit because the state machine enforces it at apply time.
+  @Test
+  void learner_longDisconnected_doesNotCountTowardLimit() {
+    voters(1, 1);
+    members.add(Member.newBuilder().setId(2).setLearner(true).build());
+    connections.setExpectedPeers(Set.of(SELF, new MemberId(2)));
+
+    clock.advance(Duration.ofSeconds(59));
+    assertThat(maxLearners()).isEqualTo(1);
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(maxLearners()).isEqualTo(2);
+    connect(2);
+    assertThat(maxLearners()).isEqualTo(1);
+    connections.onDisconnected(new MemberId(2), INCOMING);
+    assertThat(maxLearners()).as("briefly disconnected").isEqualTo(1);
+  }
+
+  private int maxLearners() {
+    return checking(ReconfigurationChecks.STRICT)
+        .newAddChange(List.of("http://127.0.0.1:1"), true, 0)
+        .getAdded()
+        .getMaxLearners();
+  }
+}

@@ -1,0 +1,257 @@
+package io.kvorum.replica.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.peer.CallFailure.NoResponse;
+import io.kvorum.replica.peer.CallFailure.NotSent;
+import io.kvorum.replica.peer.CallFailure.Rejected;
+import io.kvorum.replica.peer.CallFailure.RejectionReason;
+import io.kvorum.replica.proto.peer.Answer;
+import io.kvorum.replica.proto.peer.KeepAliveAnswer;
+import io.kvorum.replica.proto.peer.Note;
+import io.kvorum.replica.proto.peer.Question;
+import io.kvorum.replica.proto.peer.TimeToLiveAnswer;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Member 1 sends requests to member 2. Member 3 must not affect the outcome.
+class PeerRpcTest {
+  private static final MemberId SENDER = new MemberId(1);
+  private static final MemberId PEER = new MemberId(2);
+  private static final MemberId OTHER_MEMBER = new MemberId(3);
+  private static final LeaseId LEASE_7 = new LeaseId(7);
+  private static final LeaseId LEASE_8 = new LeaseId(8);
+  private static final long FIRST_TOKEN = 5L << 32;
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final PeerResponse.KeepAlive RENEWED =
+      new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60));
+  private static final PeerResponse.KeepAlive GONE =
+      new PeerResponse.KeepAlive(new KeepAliveResult.NotFound());
+
+  private final ManualClock clock = new ManualClock();
+  private final ManualLoop loop = new ManualLoop();
+  private final Network network = new Network();
+  private final ManualPeerHandler held = new ManualPeerHandler();
+  private final Outcomes<PeerResponse.KeepAlive> outcomes = new Outcomes<>();
+  private final PeerRpc sender = calls(SENDER, new ManualPeerHandler(), PeerRpc.Limits.DEFAULT);
+
+  PeerRpcTest() {
+    var _ = calls(PEER, held, new PeerRpc.Limits(10, 3));
+  }
+
+  @Test
+  void request_sent_getsResponse() {
+    sendKeepAlive(LEASE_7);
+    network.deliver();
+    held.keepAlives.getFirst().respond(RENEWED);
+    settle();
+
+    assertThat(outcomes.all).containsExactly(RENEWED);
+    assertThat(held.keepAlives.getFirst().lease()).isEqualTo(LEASE_7);
+  }
+
+  @Test
+  void request_rejected_failsWithReason() {
+    sendKeepAlive(LEASE_7);
+    network.deliver();
+    held.keepAlives.getFirst().reject(RejectionReason.NOT_LEADER);
+    settle();
+
+    assertThat(outcomes.all).containsExactly(new Rejected(RejectionReason.NOT_LEADER));
+  }
+
+  @Test
+  void requests_sameLoopIteration_areBatchedInBothDirections() {
+    sender.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
+    sender.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, outcomes);
+    loop.runAll();
+    network.deliver();
+    var first = held.keepAlives.getFirst();
+    first
+        .replies()
+        .execute(
+            () -> {
+              held.keepAlives.getLast().reply().respond(GONE);
+              first.reply().respond(RENEWED);
+            });
+    settle();
+
+    assertThat(outcomes.all).containsExactly(GONE, RENEWED);
+    assertThat(network.all).hasSize(2);
+  }
+
+  @Test
+  void noConnection_requestFailsAsNotSent() {
+    network.disconnect(PEER);
+
+    sendKeepAlive(LEASE_7);
+
+    assertThat(outcomes.all).containsExactly(new NotSent());
+  }
+
+  @Test
+  void request_timesOut_failsAndLateResponseIsIgnored() {
+    sendKeepAlive(LEASE_7);
+    network.deliver();
+
+    sender.tick(clock.advance(TIMEOUT.minusNanos(1)));
+    loop.runAll();
+    assertThat(outcomes.all).isEmpty();
+    sender.tick(clock.advance(Duration.ofNanos(1)));
+    held.keepAlives.getFirst().respond(RENEWED);
+    settle();
+
+    assertThat(outcomes.all).containsExactly(new NoResponse());
+  }
+
+  @Test
+  void connectionLost_requestsSentToThatPeerFailImmediately_othersWait() {
+    sendKeepAlive(LEASE_7);
+    Outcomes<PeerResponse.KeepAlive> fromOtherMember = new Outcomes<>();
+    sender.call(OTHER_MEMBER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, fromOtherMember);
+    loop.runAll();
+
+    sender.onConnectionLost(PEER);
+    loop.runAll();
+
+    assertThat(outcomes.all).containsExactly(new NoResponse());
+    assertThat(fromOtherMember.all).isEmpty();
+  }
+
+  /// A lost connection must not fail a request that has not been sent yet.
+  @Test
+  void connectionLostBeforeTheRequestIsSent_itIsSent() {
+    sender.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
+    sender.onConnectionLost(PEER);
+    loop.runAll();
+    network.deliver();
+    held.keepAlives.getFirst().respond(RENEWED);
+    settle();
+
+    assertThat(outcomes.all).containsExactly(RENEWED);
+  }
+
+  @Test
+  void responseFromOtherMemberOrForEarlierBoot_isIgnored() {
+    sendKeepAlive(LEASE_7);
+
+    sender.onMessage(OTHER_MEMBER, renewal(FIRST_TOKEN), held);
+    sender.onMessage(PEER, renewal(4L << 32), held);
+    loop.runAll();
+    assertThat(outcomes.all).isEmpty();
+    sender.onMessage(PEER, renewal(FIRST_TOKEN), held);
+    sender.onMessage(PEER, renewal(FIRST_TOKEN), held);
+    loop.runAll();
+
+    assertThat(outcomes.all).containsExactly(RENEWED);
+  }
+
+  @Test
+  void responseOfWrongTypeOrNewerVersion_countsAsNoResponse() {
+    sendKeepAlive(LEASE_7);
+    sendKeepAlive(LEASE_8);
+
+    sender.onMessage(
+        PEER,
+        batchOf(
+            Answer.newBuilder()
+                .setToken(FIRST_TOKEN)
+                .setTimeToLive(TimeToLiveAnswer.getDefaultInstance())),
+        held);
+    sender.onMessage(PEER, batchOf(Answer.newBuilder().setToken(FIRST_TOKEN + 1)), held);
+    loop.runAll();
+
+    assertThat(outcomes.all).containsExactly(new NoResponse(), new NoResponse());
+  }
+
+  @Test
+  void tooManyPendingCalls_nextIsNotSent() {
+    PeerRpc narrow = calls(SENDER, new ManualPeerHandler(), new PeerRpc.Limits(1, 10));
+    narrow.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
+
+    Outcomes<PeerResponse.KeepAlive> next = new Outcomes<>();
+    narrow.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, next);
+    loop.runAll();
+
+    assertThat(next.all).containsExactly(new NotSent());
+    assertThat(outcomes.all).isEmpty();
+  }
+
+  @Test
+  void tooManyInboundRequests_nextIsRejectedUntilOneCompletes() {
+    for (long lease = 11; lease <= 14; lease++) {
+      sendKeepAlive(new LeaseId(lease));
+    }
+    settle();
+    assertThat(outcomes.all).containsExactly(new Rejected(RejectionReason.OVERLOADED));
+
+    held.keepAlives.getFirst().respond(GONE);
+    sendKeepAlive(LEASE_7);
+    settle();
+
+    assertThat(held.keepAlives.getLast().lease()).isEqualTo(LEASE_7);
+  }
+
+  @Test
+  void requestFromNewerVersion_isRejected_andGarbageIsIgnored()
+      throws InvalidProtocolBufferException {
+    PeerRpc peer = calls(PEER, held, PeerRpc.Limits.DEFAULT);
+
+    peer.onMessage(SENDER, ByteString.copyFromUtf8("\u0007\u0007"), held);
+    peer.onMessage(
+        SENDER,
+        Note.newBuilder().addQuestions(Question.newBuilder().setToken(17)).build().toByteString(),
+        held);
+
+    assertThat(network.all).hasSize(1);
+    assertThat(network.all.getFirst().note().getAnswersList())
+        .containsExactly(
+            Answer.newBuilder().setToken(17).setRefusal(Answer.Refusal.UNSUPPORTED).build());
+  }
+
+  @Test
+  void memberStops_pendingRequestsFail_andNoneIsSent() {
+    sendKeepAlive(LEASE_7);
+
+    sender.close();
+    sendKeepAlive(LEASE_8);
+
+    assertThat(outcomes.all).containsExactly(new NoResponse(), new NotSent());
+    assertThat(network.all).hasSize(1);
+  }
+
+  private PeerRpc calls(MemberId member, PeerHandler handler, PeerRpc.Limits limits) {
+    PeerRpc calls = new PeerRpc(FIRST_TOKEN, network.of(member), limits, clock);
+    network.join(member, calls, handler);
+    return calls;
+  }
+
+  private void sendKeepAlive(LeaseId lease) {
+    sender.call(PEER, new PeerRequest.KeepAlive(lease), TIMEOUT, loop, outcomes);
+    loop.runAll();
+  }
+
+  private void settle() {
+    network.deliver();
+    loop.runAll();
+  }
+
+  private static ByteString renewal(long token) {
+    return batchOf(
+        Answer.newBuilder()
+            .setToken(token)
+            .setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(60)));
+  }
+
+  private static ByteString batchOf(Answer.Builder response) {
+    return Note.newBuilder().addAllAnswers(List.of(response.build())).build().toByteString();
+  }
+}

@@ -1,0 +1,434 @@
+package io.kvorum.replica.proposal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.etcd.AuthEnableRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.ProposalRejection;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.ManualClock;
+import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.command.ProposalId.Proposer;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.proto.command.AuthChange;
+import io.kvorum.replica.proto.command.ExpiredLease;
+import io.kvorum.replica.proto.command.LeaseCheckpoints;
+import io.kvorum.replica.proto.command.LeaseExpiry;
+import io.kvorum.replica.proto.command.LogCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Checks that every proposal completes exactly once, with the right outcome (raft-B3, raft-B4).
+class ProposalTrackerTest {
+  private static final MemberId MEMBER_5 = new MemberId(5);
+  private static final Proposer SELF = new Proposer(MEMBER_5, 3);
+  private static final ProposalLimits LIMITS = ProposalLimits.of(Duration.ofSeconds(1));
+  private static final int MAP_BUCKETS = 16;
+  private static final ApplyResult DONE =
+      new ApplyResult.Applied(PutResponse.getDefaultInstance(), 17);
+
+  private final ManualClock clock = new ManualClock();
+  private final ManualLoop loop = new ManualLoop();
+  private final ApplyBacklog backlog = new ApplyBacklog();
+  private final List<Long> tokens = new ArrayList<>();
+  private final List<ByteString> payloads = new ArrayList<>();
+  private boolean inboxFull;
+  private int reachedLevel = Integer.MAX_VALUE;
+  private Runnable whenProposed = () -> {};
+  private ProposalTracker proposalTracker = proposalsWith(LIMITS);
+
+  @Test
+  void command_submitted_carriesFormatAndIdentity() {
+    submitPut("k");
+
+    LogCommand logged = CommandCodec.decode(payloads.getFirst());
+    assertThat(ProposalId.of(logged)).isEqualTo(idOf(0));
+  }
+
+  @Test
+  void commandOfAUser_submitted_carriesTheUser() {
+    Principal alice = new Principal.User("alice", 300);
+    LogCommand.Builder revoke =
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
+
+    proposalTracker.submit(alice, revoke, loop, new Outcome());
+
+    assertThat(Principal.of(CommandCodec.decode(payloads.getFirst()))).isEqualTo(alice);
+  }
+
+  @Test
+  void responsesInOneBatch_completed_reachLoopAsOneTask() {
+    Outcome first = submitPut("a");
+    Outcome second = submitPut("b");
+    loop.runAll(); // ends the burst
+    CallbackBatch tasks = new CallbackBatch();
+
+    complete(0, tasks);
+    complete(1, tasks);
+    tasks.dispatch();
+
+    assertThat(loop.pendingTasks()).isEqualTo(1);
+    loop.runAll();
+    assertThat(first.events).containsExactly(DONE);
+    assertThat(second.events).containsExactly(DONE);
+    assertThat(proposalTracker.pendingBytes()).isZero();
+  }
+
+  @Test
+  void resultFromEarlierBoot_arrives_isIgnored() {
+    submitPut("a");
+
+    ProposalId earlierBoot = new ProposalId(new Proposer(MEMBER_5, 2), idOf(0).sequence());
+
+    assertThat(proposalTracker.isPending(earlierBoot)).isFalse();
+    assertThat(proposalTracker.take(earlierBoot)).isEmpty();
+    assertThat(proposalTracker.pendingCount()).isEqualTo(1);
+  }
+
+  @Test
+  void command_requestTimeoutPasses_outcomeIsUnknown() {
+    Outcome outcome = submitPut("a");
+
+    proposalTracker.tick(clock.advance(Duration.ofMillis(6_999)));
+    loop.runAll();
+    assertThat(outcome.events).isEmpty();
+    proposalTracker.tick(clock.advance(Duration.ofMillis(1)));
+    loop.runAll();
+
+    assertThat(outcome.events)
+        .containsExactly(new ProposalFailure.TimedOut(ProposalFailure.TimeoutCause.NONE));
+    assertThat(proposalTracker.take(idOf(0))).isEmpty();
+  }
+
+  @Test
+  void command_leaderElectedConcurrently_timeoutBlamesTheElection() {
+    Outcome outcome = submitPut("a");
+    clock.advance(Duration.ofSeconds(1));
+    proposalTracker.onLeaderChanged(Optional.of(new MemberId(9)));
+
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(7)));
+    loop.runAll();
+
+    assertThat(outcome.events)
+        .containsExactly(new ProposalFailure.TimedOut(ProposalFailure.TimeoutCause.LEADER_FAILURE));
+  }
+
+  @Test
+  void commandRejectedWithoutLeader_leaderAppears_isProposedOnceMore() {
+    submitPut("a");
+    proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.NO_LEADER);
+
+    proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
+    proposalTracker.tick(clock.advance(Duration.ofMillis(250)));
+
+    assertThat(tokens).hasSize(2);
+    assertThat(payloads.get(1)).isEqualTo(payloads.get(0));
+  }
+
+  @Test
+  void commandRejectedWithoutLeader_noLeaderElected_isNotApplied() {
+    Outcome outcome = submitPut("a");
+    proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.NO_LEADER);
+
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(7)));
+    loop.runAll();
+
+    assertThat(tokens).hasSize(1);
+    assertThat(outcome.events).containsExactly(new ProposalFailure.NoLeader());
+  }
+
+  /// The `raft` thread proposes parked commands while the `clock` thread fails them. Here they all
+  /// fail while `raft` is proposing the first. The next command's token is in the same map bucket,
+  /// so the iterator still returns it after its removal.
+  @Test
+  void parkedCommandsTimeOut_leaderAppearsConcurrently_failedCommandsAreNotProposed() {
+    submitPut("a");
+    for (int i = 1; i < MAP_BUCKETS; i++) {
+      submitPut("answered");
+      complete(i, new CallbackBatch());
+    }
+    Outcome next = submitPut("b");
+    proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.NO_LEADER);
+    proposalTracker.onRejected(tokens.getLast(), ProposalRejection.NO_LEADER);
+    long nextToken = tokens.getLast();
+    tokens.clear();
+    long late = clock.advance(Duration.ofSeconds(7));
+    whenProposed = () -> proposalTracker.tick(late);
+
+    proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
+    loop.runAll();
+
+    assertThat(next.events).containsExactly(new ProposalFailure.NoLeader());
+    assertThat(tokens).hasSize(1).doesNotContain(nextToken);
+  }
+
+  /// If a lease checkpoint were proposed again, it could follow the command that clears it.
+  @Test
+  void internalLeaseCommands_rejectedWithoutLeader_failImmediately() {
+    Outcome outcome = new Outcome();
+    proposalTracker.submit(
+        Principal.MEMBER,
+        LogCommand.newBuilder().setLeaseCheckpoints(LeaseCheckpoints.getDefaultInstance()),
+        loop,
+        outcome);
+
+    proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.TRANSFERRING);
+    proposalTracker.tick(clock.advance(Duration.ofMillis(250)));
+    loop.runAll();
+
+    assertThat(tokens).hasSize(1);
+    assertThat(outcome.events).containsExactly(new ProposalFailure.NoLeader());
+  }
+
+  @Test
+  void uncommittedLimitReached_rejected_tooManyRequests() {
+    Outcome outcome = submitPut("a");
+
+    proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.UNCOMMITTED_LIMIT);
+    loop.runAll();
+
+    assertThat(outcome.events).containsExactly(new ProposalFailure.TooManyRequests());
+  }
+
+  @Test
+  void inboxOfTheLogFull_submitted_tooManyRequests() {
+    inboxFull = true;
+
+    Outcome outcome = submitPut("a");
+    loop.runAll();
+
+    assertThat(outcome.events).containsExactly(new ProposalFailure.TooManyRequests());
+    assertThat(proposalTracker.pendingCount()).isZero();
+  }
+
+  @Test
+  void pendingCommandLimit_reached_onlyReserveRemains() {
+    proposalTracker = proposalsWith(LIMITS.withMaxPending(2));
+    submitPut("a");
+    submitPut("b");
+
+    Outcome put = submitPut("c");
+    submitRevoke();
+    Outcome secondRevoke = submitRevoke();
+    loop.runAll();
+
+    assertThat(put.events).containsExactly(new ProposalFailure.TooManyRequests());
+    assertThat(tokens).hasSize(3);
+    assertThat(secondRevoke.events).containsExactly(new ProposalFailure.TooManyRequests());
+  }
+
+  @Test
+  void backlogOldOrLarge_putsAreRejected_revokesPass() {
+    backlog.onCommitted(10);
+    backlog.onBatchStarted(clock.getAsLong());
+    clock.advance(Duration.ofMillis(5_001));
+
+    Outcome put = submitPut("a");
+    Outcome revoke = submitRevoke();
+    backlog.onApplied(10);
+    backlog.onIdle();
+    Outcome later = submitPut("b");
+    loop.runAll();
+
+    assertThat(put.events).containsExactly(new ProposalFailure.TooManyRequests());
+    assertThat(revoke.events).isEmpty();
+    assertThat(later.events).isEmpty();
+  }
+
+  @Test
+  void commandLargerThanTheLimit_submitted_neverReachesTheLog() {
+    proposalTracker = proposalsWith(LIMITS.withSizes(new RequestSizes(40)));
+
+    Outcome small = submitPut("k");
+    Outcome large = submitPut("k".repeat(40));
+    loop.runAll();
+
+    assertThat(small.events).isEmpty();
+    assertThat(large.events.getFirst()).isInstanceOf(ProposalFailure.RequestTooLarge.class);
+    assertThat(tokens).hasSize(1);
+  }
+
+  @Test
+  void commandUnsupportedByAMember_submitted_waitsForUpgrade() {
+    proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
+    reachedLevel = FeatureLevel.FIRST - 1;
+
+    Outcome enable = submitAuthEnable();
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(4)));
+    assertThat(tokens).isEmpty();
+    reachedLevel = FeatureLevel.FIRST;
+    proposalTracker.tick(clock.getAsLong());
+
+    assertThat(tokens).hasSize(1);
+    assertThat(enable.events).isEmpty();
+  }
+
+  @Test
+  void commandUnsupportedByAMember_neverUpgraded_isRejectedWithReason() {
+    proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
+    reachedLevel = FeatureLevel.FIRST - 1;
+    Outcome enable = submitAuthEnable();
+
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(5)));
+    loop.runAll();
+
+    assertThat(enable.events).containsExactly(new ProposalFailure.UpgradeRequired());
+    assertThat(tokens).isEmpty();
+  }
+
+  private Outcome submitAuthEnable() {
+    return submit(
+        LogCommand.newBuilder()
+            .setAuthChange(
+                AuthChange.newBuilder().setEnable(AuthEnableRequest.getDefaultInstance())));
+  }
+
+  /// The client size limit does not apply to internal commands. Otherwise the member would retry
+  /// this one forever.
+  @Test
+  void expiryOfManyLeases_largerThanTheLimit_reachesTheLog() {
+    proposalTracker = proposalsWith(LIMITS.withSizes(new RequestSizes(40)));
+    LeaseExpiry.Builder expiry = LeaseExpiry.newBuilder();
+    for (int i = 0; i < 100; i++) {
+      expiry.addLeases(ExpiredLease.newBuilder().setId(1_000_000 + i));
+    }
+    Outcome outcome = new Outcome();
+
+    proposalTracker.submit(
+        Principal.MEMBER, LogCommand.newBuilder().setLeaseExpiry(expiry), loop, outcome);
+    loop.runAll();
+
+    assertThat(outcome.events).isEmpty();
+    assertThat(tokens).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 3", "-1, 9223372036854775807"})
+  void largestEtcdValue_submitted_isAcceptedFromAnyProposer(long member, long bootEpoch) {
+    proposalTracker = proposalsOf(new Proposer(new MemberId(member), bootEpoch), LIMITS);
+
+    Outcome largest = submitValue(1_572_840);
+    Outcome larger = submitValue(1_572_841);
+    loop.runAll();
+
+    assertThat(largest.events).isEmpty();
+    assertThat(larger.events.getFirst()).isInstanceOf(ProposalFailure.RequestTooLarge.class);
+  }
+
+  @Test
+  void memberStops_inFlightAreIndeterminate_parkedAreNotApplied() {
+    Outcome handedOver = submitPut("a");
+    Outcome parked = submitPut("b");
+    proposalTracker.onRejected(tokens.get(1), ProposalRejection.NO_LEADER);
+
+    proposalTracker.close();
+    Outcome late = submitPut("c");
+    loop.runAll();
+
+    assertThat(handedOver.events).containsExactly(new ProposalFailure.StoppedAfterPropose());
+    assertThat(parked.events).containsExactly(new ProposalFailure.StoppedBeforePropose());
+    assertThat(late.events).containsExactly(new ProposalFailure.StoppedBeforePropose());
+  }
+
+  /// A late rejection of a command from an earlier boot must not fail a command from this boot.
+  @Test
+  void memberRestarted_usesDifferentTokens() {
+    submitPut("a");
+
+    proposalTracker = proposalsOf(new Proposer(MEMBER_5, 4), LIMITS);
+    submitPut("b");
+
+    assertThat(tokens.get(1)).isGreaterThan(tokens.get(0));
+  }
+
+  /// Returns the ID of the proposal at the given position.
+  private ProposalId idOf(int proposal) {
+    return new ProposalId(SELF, tokens.get(proposal) - (SELF.bootEpoch() << 32));
+  }
+
+  private ProposalTracker proposalsWith(ProposalLimits limits) {
+    return proposalsOf(SELF, limits);
+  }
+
+  private ProposalTracker proposalsOf(Proposer self, ProposalLimits limits) {
+    ProposalTracker.Log log =
+        new ProposalTracker.Log() {
+          @Override
+          public boolean propose(long token, EntryKind kind, ByteString payload) {
+            return ProposalTrackerTest.this.propose(token, payload);
+          }
+
+          @Override
+          public boolean hasReached(int level) {
+            return level <= reachedLevel;
+          }
+        };
+    return new ProposalTracker(self, limits, log, backlog, clock);
+  }
+
+  private boolean propose(long token, ByteString payload) {
+    if (!inboxFull) {
+      tokens.add(token);
+      payloads.add(payload);
+      whenProposed.run();
+    }
+    return !inboxFull;
+  }
+
+  private void complete(int proposal, CallbackBatch tasks) {
+    proposalTracker.take(idOf(proposal)).orElseThrow().complete(DONE, tasks);
+  }
+
+  private Outcome submitPut(String key) {
+    return submit(
+        LogCommand.newBuilder()
+            .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key))));
+  }
+
+  private Outcome submitValue(int bytes) {
+    return submit(
+        LogCommand.newBuilder()
+            .setPut(
+                PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("k"))
+                    .setValue(ByteString.copyFrom(new byte[bytes]))));
+  }
+
+  private Outcome submitRevoke() {
+    return submit(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+  }
+
+  private Outcome submit(LogCommand.Builder command) {
+    Outcome outcome = new Outcome();
+    proposalTracker.submit(Principal.ANONYMOUS, command, loop, outcome);
+    return outcome;
+  }
+
+  private static final class Outcome implements ProposalTracker.Callback {
+    final List<Object> events = new ArrayList<>();
+
+    @Override
+    public void onApplied(ApplyResult result) {
+      events.add(result);
+    }
+
+    @Override
+    public void failed(ProposalFailure failure) {
+      events.add(failure);
+    }
+  }
+}

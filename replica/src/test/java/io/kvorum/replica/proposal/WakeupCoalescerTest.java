@@ -1,0 +1,50 @@
+package io.kvorum.replica.proposal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+class WakeupCoalescerTest {
+  private final Queue<Runnable> loop = new ArrayDeque<>();
+  private int wakeups;
+  private final WakeupCoalescer burst = new WakeupCoalescer(loop::add, () -> wakeups++);
+
+  @Test
+  void proposals_inOneLoopIteration_wakeLogOnceAtEnd() {
+    burst.add();
+    burst.add();
+    assertThat(wakeups).isZero();
+
+    finishIteration();
+
+    assertThat(wakeups).isOne();
+    assertThat(loop).isEmpty();
+  }
+
+  @Test
+  void nextIteration_wakesLogAgain() {
+    burst.add();
+    finishIteration();
+
+    burst.add();
+    finishIteration();
+
+    assertThat(wakeups).isEqualTo(2);
+  }
+
+  @Test
+  void longIteration_wakesLogEarly() {
+    for (int i = 0; i < 32; i++) {
+      burst.add();
+    }
+
+    assertThat(wakeups).isOne();
+    assertThat(loop).hasSize(1);
+  }
+
+  private void finishIteration() {
+    loop.remove().run();
+  }
+}
