@@ -32,7 +32,7 @@ public final class PeerLinks implements AutoCloseable {
   private final UnknownPeerLimiter unknownPeerLimiter;
   private final Object lock = new Object();
 
-  @GuardedBy("changing")
+  @GuardedBy("lock")
   private boolean isClosed;
 
   /// Only the backup fingerprint ever changes.

@@ -44,10 +44,10 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
           Thread.ofPlatform().name("snapshot-sync-", 0).daemon(true).factory());
   private final Object lock = new Object();
 
-  @GuardedBy("turns")
+  @GuardedBy("lock")
   private @Nullable Session current;
 
-  @GuardedBy("turns")
+  @GuardedBy("lock")
   private boolean isClosed;
 
   // Retained across connections so that a transfer can resume. Owned by the active session's
