@@ -38,7 +38,7 @@ public final class GrpcErrors {
   public static final Status DOWNGRADE_UNSUPPORTED =
       failedPrecondition(
           "kvorum: a cluster cannot be downgraded; start a new one with the older version, and copy"
-              + " the keys to it with 'kvorum ctl make-mirror'");
+              + " the keys to it with 'kvorum mirror'");
 
   public static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
