@@ -412,6 +412,12 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>${jar-plugin.version}</version>
+          <configuration>
+            <!-- Each module's tests have their own, and Logback warns about duplicates from test jars. -->
+            <excludes>
+              <exclude>logback-test.xml</exclude>
+            </excludes>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -34,7 +34,7 @@ public final class Network {
 
   private record Endpoint(PeerRpc calls, PeerHandler handler) {}
 
-  /// @param handler handles incoming peer requests
+  /// Adds a member whose incoming peer requests go to `handler`.
   public void join(MemberId member, PeerRpc calls, PeerHandler handler) {
     members.put(member, new Endpoint(calls, handler));
   }
