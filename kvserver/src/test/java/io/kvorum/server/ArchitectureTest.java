@@ -43,7 +43,8 @@ class ArchitectureTest {
   void openTelemetry_isUsedOnlyByTracing() {
     noClasses()
         .that()
-        .haveNameNotMatching("io\\.kvorum\\.server\\.rpc\\.(CallTraces|RequestSpans)(\\$.*)?")
+        .haveNameNotMatching(
+            "io\\.kvorum\\.server\\.rpc\\.(TracingInterceptor|RequestSpans)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")

@@ -81,13 +81,14 @@ class ArchitectureTest {
 
   @Test
   void watchMatching_compiled_usesNoThreads() {
-    String shells =
-        ".*\\.(WatchHub|WatchLoop|WatchRing|WatchCounts|HistoryReads|CatchUp|Large(Events|Revisions))(\\$.*)?";
+    String concurrentClasses =
+        ".*\\.(Watch(Hub|Loop|Ring|Stats)|AsyncHistoryReader|CatchUpScheduler|ChunkedEventReader"
+            + "|LargeRevisionHandler)(\\$.*)?";
     noClasses()
         .that()
         .resideInAPackage("io.kvorum.mvcc.watch")
         .and()
-        .haveNameNotMatching(shells)
+        .haveNameNotMatching(concurrentClasses)
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.util.concurrent..")

@@ -101,7 +101,7 @@ class CertificateRenewalIT {
         clients.finish(), ROUNDS, slowest.toMillis());
     for (ClusterMember member : cluster.members()) {
       LogAssertions.assertNoJavaInternals(member.logFile());
-      assertThat(member.countLogLines("connection to peer ended")).isPositive();
+      assertThat(member.countLogLines("connection to peer closed")).isPositive();
     }
   }
 

@@ -58,7 +58,7 @@ class ReadBudgetTest {
     budget.reserve(alice, new Size(10, 51), new Listener("third"));
 
     assertThat(notifications)
-        .containsExactly("first granted", "third refused NeverFits[bytes=51, limitBytes=50]");
+        .containsExactly("first granted", "third refused TooLarge[bytes=51, limitBytes=50]");
   }
 
   @Test
@@ -163,7 +163,7 @@ class ReadBudgetTest {
     budget.reserve(alice, new Size(101, 1), new Listener("more"));
 
     assertThat(notifications)
-        .containsExactly("whole granted", "more refused NeverFits[bytes=101, limitBytes=100]");
+        .containsExactly("whole granted", "more refused TooLarge[bytes=101, limitBytes=100]");
   }
 
   /// A 1,000-byte response can hold memory for 130 s: a 30 s grace period plus 100 s at 10 bytes

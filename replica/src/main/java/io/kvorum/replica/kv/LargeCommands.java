@@ -56,8 +56,8 @@ public final class LargeCommands {
         && batch.mightContainAtLeast(KeyRange.of(key, rangeEnd), LARGE_KEY_COUNT);
   }
 
-  /// Returns the leases listed in a command with the `ENDED_LEASES` effect. The command revokes all
-  /// of them, except those revoked and granted again in the meantime.
+  /// Returns the leases listed in a command with the `REVOKES_LEASES` effect. The command revokes
+  /// all of them, except those revoked and granted again in the meantime.
   public static List<LeaseId> leasesRevokedBy(LogCommand command) {
     return command.hasLeaseRevoke()
         ? List.of(new LeaseId(command.getLeaseRevoke().getID()))
