@@ -3,9 +3,9 @@ package io.kvorum.server;
 import static io.kvorum.server.ConfigException.check;
 
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.ReconfigurationChecks;
-import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.AutoCompaction;
 import io.kvorum.server.config.MemberConfig.CorruptionCheckConfig;

@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 /// @param halts receives 1 when the member fails, and 0 when it is removed from its cluster
 public record EmbeddedMember(
     String name, Path data, int clientPort, int peerPort, List<Integer> halts) {
-  static EmbeddedMember in(Path directory, String name) throws IOException {
+  public static EmbeddedMember in(Path directory, String name) throws IOException {
     return new EmbeddedMember(
         name, directory.resolve(name), Ports.free(), Ports.free(), new CopyOnWriteArrayList<>());
   }
@@ -27,7 +27,7 @@ public record EmbeddedMember(
   }
 
   /// Returns a builder for this member, with short timeouts and without `fsync`.
-  KvorumServerBuilder builder(List<EmbeddedMember> initialMembers) {
+  public KvorumServerBuilder builder(List<EmbeddedMember> initialMembers) {
     Map<String, List<URI>> cluster = new TreeMap<>();
     initialMembers.forEach(member -> cluster.put(member.name, List.of(url(member.peerPort))));
     return KvorumServer.builder()
@@ -43,15 +43,15 @@ public record EmbeddedMember(
         .onRemoval(() -> halts.add(0));
   }
 
-  KvorumServer start(List<EmbeddedMember> initialMembers) throws StartupException {
+  public KvorumServer start(List<EmbeddedMember> initialMembers) throws StartupException {
     return builder(initialMembers).start();
   }
 
-  MemberConfig config(List<EmbeddedMember> initialMembers) {
+  public MemberConfig config(List<EmbeddedMember> initialMembers) {
     return resolve(builder(initialMembers));
   }
 
-  String peerUrl() {
+  public String peerUrl() {
     return url(peerPort).toString();
   }
 

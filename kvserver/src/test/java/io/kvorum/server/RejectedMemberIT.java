@@ -7,7 +7,7 @@ import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.TestBackup;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.Foundation;
-import io.kvorum.server.config.InitialCluster;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.kvorum.cli.config;
 
 import io.kvorum.client.Endpoint;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.ConnectionOptions;
 import io.kvorum.server.KvorumServerBuilder;
-import io.kvorum.server.config.InitialCluster;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@
 /// for humans.
 ///
 /// All code logs through SLF4J; only this package depends on Logback.
-/// [io.kvorum.server.logging.LogSetup] configures it once, before the member starts.
+/// `LogSetup` configures it once, before the member starts.
 @NullMarked
 package io.kvorum.cli.logging;
 

@@ -10,7 +10,6 @@ import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.logging.StartupWait;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -2,12 +2,11 @@ package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.SrvRecord;
 import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.ListenUrl.Scheme;
-import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
-import io.kvorum.server.logging.StartupWait;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,13 +1,12 @@
 package io.kvorum.server.bootstrap;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.membership.RemoteClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.logging.StartupWait;
 import io.kvorum.server.net.PeerHttpResponse;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;

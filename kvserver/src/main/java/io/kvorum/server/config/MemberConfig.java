@@ -1,6 +1,7 @@
 package io.kvorum.server.config;
 
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.ReconfigurationChecks;
 import java.nio.file.Path;

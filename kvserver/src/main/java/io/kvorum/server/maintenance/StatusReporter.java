@@ -10,8 +10,8 @@ import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.ServingState;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.kvorum.proto.election.ElectionGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.replica.state.ServingState;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -11,6 +11,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.state.ServingState;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;

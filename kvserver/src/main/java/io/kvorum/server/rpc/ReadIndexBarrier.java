@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.net.EventLoops;
 import java.util.function.Consumer;

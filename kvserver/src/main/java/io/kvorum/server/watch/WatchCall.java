@@ -11,6 +11,7 @@ import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.kv.WatchRequests;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ResponseMemoryLimiter;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.SrvRecord;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
-import io.kvorum.server.config.InitialCluster;
 import io.kvorum.server.config.MemberConfig;
 import java.net.URI;
 import java.util.List;

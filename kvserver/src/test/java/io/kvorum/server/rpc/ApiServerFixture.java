@@ -38,6 +38,7 @@ import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;

@@ -1,4 +1,4 @@
-package io.kvorum.server.watch;
+package io.kvorum.replica.kv;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;

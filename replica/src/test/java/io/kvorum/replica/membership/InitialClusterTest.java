@@ -1,8 +1,7 @@
-package io.kvorum.server.config;
+package io.kvorum.replica.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.replica.membership.ListenUrl;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,4 +1,4 @@
-package io.kvorum.server.rpc;
+package io.kvorum.replica.state;
 
 /// The member state that determines which calls it can serve: whether it has a leader and whether
 /// it is a learner. Thread-safe.

@@ -1,6 +1,5 @@
-package io.kvorum.server.config;
+package io.kvorum.replica.membership;
 
-import io.kvorum.replica.membership.ListenUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.server.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,7 +6,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.kvorum.server.bootstrap.RemoteClusterClient;
+import io.kvorum.server.EmbeddedMember;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.TlsOptions;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -109,7 +111,7 @@ class SilentPeerIT {
             lines.add(event.getMessage() + " " + event.getKeyValuePairs());
           }
         };
-    Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.server.logging.StartupWait");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.server.bootstrap.StartupWait");
     logger.setLevel(Level.INFO);
     appender.start();
     logger.addAppender(appender);

@@ -1,4 +1,4 @@
-package io.kvorum.server.logging;
+package io.kvorum.server.bootstrap;
 
 import java.time.Duration;
 import org.slf4j.Logger;
