@@ -95,7 +95,7 @@ final class ApiServer implements AutoCloseable {
             replica.raft()::status,
             watches.stats(),
             replica.proposals()::pendingCount,
-            api.memberStatus()::isLearner,
+            replica::isLearner,
             replica::clusterState,
             api.quota().quotaBytes(),
             config.reportedVersion(),
@@ -120,7 +120,7 @@ final class ApiServer implements AutoCloseable {
       throw new StartupException(e);
     }
     metrics.register(port.budget());
-    api.startTimers();
+    api.scheduleMaintenance();
     for (MemberConfig.Listeners.ServedUrl servedUrl : config.listeners().servedUrls()) {
       log.atInfo().log("ready to serve client requests");
       log.atInfo()
@@ -155,7 +155,7 @@ final class ApiServer implements AutoCloseable {
         config.listeners().http(),
         new MemberProbes(
             replica.files().store(),
-            api.memberStatus(),
+            replica,
             () -> replica.clusterState().alarms(),
             replica.reads(),
             replica.disk()),
@@ -165,7 +165,7 @@ final class ApiServer implements AutoCloseable {
             this::debugVarsJson,
             metrics::scrape),
         gateway,
-        threads.background());
+        threads.pools().background());
   }
 
   private boolean isCertificateAuthEnabled() {

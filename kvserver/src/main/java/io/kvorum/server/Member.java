@@ -6,7 +6,6 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.server.bootstrap.Bootstrapper;
-import io.kvorum.server.bootstrap.LearnerPromoter;
 import io.kvorum.server.bootstrap.StartupWait;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
@@ -110,7 +109,10 @@ final class Member implements AutoCloseable {
     this.watches =
         lifecycle.add(
             new WatchHub(
-                files.store(), HeapLimits.ofProcess().watches(), threads.background(), CLOCK));
+                files.store(),
+                HeapLimits.ofProcess().watches(),
+                threads.pools().background(),
+                CLOCK));
     this.replica = new Replica(config, files, watches, metrics, CLOCK, lifecycle);
     this.cluster = new ClusterServices(config, replica, CLOCK, lifecycle);
     this.startupChecks = new StartupChecks(config, replica, cluster.peerHashes(), lifecycle);
@@ -208,13 +210,9 @@ final class Member implements AutoCloseable {
 
   private void serve() throws StartupException {
     apiServer.serve(watches);
-    if (config.identity().discovery() instanceof Discovery.Join join && isLearner()) {
-      lifecycle.add(LearnerPromoter.start(replica.self(), join, this::isLearner));
+    if (config.identity().discovery() instanceof Discovery.Join join && replica.isLearner()) {
+      lifecycle.add(Bootstrapper.startPromotion(replica.self(), join, replica::isLearner));
     }
-  }
-
-  private boolean isLearner() {
-    return replica.clusterState().isLearner(replica.self());
   }
 
   /// Shuts the member down gracefully. It transfers leadership, drains in-flight requests,

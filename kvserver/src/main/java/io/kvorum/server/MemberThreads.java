@@ -2,8 +2,8 @@ package io.kvorum.server;
 
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
-import io.kvorum.server.kv.ReadPools;
 import io.kvorum.server.net.NettyEventLoops;
+import io.kvorum.server.rpc.ServiceContext.Pools;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -22,12 +22,7 @@ final class MemberThreads {
   private static final int MIN_SMALL_READ_THREADS = 4;
 
   private final NettyEventLoops loops;
-  private final ExecutorService background;
-  private final ReadPools reads;
-  private final Executor leaseChecks;
-  private final Executor inflaters;
-  private final Executor passwords;
-  private final ExecutorService backups;
+  private final Pools pools;
   private final ScheduledExecutorService clock;
   private final Lifecycle lifecycle;
   private final LongSupplier nanoClock;
@@ -39,19 +34,24 @@ final class MemberThreads {
     this.lifecycle = lifecycle;
     this.nanoClock = nanoClock;
     this.loops = lifecycle.add(NettyEventLoops.start(NettyEventLoops.loopCountFor(cores)));
-    this.background = Executors.newCachedThreadPool(threadFactory("background"));
-    lifecycle.add(() -> shutdown(background));
-    this.reads =
-        new ReadPools(
+    Executor background = cachedPool("background"); // created first, so that it is shut down last
+    this.pools =
+        new Pools(
             fairPool("small-read", Math.max(MIN_SMALL_READ_THREADS, cores)),
             fairPool("bulk-read", Math.max(2, cores - 1)),
-            fairPool("streamed-read", ReadBudget.MAX_STREAMED));
-    this.leaseChecks = fairPool("lease-check", 2);
-    this.inflaters = fairPool("inflate", Math.max(2, cores / 2));
-    this.passwords = fairPool("password", Math.max(2, cores / 2));
+            fairPool("streamed-read", ReadBudget.MAX_STREAMED),
+            fairPool("lease-check", 2),
+            fairPool("inflate", Math.max(2, cores / 2)),
+            fairPool("password", Math.max(2, cores / 2)),
+            cachedPool("backups"),
+            background);
     this.clock = Executors.newSingleThreadScheduledExecutor(threadFactory("clock"));
-    this.backups = Executors.newCachedThreadPool(threadFactory("backups"));
-    lifecycle.add(() -> shutdown(backups));
+  }
+
+  private Executor cachedPool(String name) {
+    ExecutorService threads = Executors.newCachedThreadPool(threadFactory(name));
+    lifecycle.add(() -> shutdown(threads));
+    return threads;
   }
 
   /// Returns a pool that is shared fairly among clients. Threads start on demand. Every pool has at
@@ -75,33 +75,8 @@ final class MemberThreads {
     return loops;
   }
 
-  /// The pool for long-running tasks, which can take minutes.
-  ExecutorService background() {
-    return background;
-  }
-
-  ReadPools reads() {
-    return reads;
-  }
-
-  /// The pool that authorizes keep-alives for leases with many keys.
-  Executor leaseChecks() {
-    return leaseChecks;
-  }
-
-  /// The pool that decompresses requests.
-  Executor inflaters() {
-    return inflaters;
-  }
-
-  /// The pool that hashes and verifies passwords.
-  Executor passwords() {
-    return passwords;
-  }
-
-  /// The pool of `backups-n` threads.
-  Executor backups() {
-    return backups;
+  Pools pools() {
+    return pools;
   }
 
   /// The `clock` thread. Tasks must be short.

@@ -34,6 +34,7 @@ import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.metrics.PeerMetrics;
@@ -58,7 +59,7 @@ import java.util.stream.Collectors;
 /// ```
 ///
 /// [ClusterServices] and [ApiServer] are built on top of it.
-final class Replica {
+final class Replica implements ServingState {
   private static final long APPLIED_POLL_MILLIS = 5;
   private static final int BOOT_EPOCH_SHIFT = 32;
 
@@ -246,6 +247,16 @@ final class Replica {
   /// The alarms, members and version of the cluster, as of the last applied batch.
   ClusterState clusterState() {
     return applier.clusterState();
+  }
+
+  @Override
+  public boolean hasLeader() {
+    return raft.status().leader().isPresent();
+  }
+
+  @Override
+  public boolean isLearner() {
+    return clusterState().isLearner(self());
   }
 
   PeerService peers() {

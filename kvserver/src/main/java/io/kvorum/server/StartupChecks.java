@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.PeerHashFetcher;
-import io.kvorum.server.bootstrap.RemoteClusterClient;
+import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.bootstrap.StartupWait;
 import io.kvorum.server.config.MemberConfig;
 import java.util.List;
@@ -44,11 +44,8 @@ final class StartupChecks {
             .flatMap(member -> member.getPeerUrlsList().stream())
             .toList();
     Optional<String> duplicateUrl =
-        RemoteClusterClient.findDuplicate(
-            replica.self(),
-            replica.files().identity().clusterId(),
-            localUrls,
-            config.encryption().peers());
+        Bootstrapper.findDuplicate(
+            config, replica.self(), replica.files().identity().clusterId(), localUrls);
     if (duplicateUrl.isPresent()) {
       throw new StartupException(
           "member "

@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.server.bootstrap.DiscoveryException;
+import io.kvorum.server.bootstrap.Bootstrapper;
 
 /// Thrown when a server cannot start because of its environment: for example, a port is in use, the
 /// data directory is locked or corrupt, or the cluster rejects the member. The message says what is
@@ -22,7 +22,7 @@ public final class StartupException extends Exception {
 
   /// Returns whether the member failed to discover or join its cluster.
   public boolean isDiscoveryFailure() {
-    return getCause() instanceof DataDirectoryException bootstrap
-        && bootstrap.getCause() instanceof DiscoveryException;
+    return getCause() instanceof DataDirectoryException failure
+        && Bootstrapper.isDiscoveryFailure(failure);
   }
 }

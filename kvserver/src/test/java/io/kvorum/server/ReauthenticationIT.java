@@ -25,7 +25,7 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.command.Principal;
-import io.kvorum.server.auth.JwtTokenProvider;
+import io.kvorum.server.auth.TestJwts;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -157,10 +157,7 @@ class ReauthenticationIT {
             Optional.empty(),
             Optional.of(directory.resolve("secret")),
             Duration.ofMinutes(5));
-    String token =
-        JwtTokenProvider.create(kind, () -> issuedAt)
-            .issue(new Principal.User("root", 1))
-            .orElseThrow();
+    String token = TestJwts.issue(kind, new Principal.User("root", 1), issuedAt);
 
     try (var watch = watchStream(asGoClient(headersWith(token)))) {
       watch.send(createRequest(0));

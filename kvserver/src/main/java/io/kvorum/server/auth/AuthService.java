@@ -43,16 +43,20 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor;
+import java.io.IOException;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -76,20 +80,31 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private final AccessControl access;
   private final Authenticator authenticator;
 
-  public AuthService(
-      WriteExecutor writeExecutor,
-      ReadIndexBarrier reads,
-      ResponseHeaders headers,
-      AccessControl access,
-      EventLoops loops,
-      PasswordHasher passwordHasher,
-      Optional<JwtTokenProvider> signed) {
-    this.writeExecutor = writeExecutor;
-    this.reads = reads;
-    this.headers = headers;
-    this.access = access;
+  /// @param tokens the result of [#tokenProvider]
+  public AuthService(ServiceContext context, TokenProvider tokens, int bcryptCost) {
+    this.writeExecutor = context.writes();
+    this.reads = context.reads();
+    this.headers = context.headers();
+    this.access = context.access();
     this.authenticator =
-        new Authenticator(writeExecutor, access, headers, loops, passwordHasher, signed);
+        new Authenticator(
+            writeExecutor,
+            access,
+            headers,
+            context.loops(),
+            new PasswordHasher(context.pools().passwords(), bcryptCost),
+            tokens instanceof JwtTokenProvider jwt ? Optional.of(jwt) : Optional.empty());
+  }
+
+  /// Returns the provider for the configured kind of token.
+  ///
+  /// @param simpleTokens the replicated tokens, which are used unless `kind` selects JWTs
+  /// @throws IOException if the signing keys are unusable
+  public static TokenProvider tokenProvider(TokenKind kind, TokenProvider simpleTokens)
+      throws IOException {
+    return kind instanceof TokenKind.Jwt jwt
+        ? JwtTokenProvider.create(jwt, () -> Instant.now().getEpochSecond())
+        : simpleTokens;
   }
 
   @Override

@@ -37,7 +37,7 @@ import javax.crypto.spec.SecretKeySpec;
 ///
 /// A token records the auth revision at which it was issued, so clients need a new one after any
 /// change to users or roles.
-public final class JwtTokenProvider implements TokenProvider {
+final class JwtTokenProvider implements TokenProvider {
   /// The maximum number of cached tokens. The cache avoids verifying a signature on every request.
   private static final int MAX_CACHE_SIZE = 10_000;
 

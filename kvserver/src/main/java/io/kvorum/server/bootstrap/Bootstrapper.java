@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,30 @@ public final class Bootstrapper {
             identity.mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
                 ? Optional.of(MemberIds.sortedUrls(identity.advertised().peerUrls()))
                 : Optional.empty()));
+  }
+
+  /// Returns whether [#open] failed because the member could not discover or join its cluster.
+  public static boolean isDiscoveryFailure(DataDirectoryException failure) {
+    return failure.getCause() instanceof DiscoveryException;
+  }
+
+  /// Returns the URL, if any, where another process is already running as this member, which means
+  /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
+  /// restart to them.
+  ///
+  /// @param ownUrls this member's peer URLs, which this process has not bound yet
+  public static Optional<String> findDuplicate(
+      MemberConfig config, MemberId self, long clusterId, List<String> ownUrls) {
+    return RemoteClusterClient.findDuplicate(self, clusterId, ownUrls, config.encryption().peers());
+  }
+
+  /// Completes a join: requests promotion to voter in the background until the leader accepts it or
+  /// the result is closed.
+  ///
+  /// @param isLearner whether this member is still a learner, according to its local state
+  public static AutoCloseable startPromotion(
+      MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
+    return LearnerPromoter.start(self, join, isLearner);
   }
 
   /// Resolves the bootstrap state for a new data directory from the configuration and by querying

@@ -2,7 +2,7 @@ package io.kvorum.server.bootstrap;
 
 /// Thrown when a new member cannot find or join its cluster. Uses etcd's message where there is
 /// one.
-public final class DiscoveryException extends Exception {
+final class DiscoveryException extends Exception {
   DiscoveryException(String message) {
     super(message);
   }

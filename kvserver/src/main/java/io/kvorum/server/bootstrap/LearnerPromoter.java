@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /// Requests promotion to voter for a learner started with `--join`. The leader rejects the request
 /// until the learner has caught up, so a dedicated thread retries until it succeeds and then exits.
-public final class LearnerPromoter implements AutoCloseable {
+final class LearnerPromoter implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LearnerPromoter.class);
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
 

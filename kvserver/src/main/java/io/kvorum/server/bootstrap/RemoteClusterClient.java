@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /// Queries other members for cluster information over their peer URLs. Used at startup by a member
 /// that has no data yet (spec/operations.md §5.1).
-public final class RemoteClusterClient {
+final class RemoteClusterClient {
   private static final Logger log = LoggerFactory.getLogger(RemoteClusterClient.class);
 
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
@@ -93,12 +93,7 @@ public final class RemoteClusterClient {
     return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
   }
 
-  /// Returns the URL, if any, where another process is already running as this member, which means
-  /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
-  /// restart to them.
-  ///
-  /// @param ownUrls this member's peer URLs, which this process has not bound yet
-  /// @param tls the peer TLS settings
+  /// Returns the first of `ownUrls` at which another process responds as `self`.
   public static Optional<String> findDuplicate(
       MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
     return firstResponse(

@@ -18,10 +18,12 @@ import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAddresses;
 import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor;
 import java.util.List;
 import java.util.Optional;
@@ -31,27 +33,21 @@ import java.util.function.Supplier;
 /// Serves etcd's Cluster API (spec/api.md §3.5). Response headers carry no revision. A membership
 /// change completes once this member has applied it, and the response lists the resulting members.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  private final Supplier<List<Member>> members;
+  private final Supplier<ClusterState> clusterState;
   private final ReconfigurationValidator validator;
   private final WriteExecutor writeExecutor;
   private final ReadIndexBarrier reads;
   private final ResponseHeaders headers;
   private final LongSupplier unixSeconds;
 
-  /// @param members supplies the current members, ordered by ID, as published by the applier
   /// @param unixSeconds supplies the current time, used to derive new member IDs
   public ClusterService(
-      Supplier<List<Member>> members,
-      ReconfigurationValidator validator,
-      WriteExecutor writeExecutor,
-      ReadIndexBarrier reads,
-      ResponseHeaders headers,
-      LongSupplier unixSeconds) {
-    this.members = members;
+      ServiceContext context, ReconfigurationValidator validator, LongSupplier unixSeconds) {
+    this.clusterState = context.clusterState();
     this.validator = validator;
-    this.writeExecutor = writeExecutor;
-    this.reads = reads;
-    this.headers = headers;
+    this.writeExecutor = context.writes();
+    this.reads = context.reads();
+    this.headers = context.headers();
     this.unixSeconds = unixSeconds;
   }
 
@@ -80,7 +76,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             MemberAddResponse.newBuilder()
                 .setHeader(headers.withoutRevision())
                 .setMember(added)
-                .addAllMembers(members.get())
+                .addAllMembers(members())
                 .build());
   }
 
@@ -93,7 +89,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         () ->
             MemberRemoveResponse.newBuilder()
                 .setHeader(headers.withoutRevision())
-                .addAllMembers(members.get())
+                .addAllMembers(members())
                 .build());
   }
 
@@ -106,7 +102,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         () ->
             MemberPromoteResponse.newBuilder()
                 .setHeader(headers.withoutRevision())
-                .addAllMembers(members.get())
+                .addAllMembers(members())
                 .build());
   }
 
@@ -130,7 +126,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         () ->
             MemberUpdateResponse.newBuilder()
                 .setHeader(headers.withoutRevision())
-                .addAllMembers(members.get())
+                .addAllMembers(members())
                 .build());
   }
 
@@ -147,7 +143,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private MemberListResponse memberList() {
     return MemberListResponse.newBuilder()
         .setHeader(headers.withoutRevision())
-        .addAllMembers(members.get())
+        .addAllMembers(members())
         .build();
   }
 
@@ -162,5 +158,20 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private <A> void submit(LogCommand.Builder command, Reply<A> reply, Supplier<A> response) {
     writeExecutor.proposeThen(command, 0, reply, (applied, header) -> reply.send(response.get()));
+  }
+
+  /// Returns the current members, ordered by ID.
+  private List<Member> members() {
+    return clusterState.get().membership().getMembersList().stream()
+        .map(
+            member ->
+                Member.newBuilder()
+                    .setID(member.getId())
+                    .setName(member.getName())
+                    .addAllPeerURLs(member.getPeerUrlsList())
+                    .addAllClientURLs(member.getClientUrlsList())
+                    .setIsLearner(member.getLearner())
+                    .build())
+        .toList();
   }
 }

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /// Serves compaction requests (etcd API: KV.Compact). A physical compaction completes only after
 /// this member has deleted the compacted data, even if the revision was already compacted.
-public final class CompactionHandler {
+final class CompactionHandler {
   private static final Status REMOVAL_FAILED =
       Status.INTERNAL.withDescription("kvorum: compacted data could not be removed");
 

@@ -18,7 +18,7 @@ import java.util.function.IntConsumer;
 
 /// Serves reads for [KvService]. Serializable reads run immediately against local state;
 /// linearizable reads first wait on [ReadIndexBarrier].
-public final class KvReadHandler {
+final class KvReadHandler {
   private final ReadIndexBarrier confirmed;
   private final RangeHandler ranges;
   private final ReadOnlyTxnHandler transactions;

@@ -8,11 +8,13 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.CompactionResponse;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
 import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.RangeRequest;
@@ -24,13 +26,16 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.kv.DeferredReadMerger;
 import io.kvorum.replica.kv.RequestValidator;
 import io.kvorum.replica.kv.RequestValidator.ValidationError;
+import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.IntConsumer;
 
 /// Serves etcd's KV API (spec/api.md §3.1, §3.2). Each method validates its request, then proposes
 /// writes through [WriteExecutor] or delegates reads to [KvReadHandler].
@@ -46,21 +51,47 @@ public final class KvService implements BindableService {
   private static final MethodDescriptor<TxnRequest, ResponsePayload<TxnResponse>> TXN =
       asServerStreaming(withLargeResponses(KVGrpc.getTxnMethod()));
 
+  final ReadBufferPool buffers = new ReadBufferPool();
   private final RequestValidator validator;
   private final WriteExecutor writeExecutor;
   private final KvReadHandler reads;
   private final CompactionHandler compactionHandler;
+  private final LeaseKeyReader leaseKeys;
 
   /// @param maxTxnOperations see [RequestValidator]
+  /// @param rangeCounter receives the number of ranges that each read looks up; called by any
+  ///   thread
   public KvService(
-      int maxTxnOperations,
-      WriteExecutor writeExecutor,
-      KvReadHandler reads,
-      CompactionHandler compactionHandler) {
+      ServiceContext context, RequestSizes sizes, int maxTxnOperations, IntConsumer rangeCounter) {
+    MvccStore store = context.store();
+    ReadExecutor largeReads =
+        new ReadExecutor(context.access(), context.pools(), context.readBudget(), buffers);
+    RangeStreamFactory streams =
+        new RangeStreamFactory(
+            context.access(),
+            context.pools().bulkReads(),
+            context.headers(),
+            context.loops(),
+            context.readBudget(),
+            sizes.requestBytes());
     this.validator = new RequestValidator(maxTxnOperations);
-    this.writeExecutor = writeExecutor;
-    this.reads = reads;
-    this.compactionHandler = compactionHandler;
+    this.writeExecutor = context.writes();
+    this.reads =
+        new KvReadHandler(context.reads(), context.headers(), largeReads, streams, rangeCounter);
+    this.compactionHandler =
+        new CompactionHandler(
+            context.writes(),
+            context.headers(),
+            context.loops(),
+            () -> store.compactPhysically(store.compactedRevision()));
+    this.leaseKeys = new LeaseKeyReader(context.access(), largeReads);
+  }
+
+  /// Completes a `LeaseTimeToLive` call that asks for the attached keys. Listing them is a read
+  /// like any other, and shares this service's pools and memory budget.
+  public void sendWithLeaseKeys(
+      LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
+    leaseKeys.addKeys(response, reply);
   }
 
   @Override

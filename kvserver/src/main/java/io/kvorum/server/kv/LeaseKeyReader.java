@@ -15,7 +15,7 @@ import java.util.LongSummaryStatistics;
 
 /// Lists a lease's keys for `LeaseTimeToLive`. There can be millions, so this is treated like a
 /// range read: authorized, scheduled by cost, and charged to the read budget.
-public final class LeaseKeyReader {
+final class LeaseKeyReader {
   /// The tag and length of a key in the response.
   private static final int FRAMING_BYTES = 4;
 

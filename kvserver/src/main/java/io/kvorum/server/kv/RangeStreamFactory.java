@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 /// @param executor the executor that reads chunks
 /// @param budget charged for each chunk until the client has read it
 /// @param maxRequestBytes twice the target chunk size, as in etcd
-public record RangeStreamFactory(
+record RangeStreamFactory(
     AccessControl access,
     Executor executor,
     ResponseHeaders headers,

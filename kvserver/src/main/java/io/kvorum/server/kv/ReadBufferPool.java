@@ -12,7 +12,7 @@ import java.util.Optional;
 /// promoted, and discarding them in the old generation would grow the heap to its limit.
 ///
 /// Thread-safe.
-public final class ReadBufferPool {
+final class ReadBufferPool {
   static final int BUFFER_BYTES = 64 << 10;
 
   /// 16 MiB in total, enough for several concurrent multi-megabyte responses.

@@ -16,6 +16,7 @@ import io.kvorum.server.admission.ReadBudget.Size;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ServiceContext.Pools;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,8 +24,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Runs reads on the [ReadPools]. Each read pins a snapshot of the store and reserves memory before
-/// building a large response.
+/// Runs reads on the read [Pools]. Each read pins a snapshot of the store and reserves memory
+/// before building a large response.
 ///
 /// ```
 ///  size it (small pool) ──over its limit──▶ size it again (bulk pool)
@@ -39,19 +40,19 @@ import java.util.function.Supplier;
 /// The snapshot stays pinned until the response is fully built, so a second pass sees the same
 /// key-values as the sizing pass, even after a compaction. The budget bounds how long a snapshot
 /// stays pinned.
-public final class ReadExecutor {
+final class ReadExecutor {
   /// Enough for a page of 500 small keys and its count.
   private static final ReadLimit SMALL_READ_LIMIT =
       new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
 
   private final AccessControl access;
-  private final ReadPools threads;
+  private final Pools threads;
   private final ReadBudget budget;
   private final ReadBufferPool buffers;
 
   /// @param buffers holds scanned key-values until they are sent
   public ReadExecutor(
-      AccessControl access, ReadPools threads, ReadBudget budget, ReadBufferPool buffers) {
+      AccessControl access, Pools threads, ReadBudget budget, ReadBufferPool buffers) {
     this.access = access;
     this.threads = threads;
     this.budget = budget;
@@ -96,7 +97,7 @@ public final class ReadExecutor {
     /// Skips canceled calls, whose requests are no longer charged and so must not be queued.
     void start() {
       if (!reply.isCancelled()) {
-        execute(threads.small(), Optional.of(SMALL_READ_LIMIT));
+        execute(threads.smallReads(), Optional.of(SMALL_READ_LIMIT));
       }
     }
 
@@ -127,7 +128,7 @@ public final class ReadExecutor {
           large = new LargeRead<>(reply, pinned, read);
         }
       } catch (ReadLimit.ExceededException e) {
-        execute(threads.bulk(), Optional.empty());
+        execute(threads.bulkReads(), Optional.empty());
       } finally {
         if (large == null) {
           pinned.close();
@@ -195,7 +196,7 @@ public final class ReadExecutor {
     /// Runs on whichever thread released the memory.
     @Override
     public void onGranted(Reservation reservation) {
-      Executor pool = isStreamed ? threads.streamed() : threads.bulk();
+      Executor pool = isStreamed ? threads.streamedReads() : threads.bulkReads();
       try {
         context.run(() -> pool.execute(() -> send(reservation)));
       } catch (RejectedExecutionException e) {

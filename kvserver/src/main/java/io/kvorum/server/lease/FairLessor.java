@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /// keep-alives.
 ///
 /// Thread-safe. Methods must be called in the call's gRPC context.
-public final class FairLessor implements Lessor {
+final class FairLessor implements Lessor {
   /// In-flight requests share heartbeat rounds, so this is enough to keep the leader busy.
   private static final int MAX_IN_FLIGHT = 1_024;
 

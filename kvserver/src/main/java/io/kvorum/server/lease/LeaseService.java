@@ -26,15 +26,15 @@ import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.kv.LeaseKeyReader;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
@@ -45,18 +45,19 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private static final int LISTED_LEASE_BYTES = 96;
 
   private final WriteExecutor writeExecutor;
-  private final Lessor lessor;
+  private final FairLessor lessor;
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final EventLoops loops;
+  private final ServiceContext.Pools pools;
+  private final KeyLister keyLister;
   private final GrantPolicy grantPolicy;
-  private final KeyScans scans;
 
-  /// Runs scans of attached keys that are too large for the event loop.
-  ///
-  /// @param keepAliveAuth dedicated to authorizing keep-alives
-  /// @param bulk sorts and authorizes the full lease list
-  public record KeyScans(LeaseKeyReader listings, Executor keepAliveAuth, Executor bulk) {}
+  /// Adds the keys attached to a lease to a `LeaseTimeToLive` response, and sends it.
+  @FunctionalInterface
+  public interface KeyLister {
+    void sendWithKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply);
+  }
 
   /// Fills in defaults on grant requests before they are proposed.
   ///
@@ -72,21 +73,26 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
   }
 
+  /// @param requestTimeout how long a request can wait for admission to `lessor`
   public LeaseService(
-      WriteExecutor writeExecutor,
+      ServiceContext context,
       Lessor lessor,
-      ResponseHeaders headers,
-      AccessControl access,
-      EventLoops loops,
+      KeyLister keyLister,
       GrantPolicy grantPolicy,
-      KeyScans scans) {
-    this.scans = scans;
-    this.writeExecutor = writeExecutor;
-    this.lessor = lessor;
-    this.headers = headers;
-    this.access = access;
-    this.loops = loops;
+      Duration requestTimeout) {
+    this.writeExecutor = context.writes();
+    this.lessor = new FairLessor(lessor, requestTimeout, context.nanoClock());
+    this.headers = context.headers();
+    this.access = context.access();
+    this.loops = context.loops();
+    this.pools = context.pools();
+    this.keyLister = keyLister;
     this.grantPolicy = grantPolicy;
+  }
+
+  /// Releases the admission permits of slow keep-alives. Called a few times per second.
+  public void tick(long nowNanos) {
+    lessor.tick(nowNanos);
   }
 
   @Override
@@ -128,7 +134,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         lessor,
         headers,
         access,
-        scans.keepAliveAuth(),
+        pools.leaseChecks(),
         loops.currentForLiveness());
   }
 
@@ -158,7 +164,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseTimeToLiveRequest request, TimeToLiveResult ttl, Reply<LeaseTimeToLiveResponse> reply) {
     LeaseTimeToLiveResponse response = response(request.getID(), ttl);
     if (request.getKeys() && ttl instanceof TimeToLiveResult.Alive) {
-      scans.listings().addKeys(response, reply);
+      keyLister.sendWithKeys(response, reply);
     } else {
       reply.send(response);
     }
@@ -198,7 +204,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   private void list(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
     if (CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
-      scans.bulk().execute(() -> sortAndSend(leases, reply));
+      pools.bulkReads().execute(() -> sortAndSend(leases, reply));
     } else {
       reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
     }

@@ -47,7 +47,7 @@ import java.util.function.LongConsumer;
 /// Creates a view of the store for each `Lock` or `Election` call. Its requests are in-process `KV`
 /// and `Lease` calls made with the caller's credentials, so they are validated and authorized like
 /// any other.
-public final class CallerStoreFactory {
+final class CallerStoreFactory {
   private static final long DEFAULT_LEASE_TTL_SECONDS = 60;
   private static final int WAITER_OVERHEAD_BYTES = 2 << 10;
   private static final int NAME_COPIES = 8;

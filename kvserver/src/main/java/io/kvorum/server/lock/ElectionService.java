@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Leader election for clients (etcd API: Election, spec/api.md §3.8).
-public final class ElectionService extends ElectionGrpc.ElectionImplBase {
+final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private final CallerStoreFactory stores;
 
   public ElectionService(CallerStoreFactory stores) {

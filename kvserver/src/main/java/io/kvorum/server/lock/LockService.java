@@ -15,7 +15,7 @@ import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
 /// Named distributed locks (etcd API: Lock, spec/api.md §3.8).
-public final class LockService extends LockGrpc.LockImplBase {
+final class LockService extends LockGrpc.LockImplBase {
   private final CallerStoreFactory stores;
 
   public LockService(CallerStoreFactory stores) {

@@ -5,7 +5,7 @@
 /// ([io.kvorum.client.coordination]). [CallerStoreFactory] executes the resulting requests with the
 /// caller's credentials. A waiting [QueuedCall] holds two watchers but no thread.
 ///
-/// Start with [LockService].
+/// [CoordinationServices] creates both services. Start reading at [LockService].
 @NullMarked
 package io.kvorum.server.lock;
 

@@ -3,6 +3,7 @@ package io.kvorum.server.maintenance;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.proto.etcd.AlarmRequest;
@@ -31,10 +32,13 @@ import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -45,24 +49,40 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private final WriteExecutor writeExecutor;
   private final StatusReporter status;
+  private final SnapshotDownloadManager downloads;
   private final StoreMaintenance maintenance;
   private final LeadershipTransferManager transfers;
   private final ResponseHeaders headers;
   private final EventLoops loops;
 
+  /// @param version the etcd version that this member reports, as `major.minor.patch`
+  /// @param scans runs full-store scans serially
+  /// @param downloadRecorder receives the duration of each snapshot download in nanoseconds
+  /// @param defragmentation rewrites the store's files
   public MaintenanceService(
-      WriteExecutor writeExecutor,
-      StatusReporter status,
-      StoreMaintenance maintenance,
+      ServiceContext context,
+      String version,
       LeadershipTransferManager transfers,
-      ResponseHeaders headers,
-      EventLoops loops) {
+      Executor scans,
+      OnlineBackupSource backups,
+      LongConsumer downloadRecorder,
+      Runnable defragmentation) {
+    this.writeExecutor = context.writes();
+    this.headers = context.headers();
+    this.loops = context.loops();
     this.transfers = transfers;
-    this.loops = loops;
-    this.writeExecutor = writeExecutor;
-    this.status = status;
-    this.maintenance = maintenance;
-    this.headers = headers;
+    this.status = new StatusReporter(context, version);
+    this.downloads =
+        new SnapshotDownloadManager(
+            backups, context.pools().backups(), loops, context.nanoClock(), downloadRecorder);
+    this.maintenance =
+        new StoreMaintenance(
+            context.store(), scans, downloads, context.pools().background(), defragmentation);
+  }
+
+  /// Fails stalled snapshot downloads. Called about once per second.
+  public void tick() {
+    downloads.tick();
   }
 
   @Override

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 
 /// Streams backups of the store to clients. Concurrency is limited, because each download holds a
 /// thread and a checkpoint for as long as the client takes to read it. Thread-safe.
-public final class SnapshotDownloadManager {
+final class SnapshotDownloadManager {
   private static final int MAX_CONCURRENT_DOWNLOADS = 2;
 
   private final OnlineBackupSource backups;

@@ -12,12 +12,13 @@ import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServiceContext;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Builds status responses from local state only, so it works without a leader (etcd API:
 /// Maintenance.Status, spec/api.md §3.6). Thread-safe.
-public final class StatusReporter {
+final class StatusReporter {
   private final MvccStore store;
   private final StorageQuota quota;
   private final Supplier<RaftStatus> raft;
@@ -25,20 +26,13 @@ public final class StatusReporter {
   private final Supplier<ClusterState> cluster;
   private final String version;
 
-  /// @param cluster supplies the alarms and the cluster version as of the last applied batch
   /// @param version the etcd version that this member reports, as `major.minor.patch`
-  public StatusReporter(
-      MvccStore store,
-      StorageQuota quota,
-      Supplier<RaftStatus> raft,
-      ServingState memberStatus,
-      Supplier<ClusterState> cluster,
-      String version) {
-    this.memberStatus = memberStatus;
-    this.store = store;
-    this.quota = quota;
-    this.raft = raft;
-    this.cluster = cluster;
+  StatusReporter(ServiceContext context, String version) {
+    this.store = context.store();
+    this.quota = context.quota();
+    this.raft = context.raftStatus();
+    this.memberStatus = context.servingState();
+    this.cluster = context.clusterState();
     this.version = version;
   }
 

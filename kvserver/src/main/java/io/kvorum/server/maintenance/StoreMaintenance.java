@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Long-running maintenance tasks that clients can request: hashes, backups and defragmentation.
 /// Thread-safe.
-public final class StoreMaintenance {
+final class StoreMaintenance {
   private final MvccStore store;
   private final Executor scans;
   private final SnapshotDownloadManager snapshots;

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// Instruments proposals, linearizable reads and lease requests. Thread-safe.
-public final class RequestMetrics {
+final class RequestMetrics {
   /// Read index requests that take longer count as slow. This is etcd's read index retry interval.
   private static final long SLOW_READ_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

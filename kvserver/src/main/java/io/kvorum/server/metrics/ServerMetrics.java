@@ -12,12 +12,15 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.config.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observability;
 import io.kvorum.server.rpc.CallRecorder;
+import io.kvorum.server.rpc.WriteExecutor;
 import io.kvorum.server.tls.Tls;
 import io.micrometer.core.instrument.Counter;
 import java.util.Map;
@@ -88,9 +91,19 @@ public final class ServerMetrics {
     return applied::recordRead;
   }
 
-  /// Returns the metrics for proposals, linearizable reads and lease requests.
-  public RequestMetrics requests() {
-    return requests;
+  /// Wraps `submitter` to record the latency and failures of proposals.
+  public WriteExecutor.Submitter instrumentWrites(WriteExecutor.Submitter submitter) {
+    return requests.instrument(submitter);
+  }
+
+  /// Wraps `gate` to count slow and failed read index requests.
+  public LinearizableReads.Gate instrumentReads(LinearizableReads.Gate gate) {
+    return requests.instrumentReads(gate);
+  }
+
+  /// Wraps `lessor` to count lease renewals.
+  public Lessor instrumentLeases(Lessor lessor) {
+    return requests.instrument(lessor);
   }
 
   /// Returns the snapshot transfer metrics.

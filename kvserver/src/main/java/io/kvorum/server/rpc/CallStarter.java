@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 /// A client can present a token issued by another member before this member has applied the entry
 /// that created it. In that case the handler starts only after everything committed before the call
 /// has been applied. Can be called from any event loop.
-public final class CallStarter implements CallValidationInterceptor.HandlerStarter {
+final class CallStarter implements CallValidationInterceptor.HandlerStarter {
   private final AccessControl access;
   private final LinearizableReads.Gate gate;
   private final EventLoops loops;
@@ -28,14 +28,6 @@ public final class CallStarter implements CallValidationInterceptor.HandlerStart
     this.access = access;
     this.gate = gate;
     this.loops = loops;
-  }
-
-  EventLoops loops() {
-    return loops;
-  }
-
-  AccessControl access() {
-    return access;
   }
 
   @Override

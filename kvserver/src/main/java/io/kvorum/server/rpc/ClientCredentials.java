@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param commonName the common name of the client certificate, if certificate authentication is
 ///   enabled and there is no token
 /// @param authenticatedUser the cached result of an earlier authentication, if any
-public record ClientCredentials(
+record ClientCredentials(
     Optional<String> token,
     Optional<String> commonName,
     Optional<AuthenticatedUser> authenticatedUser) {

@@ -11,53 +11,74 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.replica.state.ServingState;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.server.net.EventLoops;
+import io.kvorum.server.net.ListenerSpec;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/// Installs the interceptor chain on each client API service: [MetricsInterceptor], then
-/// [CallValidationInterceptor], then [RequestDecoder], which enforces the size limit and the
-/// method's [MethodAuthPolicy].
+/// Installs the interceptor chain on each client API service: [TracingInterceptor] if tracing is
+/// enabled, then [MetricsInterceptor], then [CallValidationInterceptor], then [RequestDecoder],
+/// which enforces the size limit and the method's [MethodAuthPolicy].
 public final class ClientServices {
+  final LeaderRequiredStreams leaderStreams;
   private final AccessControl access;
   private final RequestDecoder decoding;
   private final CallValidationInterceptor checks;
   private final CallRecorder meters;
   private final LongSupplier nanoClock;
 
-  /// @param decompressionExecutor the executor for request decompression
+  /// @param readIndex delays calls whose token this member has not applied yet
   public ClientServices(
+      ServiceContext context,
       RequestSizes sizes,
-      ServingState standing,
-      LeaderRequiredStreams streams,
-      CallStarter start,
-      Executor decompressionExecutor,
-      CallRecorder meters,
-      LongSupplier nanoClock) {
-    this.access = start.access();
+      LinearizableReads.Gate readIndex,
+      CallRecorder meters) {
+    EventLoops loops = context.loops();
+    this.leaderStreams = new LeaderRequiredStreams(context.servingState()::hasLeader, loops);
+    this.access = context.access();
     this.decoding =
-        new RequestDecoder(sizes.decodedBytes(), access, decompressionExecutor, start.loops());
-    this.checks = new CallValidationInterceptor(standing, streams, start);
+        new RequestDecoder(sizes.decodedBytes(), access, context.pools().decompression(), loops);
+    this.checks =
+        new CallValidationInterceptor(
+            context.servingState(), leaderStreams, new CallStarter(access, readIndex, loops));
     this.meters = meters;
-    this.nanoClock = nanoClock;
+    this.nanoClock = context.nanoClock();
   }
 
-  /// Binds only the given services, so that reflection lists exactly what this server implements.
-  /// Calls to any other etcd service fail with `UNIMPLEMENTED`.
-  public List<ServerServiceDefinition> bind(List<BindableService> services) {
-    return services.stream().map(this::bind).toList();
+  /// Returns what a port needs to serve `services`. Only these are bound, so that reflection lists
+  /// exactly what this server implements. Calls to any other etcd service fail with
+  /// `UNIMPLEMENTED`.
+  ///
+  /// @param tracing present if tracing is enabled; runs first, so that rejected calls are also
+  ///   traced
+  /// @param messageSizes records the size of every message
+  public ListenerSpec.GrpcServices bind(
+      List<BindableService> services,
+      Optional<TracingInterceptor> tracing,
+      ServerStreamTracer.Factory messageSizes) {
+    List<ServerInterceptor> interceptors = new ArrayList<>();
+    tracing.ifPresent(interceptors::add);
+    interceptors.add(portInterceptor());
+    return new ListenerSpec.GrpcServices(
+        services.stream().map(this::intercept).toList(),
+        interceptors,
+        List.of(new StreamResetTracer(), messageSizes),
+        decoding::wrap);
   }
 
-  /// Applies the same decoding limits to a service added by the transport, such as reflection.
-  public ServerServiceDefinition withDecodingLimits(ServerServiceDefinition service) {
-    return decoding.wrap(service);
+  /// Closes the streams that require a leader if there has been none for too long. Called once per
+  /// election timeout, from a single thread.
+  public void onElectionTimeout() {
+    leaderStreams.onElectionTimeout();
   }
 
   /// Returns an interceptor for every service on a port, including those added by the transport.
   /// With auth enabled, it rejects methods that have no [MethodAuthPolicy]. On a learner it also
   /// rejects health checks, as etcd does, so that health-checking clients pick another member.
-  public ServerInterceptor portInterceptor() {
+  private ServerInterceptor portInterceptor() {
     return new ServerInterceptor() {
       @Override
       public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -76,13 +97,7 @@ public final class ClientServices {
     };
   }
 
-  /// Returns the tracer factory that makes calls resettable. It must be registered with the
-  /// transport.
-  public static ServerStreamTracer.Factory resetTracerFactory() {
-    return new StreamResetTracer();
-  }
-
-  private ServerServiceDefinition bind(BindableService service) {
+  ServerServiceDefinition intercept(BindableService service) {
     ServerServiceDefinition decoded = decoding.wrap(service.bindService());
     return ServerInterceptors.intercept(
         decoded, checks, new MetricsInterceptor(decoded, meters, nanoClock));

@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 /// with `no leader` so that clients fail over to another member (spec/api.md §8 case 68).
 ///
 /// Each stream is confined to its event loop. A single timer calls [#onElectionTimeout].
-public final class LeaderRequiredStreams {
+final class LeaderRequiredStreams {
   /// Same as etcd.
   private static final int MAX_TIMEOUTS_WITHOUT_LEADER = 3;
 

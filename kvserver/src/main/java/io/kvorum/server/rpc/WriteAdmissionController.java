@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 ///
 /// Costs are in bytes. Work that is independent of a command's size is expressed as the number of
 /// bytes that would take about as long to replicate and apply. Thread-safe.
-public final class WriteAdmissionController implements WriteExecutor.Submitter {
+final class WriteAdmissionController implements WriteExecutor.Submitter {
   private static final long COMMAND_COST = 8 << 10;
   private static final long OPERATION_COST = 2 << 10;
 

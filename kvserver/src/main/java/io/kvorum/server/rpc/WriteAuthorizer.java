@@ -26,7 +26,7 @@ import java.util.function.BiPredicate;
 ///
 /// @param hasPrecedingError tests whether a command fails with an error that etcd reports ahead of
 ///   permission errors, such as a size limit or an alarm
-public record WriteAuthorizer(
+record WriteAuthorizer(
     WriteExecutor.Submitter next,
     AccessControl access,
     LinearizableReads.Gate reads,

@@ -15,7 +15,10 @@ import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.net.EventLoops;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -23,6 +26,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Executes requests that go through Raft: checks the quota, proposes the command, and responds
@@ -65,6 +70,24 @@ public final class WriteExecutor {
     this.loops = loops;
     this.self = self;
     this.access = access;
+  }
+
+  /// Returns the submitter for client commands, which pass through [WriteAuthorizer] and then
+  /// [WriteAdmissionController] on their way to `proposals`.
+  public static Submitter pipeline(
+      ProposalTracker proposals,
+      LinearizableReads.Gate readIndex,
+      AccessControl access,
+      Supplier<ClusterState> clusterState,
+      Duration requestTimeout,
+      LongSupplier nanoClock) {
+    return new WriteAuthorizer(
+        new WriteAdmissionController(
+            proposals::submit, access::canReadInline, requestTimeout, nanoClock),
+        access,
+        readIndex,
+        (principal, command) ->
+            !clusterState.get().alarms().isEmpty() || proposals.isTooLarge(principal, command));
   }
 
   /// Checks the quota, which, as in etcd, precedes request validation. If the quota is exceeded,

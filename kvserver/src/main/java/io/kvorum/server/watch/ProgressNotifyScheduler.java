@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// Schedules periodic progress notifications, with one timer per watch stream (spec/api.md §3.3).
 /// Up to 10% jitter is added to the configured interval, so that streams opened together do not
 /// fire together.
-public final class ProgressNotifyScheduler {
+final class ProgressNotifyScheduler {
   private static final double MAX_JITTER = 0.1;
 
   private final ScheduledExecutorService timer;

@@ -15,12 +15,14 @@ import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.StreamAuthorizer;
 import java.io.InputStream;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
+import java.util.concurrent.ScheduledExecutorService;
 
 /// Implements etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on its
 /// connection's event loop.
@@ -47,19 +49,34 @@ public final class WatchService implements BindableService {
   ///
   /// @param fragmentBytes see [WatchResponseEncoder]
   /// @param budget the memory shared by the large responses of all calls
-  public record SendOptions(
+  record SendOptions(
       int fragmentBytes,
       WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy,
-      ReadBudget budget) {
-    public static SendOptions of(MemberConfig.Requests requests, LongSupplier nanoClock) {
-      return new SendOptions(
-          requests.sizes().watchFragmentBytes(),
-          WatchEventWriter.SlowConsumerPolicy.DEFAULT,
-          new ReadBudget(ReadBudget.Limits.forWatches(requests.watchMemoryBytes()), nanoClock));
-    }
+      ReadBudget budget) {}
+
+  /// Creates the service.
+  ///
+  /// @param timer triggers periodic progress notifications
+  public static WatchService create(
+      ServiceContext context,
+      WatchHub hub,
+      MemberConfig.Requests config,
+      ScheduledExecutorService timer) {
+    Random jitter = new Random(context.nanoClock().getAsLong());
+    return new WatchService(
+        hub,
+        context.headers(),
+        context.loops(),
+        new ProgressNotifyScheduler(timer, jitter::nextDouble, config.watchProgressInterval()),
+        new SendOptions(
+            config.sizes().watchFragmentBytes(),
+            WatchEventWriter.SlowConsumerPolicy.DEFAULT,
+            new ReadBudget(
+                ReadBudget.Limits.forWatches(config.watchMemoryBytes()), context.nanoClock())),
+        context.access());
   }
 
-  public WatchService(
+  WatchService(
       WatchHub hub,
       ResponseHeaders headers,
       EventLoops loops,

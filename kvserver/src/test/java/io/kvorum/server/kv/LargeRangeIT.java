@@ -60,7 +60,7 @@ class LargeRangeIT {
   @AfterEach
   void stop() {
     served.awaitRangeThreads();
-    int keptAfterwards = served.buffers.inUseCount();
+    int keptAfterwards = served.kv.buffers.inUseCount();
     served.close();
     assertThat(keptAfterwards).as("buffers held by completed calls").isZero();
   }
@@ -198,15 +198,15 @@ class LargeRangeIT {
     StalledCall second = new StalledCall(served.newChannel());
     awaitReserved(2 * RESPONSE_BYTES);
     // Both responses must have released their buffers, or the third might not get enough.
-    Calls.await(() -> served.buffers.inUseCount() == 0);
+    Calls.await(() -> served.kv.buffers.inUseCount() == 0);
     StalledCall waiting = new StalledCall(served.newChannel());
     awaitWaiting(1);
-    assertThat(served.buffers.inUseCount()).isEqualTo(1 + KEYS);
+    assertThat(served.kv.buffers.inUseCount()).isEqualTo(1 + KEYS);
 
     waiting.call.cancel("no longer wanted", null);
 
     awaitWaiting(0);
-    assertThat(served.buffers.inUseCount()).isZero();
+    assertThat(served.kv.buffers.inUseCount()).isZero();
     List.of(first, second, waiting).forEach(stalled -> stalled.channel.shutdownNow());
     awaitNothingReserved();
   }

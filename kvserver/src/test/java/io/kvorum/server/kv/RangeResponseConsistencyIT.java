@@ -65,13 +65,13 @@ class RangeResponseConsistencyIT {
     assertRandomRanges();
 
     served.awaitRangeThreads();
-    assertThat(served.buffers.inUseCount()).isZero();
+    assertThat(served.kv.buffers.inUseCount()).isZero();
   }
 
   @Test
   void randomRanges_servedWithoutBuffers_matchStore() {
     for (int i = 0; i < ReadBufferPool.MAX_BUFFERS; i++) {
-      assertThat(served.buffers.tryAcquire()).isPresent();
+      assertThat(served.kv.buffers.tryAcquire()).isPresent();
     }
 
     assertRandomRanges();

@@ -24,6 +24,7 @@ import io.kvorum.server.rpc.ApiServerFixture;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -93,9 +94,7 @@ class RangeStreamIT {
 
     new SlowReader(ALL, "abc.7").rest();
 
-    assertThat(served.streamReaders)
-        .hasSize(4)
-        .allMatch(clientCredentials -> clientCredentials.token().isPresent());
+    assertThat(served.bulkReadTokens).hasSize(4).allMatch(Optional::isPresent);
   }
 
   @Test
@@ -105,7 +104,7 @@ class RangeStreamIT {
     Status status = new SlowReader(ALL, served.tokenOf("alice")).drainToEnd();
 
     assertThat(status.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-    assertThat(served.streamReaders).isEmpty();
+    assertThat(served.bulkReadTokens).isEmpty();
   }
 
   @Test

@@ -134,7 +134,7 @@ class SnapshotDownloadIT {
     Calls.await(
         () -> {
           served.clock.advance(Duration.ofSeconds(61));
-          served.snapshots.tick();
+          served.maintenance.tick();
           return isServed();
         });
   }

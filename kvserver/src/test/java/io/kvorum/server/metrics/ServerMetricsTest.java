@@ -164,26 +164,24 @@ class ServerMetricsTest {
   @Test
   void keepAlive_ofLiveLease_countsAsRenewed() {
     Lessor lessor =
-        metrics
-            .requests()
-            .instrument(
-                new Lessor() {
-                  @Override
-                  public void keepAlive(
-                      LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
-                    callback.answered(
-                        lease.value() == 1
-                            ? new KeepAliveResult.Renewed(60)
-                            : new KeepAliveResult.NotFound());
-                  }
+        metrics.instrumentLeases(
+            new Lessor() {
+              @Override
+              public void keepAlive(
+                  LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
+                callback.answered(
+                    lease.value() == 1
+                        ? new KeepAliveResult.Renewed(60)
+                        : new KeepAliveResult.NotFound());
+              }
 
-                  @Override
-                  public void timeToLive(
-                      LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {}
+              @Override
+              public void timeToLive(
+                  LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {}
 
-                  @Override
-                  public void leases(Executor loop, Callback<List<ListedLease>> callback) {}
-                });
+              @Override
+              public void leases(Executor loop, Callback<List<ListedLease>> callback) {}
+            });
 
     lessor.keepAlive(new LeaseId(1), Runnable::run, new NoopCallback<>());
     lessor.keepAlive(new LeaseId(2), Runnable::run, new NoopCallback<>());
@@ -202,17 +200,15 @@ class ServerMetricsTest {
   @Test
   void proposals_completedAndFailed_areTimedAndTheFailedCount() {
     var submitter =
-        metrics
-            .requests()
-            .instrument(
-                (_, command, _, callback) -> {
-                  clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(3));
-                  if (command.hasPut()) {
-                    callback.onApplied(APPLIED);
-                  } else {
-                    callback.failed(new ProposalFailure.TooManyRequests());
-                  }
-                });
+        metrics.instrumentWrites(
+            (_, command, _, callback) -> {
+              clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(3));
+              if (command.hasPut()) {
+                callback.onApplied(APPLIED);
+              } else {
+                callback.failed(new ProposalFailure.TooManyRequests());
+              }
+            });
     ProposalTracker.Callback nobody =
         new ProposalTracker.Callback() {
           @Override
@@ -240,14 +236,12 @@ class ServerMetricsTest {
   @Test
   void reads_confirmedLateOrNotAtAll_areCounted() {
     var gate =
-        metrics
-            .requests()
-            .instrumentReads(
-                (_, _, callback) -> {
-                  clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(501));
-                  callback.ready();
-                  callback.onFailure(ReadFailure.STOPPED);
-                });
+        metrics.instrumentReads(
+            (_, _, callback) -> {
+              clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(501));
+              callback.ready();
+              callback.onFailure(ReadFailure.STOPPED);
+            });
 
     gate.whenReady(
         Runnable::run,

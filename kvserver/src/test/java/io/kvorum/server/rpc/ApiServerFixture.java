@@ -24,7 +24,6 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.LeaderOperations;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.ManualClock;
-import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.KeyspaceHasher;
@@ -43,20 +42,10 @@ import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.cluster.ClusterService;
-import io.kvorum.server.kv.CompactionHandler;
-import io.kvorum.server.kv.KvReadHandler;
 import io.kvorum.server.kv.KvService;
-import io.kvorum.server.kv.LeaseKeyReader;
-import io.kvorum.server.kv.RangeStreamFactory;
-import io.kvorum.server.kv.ReadBufferPool;
-import io.kvorum.server.kv.ReadExecutor;
-import io.kvorum.server.kv.ReadPools;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lease.ScriptedLessor;
 import io.kvorum.server.maintenance.MaintenanceService;
-import io.kvorum.server.maintenance.SnapshotDownloadManager;
-import io.kvorum.server.maintenance.StatusReporter;
-import io.kvorum.server.maintenance.StoreMaintenance;
 import io.kvorum.server.net.EventLoops;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -116,19 +105,19 @@ public final class ApiServerFixture implements AutoCloseable {
   public volatile List<AlarmMember> alarms = List.of();
   public volatile Optional<String> version = Optional.of("3.7.0");
   public final ReadBudget budget;
-  public final ReadBufferPool buffers = new ReadBufferPool();
   public final MvccStore store;
   final ExecutorService pool = Executors.newFixedThreadPool(4);
   final Executor threads = new FairExecutor(pool, System::nanoTime);
 
-  /// The credentials used for each range stream chunk read.
-  public final Queue<ClientCredentials> streamReaders = new ConcurrentLinkedQueue<>();
+  /// The caller's token for each task on the bulk read pool, such as a range stream chunk.
+  public final Queue<Optional<String>> bulkReadTokens = new ConcurrentLinkedQueue<>();
 
   final SimpleTokenProvider tokens = new SimpleTokenProvider(Duration.ofMinutes(5), clock);
   final AccessControl access;
   private final ReadIndexBarrier confirmed;
   public final KeyspaceHasher hashes;
-  public final SnapshotDownloadManager snapshots;
+  public final KvService kv;
+  public final MaintenanceService maintenance;
   public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
 
   private final EventLoopGroup group =
@@ -159,25 +148,22 @@ public final class ApiServerFixture implements AutoCloseable {
     this.hashes =
         new KeyspaceHasher(
             store, KeyspaceHasher.CompactionHashing.DISABLED, Throwable::printStackTrace);
-    this.snapshots =
-        new SnapshotDownloadManager(
+    ServiceContext context = context();
+    RequestSizes sizes = new RequestSizes(MAX_REQUEST_BYTES);
+    this.kv = new KvService(context, sizes, MAX_TXN_OPERATIONS, _ -> {});
+    this.maintenance =
+        new MaintenanceService(
+            context,
+            "3.7.4",
+            new LeadershipTransferManager(
+                MEMBER, new FakeRaft(), this::cluster, connections, Duration.ofMillis(50)),
+            hashes,
             new OnlineBackupSource(store, Files.createDirectories(directory.resolveSibling("tmp"))),
-            backups,
-            loops(),
-            clock,
-            _ -> {});
-    this.streams = new LeaderRequiredStreams(() -> leaderKnown, loops());
-    this.server =
-        serve(
-            new ClientServices(
-                    new RequestSizes(MAX_REQUEST_BYTES),
-                    servingState,
-                    streams,
-                    new CallStarter(access, this::whenReady, loops()),
-                    threads,
-                    meters,
-                    clock)
-                .bind(services()));
+            _ -> {},
+            defragmentations::incrementAndGet);
+    ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters);
+    this.streams = calls.leaderStreams;
+    this.server = serve(services(context).stream().map(calls::intercept).toList());
     this.channel = newChannel();
   }
 
@@ -188,55 +174,47 @@ public final class ApiServerFixture implements AutoCloseable {
         .channelType(NioServerSocketChannel.class)
         .directExecutor()
         .maxInboundMessageSize(8 << 20)
-        .addStreamTracerFactory(ClientServices.resetTracerFactory())
+        .addStreamTracerFactory(new StreamResetTracer())
         .addServices(services)
         .build()
         .start();
   }
 
-  private List<BindableService> services() {
-    WriteExecutor writeExecutor = writes();
+  private ServiceContext context() {
+    Executor bulkReads = read -> threads.execute(() -> recordCaller(read));
+    return new ServiceContext(
+        store,
+        new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
+        servingState,
+        this::raftStatus,
+        this::cluster,
+        headers,
+        access,
+        writes(),
+        confirmed,
+        budget,
+        loops(),
+        new ServiceContext.Pools(
+            threads, bulkReads, threads, threads, threads, threads, backups, Runnable::run),
+        clock);
+  }
+
+  private List<BindableService> services(ServiceContext context) {
     return List.of(
-        kvService(writeExecutor),
+        kv,
         new LeaseService(
-            writeExecutor,
+            context,
             lessor,
-            headers,
-            access,
-            loops(),
+            kv::sendWithLeaseKeys,
             new LeaseService.GrantPolicy(MIN_TTL_SECONDS, new Random(7), () -> hasTooManyLeases),
-            new LeaseService.KeyScans(new LeaseKeyReader(access, largeReads()), threads, threads)),
+            Duration.ofSeconds(7)),
         new ClusterService(
-            () -> MEMBERS,
+            context,
             new ReconfigurationValidator(
                 MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections),
-            writeExecutor,
-            confirmed,
-            headers,
             () -> 1_700_000_000),
-        new MaintenanceService(
-            writeExecutor,
-            new StatusReporter(
-                store,
-                new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
-                this::raftStatus,
-                servingState,
-                this::cluster,
-                "3.7.4"),
-            new StoreMaintenance(
-                store, hashes, snapshots, Runnable::run, defragmentations::incrementAndGet),
-            new LeadershipTransferManager(
-                MEMBER, new FakeRaft(), this::cluster, connections, Duration.ofMillis(50)),
-            headers,
-            loops()),
-        new AuthService(
-            writeExecutor,
-            confirmed,
-            headers,
-            access,
-            loops(),
-            new PasswordHasher(threads, BCRYPT_COST),
-            Optional.empty()));
+        maintenance,
+        new AuthService(context, tokens, BCRYPT_COST));
   }
 
   /// Returns the scripted alarms, members and version as if they were in the store.
@@ -324,35 +302,8 @@ public final class ApiServerFixture implements AutoCloseable {
         store.appliedIndex());
   }
 
-  private KvService kvService(WriteExecutor writeExecutor) {
-    KvReadHandler reads =
-        new KvReadHandler(
-            confirmed,
-            headers,
-            largeReads(),
-            new RangeStreamFactory(
-                access,
-                read -> threads.execute(() -> readFor(ClientCredentials.ofCurrentCall(), read)),
-                headers,
-                loops(),
-                budget,
-                MAX_REQUEST_BYTES),
-            _ -> {});
-    CompactionHandler compactionHandler =
-        new CompactionHandler(
-            writeExecutor,
-            headers,
-            loops(),
-            () -> store.compactPhysically(store.compactedRevision()));
-    return new KvService(MAX_TXN_OPERATIONS, writeExecutor, reads, compactionHandler);
-  }
-
-  private ReadExecutor largeReads() {
-    return new ReadExecutor(access, new ReadPools(threads, threads, threads), budget, buffers);
-  }
-
-  private void readFor(ClientCredentials clientCredentials, Runnable read) {
-    streamReaders.add(clientCredentials);
+  private void recordCaller(Runnable read) {
+    bulkReadTokens.add(ClientCredentials.ofCurrentCall().token());
     read.run();
   }
 

@@ -26,10 +26,10 @@ import io.kvorum.server.net.NettyEventLoops;
 import io.kvorum.server.net.PortLimits;
 import io.kvorum.server.net.SimpleHttpResponse;
 import io.kvorum.server.rpc.AccessControl;
-import io.kvorum.server.rpc.ClientServices;
 import io.kvorum.server.rpc.FixedServingState;
 import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.ResponseHeaders;
+import io.kvorum.server.rpc.StreamResetTracer;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,7 +109,7 @@ final class WatchTestMember implements AutoCloseable {
                     new ListenerSpec.GrpcServices(
                         List.of(service.bindService()),
                         List.of(),
-                        List.of(ClientServices.resetTracerFactory()),
+                        List.of(new StreamResetTracer()),
                         UnaryOperator.identity()),
                     exchange -> exchange.send(SimpleHttpResponse.text(404, "")))));
   }
