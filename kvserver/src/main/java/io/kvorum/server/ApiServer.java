@@ -9,10 +9,9 @@ import io.kvorum.server.http.HttpEndpoints;
 import io.kvorum.server.http.MemberProbes;
 import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.net.ClientPort;
-import io.kvorum.server.net.ListenException;
+import io.kvorum.server.net.HttpExchange.UnavailableHandler;
 import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.PortLimits;
-import io.kvorum.server.net.UnavailableEndpoint;
 import io.kvorum.server.peer.VersionJson;
 import io.kvorum.server.rpc.TracingInterceptor;
 import io.kvorum.server.tls.Tls;
@@ -64,8 +63,8 @@ final class ApiServer implements AutoCloseable {
         throw new StartupException(e);
       }
     }
-    UnavailableEndpoint http =
-        new UnavailableEndpoint(
+    UnavailableHandler http =
+        new UnavailableHandler(
             () ->
                 "[-]membership failed: this member has not joined its cluster\n"
                     + String.join("\n", replica.peers().rejections())
@@ -80,7 +79,7 @@ final class ApiServer implements AutoCloseable {
                   .stream()
                   .map(point -> new ListenerSpec(point.url(), point.calls(), http))
                   .toList());
-    } catch (ListenException e) {
+    } catch (IOException e) {
       throw new StartupException(e);
     }
   }
@@ -116,7 +115,7 @@ final class ApiServer implements AutoCloseable {
               threads.loops(),
               tls,
               ListenerSpec.of(config.listeners(), calls, http, HttpEndpoints.forMetricsUrl(http)));
-    } catch (ListenException e) {
+    } catch (IOException e) {
       throw new StartupException(e);
     }
     metrics.register(port.budget());

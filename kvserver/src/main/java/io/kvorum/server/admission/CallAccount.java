@@ -2,6 +2,7 @@ package io.kvorum.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Context;
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -219,4 +219,8 @@ public final class ConnectionAccount {
     }
     return hasCalled ? id : Long.MIN_VALUE + id;
   }
+
+  /// Identifies the client that work is attributed to. Resources are shared equally among tenants,
+  /// and then among the connections of each tenant.
+  public record ClientId(Tenant tenant, long connectionId) {}
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.admission;
 
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;

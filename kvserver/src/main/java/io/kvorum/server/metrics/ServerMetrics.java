@@ -17,7 +17,7 @@ import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
-import io.kvorum.server.config.FeatureGates;
+import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observability;
 import io.kvorum.server.rpc.CallRecorder;
 import io.kvorum.server.rpc.WriteExecutor;

@@ -59,11 +59,11 @@ public final class ClientPort implements AutoCloseable {
   /// of TLS share a socket.
   ///
   /// @param tls the TLS configuration; required if any listener has a TLS URL
-  /// @throws ListenException if an address cannot be bound, in which case those already bound are
+  /// @throws IOException if an address cannot be bound, in which case those already bound are
   ///   closed
   public static ClientPort open(
       PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenerSpec> listeners)
-      throws ListenException {
+      throws IOException {
     ClientPort port = new ClientPort(limits, loops, tls);
     try {
       for (ListenerSpec listener : listeners) {
@@ -72,14 +72,14 @@ public final class ClientPort implements AutoCloseable {
           port.listen(listener, isShared);
         }
       }
-    } catch (ListenException failure) {
+    } catch (IOException failure) {
       port.servers.forEach(Server::shutdownNow);
       throw failure;
     }
     return port;
   }
 
-  private void listen(ListenerSpec listener, boolean isTlsOptional) throws ListenException {
+  private void listen(ListenerSpec listener, boolean isTlsOptional) throws IOException {
     HttpProtocolNegotiator protocols =
         new HttpProtocolNegotiator(
             gate,
@@ -111,7 +111,7 @@ public final class ClientPort implements AutoCloseable {
       servers.add(builder.build().start());
     } catch (IOException e) {
       Throwable reason = e.getCause() == null ? e : e.getCause();
-      throw new ListenException(
+      throw new IOException(
           "cannot listen on " + listener.url() + ": " + ErrorMessages.of(reason), reason);
     }
   }

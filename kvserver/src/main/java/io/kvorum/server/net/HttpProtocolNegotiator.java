@@ -6,6 +6,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.net.HttpExchange.UnavailableHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -146,7 +147,7 @@ record HttpProtocolNegotiator(
           return;
         }
       }
-      if (seen == HTTP_2_PREFIX.length && http.handler() instanceof UnavailableEndpoint) {
+      if (seen == HTTP_2_PREFIX.length && http.handler() instanceof UnavailableHandler) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());
       } else if (seen == HTTP_2_PREFIX.length) {

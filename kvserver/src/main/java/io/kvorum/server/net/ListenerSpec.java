@@ -85,26 +85,25 @@ public record ListenerSpec(ListenUrl url, GrpcServices calls, HttpExchange.Handl
 
   /// Returns the address to bind, first removing any stale Unix socket file that would make the
   /// bind fail.
-  SocketAddress address(NettyEventLoops loops) throws ListenException {
+  SocketAddress address(NettyEventLoops loops) throws IOException {
     if (url.scheme().isUnixSocket()) {
       return unixSocketAddress(loops);
     }
     try {
       return new InetSocketAddress(InetAddress.getByName(url.host()), url.port());
     } catch (UnknownHostException e) {
-      throw new ListenException("cannot listen on " + url + ": unknown host", e);
+      throw new IOException("cannot listen on " + url + ": unknown host", e);
     }
   }
 
-  private SocketAddress unixSocketAddress(NettyEventLoops loops) throws ListenException {
+  private SocketAddress unixSocketAddress(NettyEventLoops loops) throws IOException {
     if (!loops.usesEpoll()) {
-      throw new ListenException("cannot listen on " + url + ": unix sockets need Linux");
+      throw new IOException("cannot listen on " + url + ": unix sockets need Linux");
     }
     try {
       Files.deleteIfExists(Path.of(url.host()));
     } catch (IOException e) {
-      throw new ListenException(
-          "cannot listen on " + url + ": cannot remove the old socket file", e);
+      throw new IOException("cannot listen on " + url + ": cannot remove the old socket file", e);
     }
     return new DomainSocketAddress(url.host());
   }

@@ -2,6 +2,7 @@ package io.kvorum.server.net;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.kvorum.server.config.MemberConfig;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Map;
@@ -66,8 +67,8 @@ public record PortLimits(
 
   /// Derives the limits from the configuration, the heap size and the file descriptor limit.
   ///
-  /// @throws ListenException if the file descriptor limit leaves no room for clients
-  public static PortLimits of(MemberConfig config) throws ListenException {
+  /// @throws IOException if the file descriptor limit leaves no room for clients
+  public static PortLimits of(MemberConfig config) throws IOException {
     long heapBytes = Runtime.getRuntime().maxMemory();
     int capacity =
         Math.min(maxConnectionsForFileLimit(openFileLimit()), maxConnectionsForHeap(heapBytes));
@@ -98,9 +99,9 @@ public record PortLimits(
     return bytes;
   }
 
-  static int maxConnectionsForFileLimit(long openFileLimit) throws ListenException {
+  static int maxConnectionsForFileLimit(long openFileLimit) throws IOException {
     if (openFileLimit <= RESERVED_FILE_DESCRIPTORS) {
-      throw new ListenException(
+      throw new IOException(
           "file descriptor limit of %d is too low, and should be set higher than %d"
               .formatted(openFileLimit, RESERVED_FILE_DESCRIPTORS));
     }

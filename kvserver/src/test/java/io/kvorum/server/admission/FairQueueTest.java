@@ -2,6 +2,7 @@ package io.kvorum.server.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -112,7 +112,7 @@ class ClientPortLifecycleIT {
                       first.loops(),
                       Optional.empty(),
                       List.of(new ListenerSpec(url, ListenerSpec.GrpcServices.none(), OK))))
-          .isInstanceOf(ListenException.class)
+          .isInstanceOf(IOException.class)
           .hasMessageContaining("cannot listen on " + url)
           .hasMessageContaining("Address already in use");
     }
@@ -122,7 +122,7 @@ class ClientPortLifecycleIT {
   void fileLimitWithoutRoomForClients_bounded_isRejected() throws Exception {
     assertThat(PortLimits.maxConnectionsForFileLimit(1_024)).isEqualTo(874);
     assertThatThrownBy(() -> PortLimits.maxConnectionsForFileLimit(150))
-        .isInstanceOf(ListenException.class)
+        .isInstanceOf(IOException.class)
         .hasMessageContaining("file descriptor limit of 150 is too low");
   }
 

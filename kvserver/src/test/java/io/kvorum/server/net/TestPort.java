@@ -49,12 +49,12 @@ final class TestPort implements AutoCloseable {
   private final ClientPort port;
   private boolean isClosed;
 
-  TestPort(PortLimits limits, HttpExchange.Handler http) throws ListenException {
+  TestPort(PortLimits limits, HttpExchange.Handler http) throws IOException {
     this(limits, http, new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0"));
   }
 
   /// Encrypts all connections.
-  TestPort(Tls tls, HttpExchange.Handler http) throws ListenException {
+  TestPort(Tls tls, HttpExchange.Handler http) throws IOException {
     this(
         LIMITS,
         http,
@@ -62,12 +62,12 @@ final class TestPort implements AutoCloseable {
         Optional.of(tls));
   }
 
-  TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url) throws ListenException {
+  TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url) throws IOException {
     this(limits, http, url, Optional.empty());
   }
 
   private TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url, Optional<Tls> tls)
-      throws ListenException {
+      throws IOException {
     ListenerSpec.GrpcServices calls =
         new ListenerSpec.GrpcServices(
             List.of(stubKvService.bindService(), new StubWatchService().bindService()),

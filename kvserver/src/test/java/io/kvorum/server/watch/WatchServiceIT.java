@@ -16,7 +16,7 @@ import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.auth.AuthRecords;
-import io.kvorum.server.net.ListenException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ class WatchServiceIT {
   private ManagedChannel channel;
 
   @BeforeEach
-  void open() throws ListenException {
+  void open() throws IOException {
     member = new WatchTestMember(directory, Duration.ofMinutes(10));
     channel = member.connect();
   }
@@ -259,7 +259,7 @@ class WatchServiceIT {
   // Case 29.
   @Test
   void quietWatcher_intervalElapses_getsProgressWithItsId(@TempDir Path other)
-      throws InterruptedException, ListenException {
+      throws InterruptedException, IOException {
     try (WatchTestMember eager = new WatchTestMember(other, Duration.ofMillis(20))) {
       ManagedChannel connection = eager.connect();
       WatchTestClient client = new WatchTestClient(connection, EVERYTHING);

@@ -20,7 +20,6 @@ import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.ClientPort;
-import io.kvorum.server.net.ListenException;
 import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.NettyEventLoops;
 import io.kvorum.server.net.PortLimits;
@@ -30,6 +29,7 @@ import io.kvorum.server.rpc.FixedServingState;
 import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.ResponseHeaders;
 import io.kvorum.server.rpc.StreamResetTracer;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,7 +69,7 @@ final class WatchTestMember implements AutoCloseable {
   private final WatchHub hub;
   private final ClientPort port;
 
-  WatchTestMember(Path directory, Duration progressInterval) throws ListenException {
+  WatchTestMember(Path directory, Duration progressInterval) throws IOException {
     this(directory, progressInterval, WatchEventWriter.SlowConsumerPolicy.DEFAULT);
   }
 
@@ -77,7 +77,7 @@ final class WatchTestMember implements AutoCloseable {
       Path directory,
       Duration progressInterval,
       WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy)
-      throws ListenException {
+      throws IOException {
     store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     WatchService service =
