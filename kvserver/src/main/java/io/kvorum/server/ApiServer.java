@@ -3,6 +3,7 @@ package io.kvorum.server;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.http.HttpEndpoints;
@@ -12,7 +13,6 @@ import io.kvorum.server.net.ClientPort;
 import io.kvorum.server.net.HttpExchange.UnavailableHandler;
 import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.PortLimits;
-import io.kvorum.server.peer.VersionJson;
 import io.kvorum.server.rpc.TracingInterceptor;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;
@@ -160,7 +160,7 @@ final class ApiServer implements AutoCloseable {
             replica.disk()),
         metrics,
         new HttpEndpoints.BodySuppliers(
-            () -> VersionJson.forClients(config, replica.clusterState()),
+            () -> VersionJson.forClients(config.reportedVersion(), replica.clusterState()),
             this::debugVarsJson,
             metrics::scrape),
         gateway,

@@ -19,6 +19,7 @@ import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerRpc;
@@ -198,7 +199,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       String path, MemberConfig config, ClusterState cluster) {
     return switch (path) {
       case "/members" -> Optional.of(MemberListJson.write(cluster.membership().getMembersList()));
-      case "/version" -> Optional.of(VersionJson.forPeers(config, cluster));
+      case "/version" -> Optional.of(VersionJson.forPeers(config.reportedVersion(), cluster));
       default -> Optional.empty();
     };
   }

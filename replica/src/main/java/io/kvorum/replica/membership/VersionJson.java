@@ -1,9 +1,8 @@
-package io.kvorum.server.peer;
+package io.kvorum.replica.membership;
 
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.config.MemberConfig;
 import java.util.Optional;
 
 /// Renders the `/version` endpoint for clients and peers (spec/operations.md §2.1).
@@ -11,18 +10,17 @@ public final class VersionJson {
   private VersionJson() {}
 
   /// Returns the body for clients, which contains exactly etcd's fields.
-  public static String forClients(MemberConfig config, ClusterState cluster) {
+  public static String forClients(String serverVersion, ClusterState cluster) {
     Optional<String> version = cluster.version().map(ClusterVersion::getClusterVersion);
     return "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
-        .formatted(
-            config.reportedVersion(), version.orElse("not_decided"), version.orElse("unknown"));
+        .formatted(serverVersion, version.orElse("not_decided"), version.orElse("unknown"));
   }
 
   /// Returns the body for peers. It adds the cluster's feature level, which a member must check
   /// before joining.
-  static String forPeers(MemberConfig config, ClusterState cluster) {
+  public static String forPeers(String serverVersion, ClusterState cluster) {
     int level = cluster.version().map(ClusterVersion::getFeatureLevel).orElse(FeatureLevel.FIRST);
-    String json = forClients(config, cluster);
+    String json = forClients(serverVersion, cluster);
     return json.substring(0, json.length() - 1) + ",\"featureLevel\":" + level + "}";
   }
 }
