@@ -37,7 +37,6 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
-import io.kvorum.server.metrics.PeerMetrics;
 import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.peer.PeerService;
 import io.kvorum.server.tls.PeerTls;
@@ -45,6 +44,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -75,7 +75,7 @@ final class Replica implements ServingState {
   private final FlushScheduler flushes;
   private final DiskMonitor disk;
   private final MemberRemovalHandler removal;
-  private final PeerMetrics peerMetrics;
+  private final Consumer<Set<MemberId>> knownPeers;
   private final PeerService peers;
   private final MemberChangeProposer leaderChanges;
   private final ChangeRouter changes;
@@ -142,12 +142,17 @@ final class Replica implements ServingState {
             files.store()::pendingWrite,
             consensus.heartbeatInterval().multipliedBy(electionTimeoutTicks()));
     this.removal = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
-    this.peerMetrics = metrics.peerMetrics(self());
+    this.knownPeers = metrics.knownPeers(self());
     PeerTls encryption = lifecycle.add(startPeerTls(metrics));
     this.peers =
         lifecycle.add(
             new PeerService(
-                files.identity(), encryption, raft, new ShutdownHandler(), peerMetrics, nanoClock));
+                files.identity(),
+                encryption,
+                raft,
+                new ShutdownHandler(),
+                metrics.peerMetrics(self()),
+                nanoClock));
     this.leaderChanges = new MemberChangeProposer(raft);
     this.changes =
         new ChangeRouter(
@@ -331,7 +336,7 @@ final class Replica implements ServingState {
       state = clusterState();
       reads.setClusterSize(state.membership().getMembersCount());
       peers.updatePeers(state);
-      peerMetrics.updateMembers(
+      knownPeers.accept(
           state.membership().getMembersList().stream()
               .map(member -> new MemberId(member.getId()))
               .collect(Collectors.toSet()));

@@ -42,7 +42,7 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.gateway.GatewayPaths;
+import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.tls.TestCa;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -216,7 +216,7 @@ class AuthorizationMatrixIT {
     boolean isServedAs(ApiProtocol form) {
       return switch (form) {
         case GRPC -> true;
-        case JSON -> !GatewayPaths.of(method.getFullMethodName()).isEmpty();
+        case JSON -> !Gateway.pathsOf(method.getFullMethodName()).isEmpty();
       };
     }
 

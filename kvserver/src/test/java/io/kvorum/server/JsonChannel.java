@@ -12,7 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
-import io.kvorum.server.gateway.GatewayPaths;
+import io.kvorum.server.gateway.Gateway;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -70,7 +70,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
     JsonCall(MethodDescriptor<Q, A> method, Executor executor) {
       this.method = method;
       this.executor = executor;
-      this.target = tls + "://" + address + GatewayPaths.of(method.getFullMethodName()).getFirst();
+      this.target = tls + "://" + address + Gateway.pathsOf(method.getFullMethodName()).getFirst();
     }
 
     @Override

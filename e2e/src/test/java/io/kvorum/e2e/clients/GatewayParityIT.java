@@ -7,7 +7,7 @@ import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.lock.LockRequest;
-import io.kvorum.server.gateway.GatewayPaths;
+import io.kvorum.server.gateway.Gateway;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -54,7 +54,7 @@ class GatewayParityIT {
         .flatMap(file -> file.getServices().stream())
         .flatMap(service -> service.getMethods().stream())
         .map(method -> method.getService().getFullName() + "/" + method.getName())
-        .flatMap(method -> GatewayPaths.of(method).stream())
+        .flatMap(method -> Gateway.pathsOf(method).stream())
         .toList();
   }
 

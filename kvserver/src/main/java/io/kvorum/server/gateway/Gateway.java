@@ -43,6 +43,13 @@ public final class Gateway implements HttpExchange.Handler {
     }
   }
 
+  /// Returns the paths of a gRPC method, or an empty list if it is available only over gRPC.
+  ///
+  /// @param method the full method name, such as `etcdserverpb.KV/Range`
+  public static List<String> pathsOf(String method) {
+    return GatewayPaths.of(method);
+  }
+
   /// Returns whether the gateway handles `path`.
   public static boolean handles(String path) {
     return path.startsWith(ROOT) || path.startsWith(LEGACY_ROOT);

@@ -3,7 +3,7 @@ package io.kvorum.server.gateway;
 import java.util.List;
 
 /// Maps gRPC methods to gateway paths. The paths match those declared in etcd's proto files.
-public final class GatewayPaths {
+final class GatewayPaths {
   private GatewayPaths() {}
 
   /// Returns a method's paths, or an empty list if etcd exposes it only over gRPC.

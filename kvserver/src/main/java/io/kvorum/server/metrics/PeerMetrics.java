@@ -10,18 +10,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Per-peer network metrics. As in etcd, a member's series outlive its removal, and
-/// `etcd_network_known_peers` identifies the current members. Thread-safe.
-public final class PeerMetrics implements PeerListener {
+/// [KnownPeerMetrics] identifies the current members. Thread-safe.
+final class PeerMetrics implements PeerListener {
   private static final Duration MIN_RTT_BUCKET = Duration.ofNanos(100_000);
   private static final int ROUND_TRIP_BUCKETS = 16;
 
   private final Meters meters;
   private final MemberId self;
   private final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
-  private final Map<MemberId, AtomicBoolean> known = new ConcurrentHashMap<>();
 
   /// @param self the local member
   PeerMetrics(Meters meters, MemberId self) {
@@ -104,29 +102,6 @@ public final class PeerMetrics implements PeerListener {
 
   private Peer of(MemberId peer) {
     return peers.computeIfAbsent(peer, key -> new Peer(meters, self.toString(), peer.toString()));
-  }
-
-  /// Updates the set of known members, including the local one.
-  public void updateMembers(Set<MemberId> members) {
-    members.forEach(member -> known(member).set(true));
-    known.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
-  }
-
-  private AtomicBoolean known(MemberId member) {
-    return known.computeIfAbsent(
-        member,
-        key -> {
-          AtomicBoolean isKnown = new AtomicBoolean();
-          meters.gauge(
-              "etcd_network_known_peers",
-              "1 for a current member, 0 for a removed one.",
-              () -> isKnown.get() ? 1 : 0,
-              "Local",
-              self.toString(),
-              "Remote",
-              member.toString());
-          return isKnown;
-        });
   }
 
   @Override

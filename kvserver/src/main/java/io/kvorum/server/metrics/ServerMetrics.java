@@ -9,6 +9,7 @@ import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.auth.AuthState;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -112,8 +114,14 @@ public final class ServerMetrics {
   }
 
   /// Creates the peer network metrics for the local member `self`.
-  public PeerMetrics peerMetrics(MemberId self) {
+  public PeerListener peerMetrics(MemberId self) {
     return new PeerMetrics(meters, self);
+  }
+
+  /// Creates the known peers gauge for the local member `self`. Pass the result the full set of
+  /// members whenever it changes.
+  public Consumer<Set<MemberId>> knownPeers(MemberId self) {
+    return new KnownPeerMetrics(meters, self)::updateMembers;
   }
 
   /// Wraps a defragmentation task to time it.

@@ -20,6 +20,7 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Principal;
@@ -39,6 +40,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /// Tests what each metric records. Names and types follow spec/operations.md §3.
@@ -311,7 +313,7 @@ class ServerMetricsTest {
 
   @Test
   void peer_connectedHeardAndLost_isCountedUnderBothDirections() {
-    PeerMetrics peers = metrics.peerMetrics(new MemberId(0xa1));
+    PeerListener peers = metrics.peerMetrics(new MemberId(0xa1));
     MemberId peer = new MemberId(0xb2);
 
     peers.onConnected(peer, Direction.OUTGOING);
@@ -358,12 +360,13 @@ class ServerMetricsTest {
   void removedMember_isNoLongerKnown_andItsSeriesStay() {
     MemberId self = new MemberId(0xa1);
     MemberId peer = new MemberId(0xb2);
-    PeerMetrics peers = metrics.peerMetrics(self);
-    peers.updateMembers(Set.of(self, peer));
+    PeerListener peers = metrics.peerMetrics(self);
+    Consumer<Set<MemberId>> known = metrics.knownPeers(self);
+    known.accept(Set.of(self, peer));
     peers.onBytesSent(peer, 100);
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"b2\"} 1");
 
-    peers.updateMembers(Set.of(self));
+    known.accept(Set.of(self));
 
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"b2\"} 0");
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"a1\"} 1");

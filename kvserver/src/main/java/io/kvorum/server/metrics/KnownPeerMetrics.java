@@ -1,0 +1,42 @@
+package io.kvorum.server.metrics;
+
+import io.kvorum.raft.membership.MemberId;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Exports `etcd_network_known_peers`, which tells current members from removed ones. Thread-safe.
+final class KnownPeerMetrics {
+  private final Meters meters;
+  private final MemberId self;
+  private final Map<MemberId, AtomicBoolean> known = new ConcurrentHashMap<>();
+
+  KnownPeerMetrics(Meters meters, MemberId self) {
+    this.meters = meters;
+    this.self = self;
+  }
+
+  /// Updates the set of known members, including the local one.
+  public void updateMembers(Set<MemberId> members) {
+    members.forEach(member -> known(member).set(true));
+    known.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
+  }
+
+  private AtomicBoolean known(MemberId member) {
+    return known.computeIfAbsent(
+        member,
+        key -> {
+          AtomicBoolean isKnown = new AtomicBoolean();
+          meters.gauge(
+              "etcd_network_known_peers",
+              "1 for a current member, 0 for a removed one.",
+              () -> isKnown.get() ? 1 : 0,
+              "Local",
+              self.toString(),
+              "Remote",
+              member.toString());
+          return isKnown;
+        });
+  }
+}
