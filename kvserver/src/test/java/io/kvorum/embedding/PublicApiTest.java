@@ -37,9 +37,6 @@ class PublicApiTest {
         .callMethod(System.class, "setProperty", String.class, String.class)
         .orShould()
         .callMethod(Runtime.class, "addShutdownHook", Thread.class)
-        .orShould()
-        .dependOnClassesThat()
-        .resideInAnyPackage("ch.qos.logback..", "io.kvorum.cli..")
         .check(CLASSES);
   }
 

@@ -2,13 +2,17 @@ package io.kvorum.server;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.server.maintenance.MaintenanceService;
 import io.kvorum.server.rpc.AccessControl;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Checks the rules in spec/code.md §1, 2.3, 2.5 and 2.7 that can be verified from class files.
@@ -21,6 +25,30 @@ class ArchitectureTest {
   @Test
   void packages_compiled_formNoCycle() {
     slices().matching("io.kvorum.server.(*)..").should().beFreeOfCycles().check(CLASSES);
+  }
+
+  @Test
+  void topLevelTypes_compiled_atMostOneThirdArePublic() {
+    List<JavaClass> types =
+        CLASSES.stream()
+            .filter(JavaClass::isTopLevelClass)
+            .filter(type -> !type.getSimpleName().equals("package-info"))
+            .toList();
+
+    assertThat(types)
+        .filteredOn(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
+        .extracting(JavaClass::getSimpleName)
+        .isNotEmpty()
+        .hasSizeLessThanOrEqualTo(types.size() / 3);
+  }
+
+  @Test
+  void library_compiled_usesNoCliLogbackOrFlagParser() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.kvorum.cli..", "ch.qos.logback..", "picocli..")
+        .check(CLASSES);
   }
 
   @Test
