@@ -88,7 +88,7 @@ final class JwtTokenProvider implements TokenProvider {
   /// Loads the keys and creates a provider.
   ///
   /// @throws IOException if the keys are unusable
-  public static JwtTokenProvider create(TokenKind.Jwt options, LongSupplier unixSeconds)
+  static JwtTokenProvider create(TokenKind.Jwt options, LongSupplier unixSeconds)
       throws IOException {
     try {
       JwtTokenProvider tokens = new JwtTokenProvider(options, loadKeys(options), unixSeconds);
@@ -154,7 +154,7 @@ final class JwtTokenProvider implements TokenProvider {
   }
 
   /// Returns a new token, or empty if this member has no private key.
-  public Optional<String> issue(Principal.User user) {
+  Optional<String> issue(Principal.User user) {
     return keys.signing()
         .map(
             key ->

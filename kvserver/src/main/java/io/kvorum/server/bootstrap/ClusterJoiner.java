@@ -37,8 +37,8 @@ final class ClusterJoiner {
   }
 
   /// The cluster after this member has been added.
-  public record JoinResult(long clusterId, MemberId self, List<Member> members) {
-    public JoinResult {
+  record JoinResult(long clusterId, MemberId self, List<Member> members) {
+    JoinResult {
       members = List.copyOf(members);
     }
   }
@@ -47,7 +47,7 @@ final class ClusterJoiner {
   ///
   /// @param tls the peer TLS settings
   /// @throws DiscoveryException if the cluster rejects the member with a non-retryable error
-  public static JoinResult joinCluster(Identity identity, Discovery.Join join, TlsConfig tls)
+  static JoinResult joinCluster(Identity identity, Discovery.Join join, TlsConfig tls)
       throws DiscoveryException {
     StartupWait wait = StartupWait.begin("the cluster to add this member");
     try (wait;

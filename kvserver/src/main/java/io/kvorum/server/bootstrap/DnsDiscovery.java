@@ -57,8 +57,7 @@ final class DnsDiscovery {
   /// Returns the cluster described by the domain's SRV records.
   ///
   /// @throws DiscoveryException if they list no members or do not include this one
-  public static InitialCluster discover(Identity identity, Discovery.Dns dns)
-      throws DiscoveryException {
+  static InitialCluster discover(Identity identity, Discovery.Dns dns) throws DiscoveryException {
     StartupWait wait = StartupWait.begin("the DNS SRV records of " + dns.domain());
     try (wait) {
       return discover(identity, dns, SrvRecord::lookUp);

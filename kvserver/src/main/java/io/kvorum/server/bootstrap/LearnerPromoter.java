@@ -25,8 +25,7 @@ final class LearnerPromoter implements AutoCloseable {
   /// Starts the promotion thread.
   ///
   /// @param isLearner whether this member is still a learner, according to its local state
-  public static LearnerPromoter start(
-      MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
+  static LearnerPromoter start(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
     return new LearnerPromoter(
         Thread.ofPlatform().name("promotion").daemon(true).start(() -> run(self, join, isLearner)));
   }

@@ -49,14 +49,14 @@ final class RemoteClusterClient {
   }
 
   /// The cluster as reported by one of its members.
-  public record ClusterInfo(long clusterId, List<Member> members) {
-    public ClusterInfo {
+  record ClusterInfo(long clusterId, List<Member> members) {
+    ClusterInfo {
       members = List.copyOf(members);
     }
 
     /// Returns whether the member has ever started, which is the case if it has published client
     /// URLs.
-    public boolean hasStarted(MemberId member) {
+    boolean hasStarted(MemberId member) {
       return members.stream()
           .anyMatch(info -> info.getId() == member.value() && !info.getClientUrlsList().isEmpty());
     }
@@ -66,7 +66,7 @@ final class RemoteClusterClient {
   ///
   /// @param name the name of the local member, which is skipped
   /// @param tls the peer TLS settings
-  public static RemoteClusterClient forPeersOf(String name, InitialCluster cluster, TlsConfig tls) {
+  static RemoteClusterClient forPeersOf(String name, InitialCluster cluster, TlsConfig tls) {
     List<String> peers = new ArrayList<>();
     cluster
         .members()
@@ -83,18 +83,18 @@ final class RemoteClusterClient {
   /// listening yet.
   ///
   /// @param tls the peer TLS settings
-  public static RemoteClusterClient of(List<Member> members, TlsConfig tls) {
+  static RemoteClusterClient of(List<Member> members, TlsConfig tls) {
     return new RemoteClusterClient(
         members.stream().flatMap(member -> member.getPeerUrlsList().stream()).toList(), tls);
   }
 
   /// Returns whether a running cluster reports that this member has started before.
-  public boolean hasStarted(MemberId member) {
+  boolean hasStarted(MemberId member) {
     return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
   }
 
   /// Returns the first of `ownUrls` at which another process responds as `self`.
-  public static Optional<String> findDuplicate(
+  static Optional<String> findDuplicate(
       MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
     return firstResponse(
         ownUrls,
@@ -111,12 +111,12 @@ final class RemoteClusterClient {
   }
 
   /// Fetches the member list from the first peer that responds.
-  public Optional<ClusterInfo> fetchClusterInfo() {
+  Optional<ClusterInfo> fetchClusterInfo() {
     return fetchClusterInfo(LONG_TIMEOUT);
   }
 
   /// Fetches the cluster version from the first peer that responds.
-  public Optional<RemoteClusterVersion> fetchVersion() {
+  Optional<RemoteClusterVersion> fetchVersion() {
     return get(LONG_TIMEOUT, VERSION_PATH, RemoteClusterClient::parseVersion);
   }
 
@@ -199,7 +199,7 @@ final class RemoteClusterClient {
   }
 
   /// Formats members for an error message: `id=[urls], ...`.
-  public static String describe(List<Member> members) {
+  static String describe(List<Member> members) {
     return members.stream()
         .map(member -> Long.toHexString(member.getId()) + "=" + member.getPeerUrlsList())
         .collect(Collectors.joining(", "));

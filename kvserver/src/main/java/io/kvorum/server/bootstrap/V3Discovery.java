@@ -54,7 +54,7 @@ final class V3Discovery {
   ///
   /// @throws DiscoveryException if the token is unknown, the cluster is full, or a registration is
   ///   invalid
-  public static InitialCluster join(Identity identity, Discovery.Registry registry)
+  static InitialCluster join(Identity identity, Discovery.Registry registry)
       throws DiscoveryException {
     try (Client client = DiscoveryClientFactory.create(registry.service())) {
       return new V3Discovery(identity, registry, client).join();

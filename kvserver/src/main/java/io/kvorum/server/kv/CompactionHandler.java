@@ -29,7 +29,7 @@ final class CompactionHandler {
 
   /// @param physicalCompaction starts deleting data up to the compacted revision, or joins a
   ///   deletion in progress
-  public CompactionHandler(
+  CompactionHandler(
       WriteExecutor writeExecutor,
       ResponseHeaders headers,
       EventLoops loops,

@@ -28,7 +28,7 @@ final class KvReadHandler {
 
   /// @param rangeCounter receives the number of ranges that each read looks up; called by any
   ///   thread
-  public KvReadHandler(
+  KvReadHandler(
       ReadIndexBarrier confirmed,
       ResponseHeaders headers,
       ReadExecutor large,
@@ -65,7 +65,7 @@ final class KvReadHandler {
 
   /// Responds to an applied command whose key-values were deferred. Reads them first, then merges
   /// them into the response with `merge`.
-  public <M extends MessageLite> void respondDeferred(
+  <M extends MessageLite> void respondDeferred(
       List<DeferredRead> deferredReads,
       Reply<ResponsePayload<M>> reply,
       Function<DeferredReadMerger, M> merge) {

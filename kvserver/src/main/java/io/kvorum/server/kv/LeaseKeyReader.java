@@ -25,14 +25,14 @@ final class LeaseKeyReader {
   private final AccessControl access;
   private final ReadExecutor reads;
 
-  public LeaseKeyReader(AccessControl access, ReadExecutor reads) {
+  LeaseKeyReader(AccessControl access, ReadExecutor reads) {
     this.access = access;
     this.reads = reads;
   }
 
   /// Adds the lease's keys to `response` and sends it, provided that the caller can read all of
   /// them. If the lease has since been revoked, the response reports that instead.
-  public void addKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
+  void addKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
     reads.submitAuthorized(reply, read -> computeSize(read.state(), response));
   }
 

@@ -16,7 +16,7 @@ final class ReadBufferPool {
   static final int BUFFER_BYTES = 64 << 10;
 
   /// 16 MiB in total, enough for several concurrent multi-megabyte responses.
-  public static final int MAX_BUFFERS = 256;
+  static final int MAX_BUFFERS = 256;
 
   private final Object lock = new Object();
 
@@ -28,7 +28,7 @@ final class ReadBufferPool {
 
   /// Acquires a buffer with undefined contents, or returns empty if the pool is exhausted. The
   /// caller must release it.
-  public Optional<byte[]> tryAcquire() {
+  Optional<byte[]> tryAcquire() {
     synchronized (lock) {
       if (inUse == MAX_BUFFERS) {
         return Optional.empty();
@@ -45,7 +45,7 @@ final class ReadBufferPool {
     }
   }
 
-  public int inUseCount() {
+  int inUseCount() {
     synchronized (lock) {
       return inUse;
     }

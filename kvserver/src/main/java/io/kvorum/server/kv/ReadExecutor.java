@@ -51,8 +51,7 @@ final class ReadExecutor {
   private final ReadBufferPool buffers;
 
   /// @param buffers holds scanned key-values until they are sent
-  public ReadExecutor(
-      AccessControl access, Pools threads, ReadBudget budget, ReadBufferPool buffers) {
+  ReadExecutor(AccessControl access, Pools threads, ReadBudget budget, ReadBufferPool buffers) {
     this.access = access;
     this.threads = threads;
     this.budget = budget;

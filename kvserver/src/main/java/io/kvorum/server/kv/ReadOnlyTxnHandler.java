@@ -40,7 +40,7 @@ final class ReadOnlyTxnHandler {
   }
 
   /// Returns whether every operation in both branches is a range.
-  public static boolean isReadOnly(TxnRequest request) {
+  static boolean isReadOnly(TxnRequest request) {
     return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
         && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
   }

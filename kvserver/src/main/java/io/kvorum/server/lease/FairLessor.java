@@ -37,7 +37,7 @@ final class FairLessor implements Lessor {
   private final FairLimiter lookups;
   private final FairLimiter listings;
 
-  public FairLessor(Lessor lessor, Duration requestTimeout, LongSupplier nanoClock) {
+  FairLessor(Lessor lessor, Duration requestTimeout, LongSupplier nanoClock) {
     this.lessor = lessor;
     this.nanoClock = nanoClock;
     this.keepAlives = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
@@ -61,7 +61,7 @@ final class FairLessor implements Lessor {
   }
 
   /// Releases the permits of slow keep-alives. Called a few times per second.
-  public void tick(long nowNanos) {
+  void tick(long nowNanos) {
     for (Request<?> request : keepAlivesInFlight) {
       if (nowNanos - request.startNanos >= MAX_HOLD_NANOS) {
         request.release();

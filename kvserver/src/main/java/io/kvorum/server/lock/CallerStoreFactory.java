@@ -66,7 +66,7 @@ final class CallerStoreFactory {
   private final EventLoops loops;
 
   /// @param services the `KV` and `Lease` services
-  public CallerStoreFactory(
+  CallerStoreFactory(
       List<BindableService> services,
       WriteExecutor writeExecutor,
       WatchHub watches,

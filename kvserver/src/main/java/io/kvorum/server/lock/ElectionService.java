@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private final CallerStoreFactory stores;
 
-  public ElectionService(CallerStoreFactory stores) {
+  ElectionService(CallerStoreFactory stores) {
     this.stores = stores;
   }
 

@@ -18,7 +18,7 @@ import java.util.Optional;
 final class LockService extends LockGrpc.LockImplBase {
   private final CallerStoreFactory stores;
 
-  public LockService(CallerStoreFactory stores) {
+  LockService(CallerStoreFactory stores) {
     this.stores = stores;
   }
 

@@ -28,7 +28,7 @@ final class SnapshotDownloadManager {
 
   /// @param executor runs the producers, one thread per download
   /// @param durationRecorder receives the duration of each download in nanoseconds
-  public SnapshotDownloadManager(
+  SnapshotDownloadManager(
       OnlineBackupSource backups,
       Executor executor,
       EventLoops loops,
@@ -72,7 +72,7 @@ final class SnapshotDownloadManager {
   }
 
   /// Fails stalled downloads. Called about once per second.
-  public void tick() {
+  void tick() {
     active.forEach(SnapshotDownload::failIfStalled);
   }
 }

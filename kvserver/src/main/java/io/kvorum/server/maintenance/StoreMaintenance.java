@@ -18,7 +18,7 @@ final class StoreMaintenance {
   ///   share the read pool, where a few hashes would block all large reads
   /// @param background runs tasks that can take minutes and that no client waits for
   /// @param defragmentation rewrites the store's files to drop dead rows
-  public StoreMaintenance(
+  StoreMaintenance(
       MvccStore store,
       Executor scans,
       SnapshotDownloadManager snapshots,

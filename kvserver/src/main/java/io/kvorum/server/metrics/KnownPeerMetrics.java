@@ -18,7 +18,7 @@ final class KnownPeerMetrics {
   }
 
   /// Updates the set of known members, including the local one.
-  public void updateMembers(Set<MemberId> members) {
+  void updateMembers(Set<MemberId> members) {
     members.forEach(member -> known(member).set(true));
     known.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
   }

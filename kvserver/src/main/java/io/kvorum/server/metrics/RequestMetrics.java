@@ -70,7 +70,7 @@ final class RequestMetrics {
   }
 
   /// Decorates `submitter` to time each proposal.
-  public WriteExecutor.Submitter instrument(WriteExecutor.Submitter submitter) {
+  WriteExecutor.Submitter instrument(WriteExecutor.Submitter submitter) {
     return (principal, command, loop, callback) -> {
       LogCommand.CommandCase kind = command.getCommandCase();
       long startNanos = nanoClock.getAsLong();
@@ -100,7 +100,7 @@ final class RequestMetrics {
   }
 
   /// Decorates `gate` to count slow and failed read index requests.
-  public LinearizableReads.Gate instrumentReads(LinearizableReads.Gate gate) {
+  LinearizableReads.Gate instrumentReads(LinearizableReads.Gate gate) {
     return (loop, requirement, callback) -> {
       long startNanos = nanoClock.getAsLong();
       gate.whenReady(
@@ -125,7 +125,7 @@ final class RequestMetrics {
   }
 
   /// Decorates `lessor` to count lease renewals.
-  public Lessor instrument(Lessor lessor) {
+  Lessor instrument(Lessor lessor) {
     return new Lessor() {
       @Override
       public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {

@@ -24,7 +24,7 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
   private final LinearizableReads.Gate gate;
   private final EventLoops loops;
 
-  public CallStarter(AccessControl access, LinearizableReads.Gate gate, EventLoops loops) {
+  CallStarter(AccessControl access, LinearizableReads.Gate gate, EventLoops loops) {
     this.access = access;
     this.gate = gate;
     this.loops = loops;

@@ -43,7 +43,7 @@ record ClientCredentials(
   }
 
   /// Returns the credentials in the current gRPC context.
-  public static ClientCredentials ofCurrentCall() {
+  static ClientCredentials ofCurrentCall() {
     return CURRENT.get();
   }
 

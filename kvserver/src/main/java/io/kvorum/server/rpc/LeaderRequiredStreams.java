@@ -25,7 +25,7 @@ final class LeaderRequiredStreams {
   private final Set<OpenStream<?, ?>> open = ConcurrentHashMap.newKeySet();
   private int timeoutsWithoutLeader;
 
-  public LeaderRequiredStreams(BooleanSupplier leaderKnown, EventLoops loops) {
+  LeaderRequiredStreams(BooleanSupplier leaderKnown, EventLoops loops) {
     this.leaderKnown = leaderKnown;
     this.loops = loops;
   }
@@ -41,14 +41,14 @@ final class LeaderRequiredStreams {
   }
 
   /// Must be called once per election timeout, from a single thread.
-  public void onElectionTimeout() {
+  void onElectionTimeout() {
     timeoutsWithoutLeader = leaderKnown.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
     if (timeoutsWithoutLeader >= MAX_TIMEOUTS_WITHOUT_LEADER) {
       open.forEach(stream -> stream.loop.execute(stream::onLeaderLost));
     }
   }
 
-  public int openCount() {
+  int openCount() {
     return open.size();
   }
 

@@ -24,7 +24,7 @@ enum MethodAuthPolicy {
   UNDEFINED;
 
   /// Returns the access required when the request arrives.
-  public RequiredAccess requestAccess() {
+  RequiredAccess requestAccess() {
     return switch (this) {
       case PUBLIC, ON_READ, ON_APPLY -> RequiredAccess.NOTHING;
       case ANY_USER -> RequiredAccess.ANY_USER;
@@ -34,14 +34,14 @@ enum MethodAuthPolicy {
   }
 
   /// Returns the access required when the response is sent.
-  public RequiredAccess responseAccess() {
+  RequiredAccess responseAccess() {
     return this == ROOT_MUTATION ? RequiredAccess.NOTHING : requestAccess();
   }
 
   /// Returns the policy for a method.
   ///
   /// @param method the full method name, such as `etcdserverpb.KV/Range`
-  public static MethodAuthPolicy of(String method) {
+  static MethodAuthPolicy of(String method) {
     return switch (method) {
       case "etcdserverpb.KV/Range", "etcdserverpb.KV/RangeStream" -> ON_READ;
       case "etcdserverpb.KV/Txn" -> ON_READ; // write txns are authorized on apply

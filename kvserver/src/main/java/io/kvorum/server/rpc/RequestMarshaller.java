@@ -178,7 +178,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
 
   /// The result of decoding a request. A marshaller cannot close a call with a custom status, so
   /// errors are passed on to the call handler.
-  public sealed interface Decoded<T> {
+  sealed interface Decoded<T> {
     /// A decoded message.
     ///
     /// @param chargedBytes the amount charged to the call for the message

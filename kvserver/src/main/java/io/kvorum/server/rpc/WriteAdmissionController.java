@@ -57,7 +57,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private final FairLimiter bulk;
 
   /// @param areSmallRanges tests whether the ranges contain only a few keys
-  public WriteAdmissionController(
+  WriteAdmissionController(
       WriteExecutor.Submitter log,
       Predicate<List<KeyRange>> areSmallRanges,
       Duration requestTimeout,

@@ -26,13 +26,13 @@ record CertificateNames(
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
 
-  public CertificateNames {
+  CertificateNames {
     hosts = List.copyOf(hosts);
     addresses = List.copyOf(addresses);
   }
 
   /// Extracts the names from a certificate, ignoring malformed ones.
-  public static CertificateNames of(X509Certificate certificate) {
+  static CertificateNames of(X509Certificate certificate) {
     return new CertificateNames(
         commonNameOf(certificate),
         subjectAltNames(certificate, DNS_NAME).map(name -> name.toLowerCase(Locale.ROOT)).toList(),
@@ -83,12 +83,12 @@ record CertificateNames(
   }
 
   /// Returns whether the certificate has any DNS or IP SANs.
-  public boolean hasHosts() {
+  boolean hasHosts() {
     return !hosts.isEmpty() || !addresses.isEmpty();
   }
 
   /// Returns whether the certificate is valid for a hostname or IP address.
-  public boolean isValidFor(String host) {
+  boolean isValidFor(String host) {
     Optional<InetAddress> address = parseIpLiteral(host);
     if (address.isPresent()) {
       return addresses.contains(address.get());

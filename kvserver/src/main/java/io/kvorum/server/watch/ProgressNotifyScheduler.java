@@ -20,7 +20,7 @@ final class ProgressNotifyScheduler {
 
   /// @param timer only dispatches tasks to event loops; should remove canceled tasks
   /// @param jitter returns a random number in [0, 1); can be called from any thread
-  public ProgressNotifyScheduler(
+  ProgressNotifyScheduler(
       ScheduledExecutorService timer, DoubleSupplier jitter, Duration interval) {
     this.timer = timer;
     this.jitter = jitter;
