@@ -205,7 +205,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has written no backup for {{ $value | humanizeDuration }}.'
-          description: 'Its log says why ("cannot write a backup"). Often the disk of --snapshot-dir is full: enlarge it, or lower --snapshot-keep and delete old backups.'
+          description: 'Its log says why ("failed to write backup"). Often the disk of --snapshot-dir is full: enlarge it, or lower --snapshot-keep and delete old backups.'
 
   - name: kvorum-certificates
     rules:
@@ -222,7 +222,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} cannot use its certificate files for {{ $labels.endpoint }} connections.'
-          description: 'It continues with the earlier ones, but cannot start again with these. Its log says what is wrong ("cannot use the new certificates").'
+          description: 'It continues with the earlier ones, but cannot start again with these. Its log says what is wrong ("failed to reload certificates").'
 
   - name: kvorum-process
     rules:

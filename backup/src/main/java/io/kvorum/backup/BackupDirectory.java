@@ -56,7 +56,7 @@ public final class BackupDirectory {
     return draft;
   }
 
-  /// Renames a completed backup to its final name and deletes the oldest others beyond the
+  /// Renames a completed backup to its final name and deletes the oldest backups beyond the
   /// retention count.
   Backup commit(Path draft, Instant writtenAt, long revision) throws IOException {
     String name = "%s-%s-%d.db".formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision);

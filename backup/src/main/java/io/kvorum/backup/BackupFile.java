@@ -50,7 +50,8 @@ public final class BackupFile implements AutoCloseable {
       buckets.put(name, names.value());
     }
     if (!buckets.containsKey(nameOf(Bucket.KEY)) || !buckets.containsKey(nameOf(Bucket.META))) {
-      throw new CorruptBackupException("the file is a database, but not an etcd or Kvorum backup");
+      throw new CorruptBackupException(
+          "the file is a bbolt database, but not an etcd or Kvorum backup");
     }
   }
 
@@ -145,7 +146,7 @@ public final class BackupFile implements AutoCloseable {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 
@@ -236,7 +237,7 @@ public final class BackupFile implements AutoCloseable {
       in.checkLastTagWas(0);
       return message;
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptBackupException("a record cannot be decoded: " + e.getMessage());
+      throw new CorruptBackupException("cannot decode record: " + e.getMessage());
     }
   }
 

@@ -38,10 +38,10 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
   /// (raft-M14).
   private static final EntryId RESTORED = new EntryId(1, 2);
 
-  /// The member that is created.
+  /// The member to create.
   ///
-  /// @param bootstrap the IDs and the initial members of the new cluster
-  /// @param logDirectory the directory of the Raft log, if it is not inside the data directory
+  /// @param bootstrap the IDs and initial members of the new cluster
+  /// @param logDirectory the Raft log directory, if it is outside the data directory
   public record Target(Foundation bootstrap, Path dataDirectory, Optional<Path> logDirectory) {}
 
   /// Creates the member, which is durable on return. If this fails or the process is killed, no
@@ -96,7 +96,7 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
     long usable = Files.getFileStore(target.dataDirectory()).getUsableSpace();
     if (usable < needed) {
       throw new DataDirectoryException(
-          "no space left in %s: the backup has %d bytes, and only %d are free"
+          "no space left in %s: the backup requires %d bytes, but only %d are available"
               .formatted(target.dataDirectory(), needed, usable));
     }
   }

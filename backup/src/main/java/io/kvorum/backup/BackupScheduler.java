@@ -84,7 +84,7 @@ public final class BackupScheduler {
       }
       failures.incrementAndGet();
       delay = interval.compareTo(MAX_RETRY_DELAY) < 0 ? interval : MAX_RETRY_DELAY;
-      log.atError().setCause(e).addKeyValue("next-attempt-in", delay).log("cannot write a backup");
+      log.atError().setCause(e).addKeyValue("next-attempt-in", delay).log("failed to write backup");
     }
     dueNanos = OptionalLong.of(startNanos + delay.toNanos());
     isRunning.set(false);
@@ -109,7 +109,7 @@ public final class BackupScheduler {
       log.atInfo()
           .addKeyValue("path", backup.file())
           .addKeyValue("bytes", backup.bytes())
-          .log("wrote a backup");
+          .log("saved backup");
     } finally {
       Files.deleteIfExists(tempFile);
     }

@@ -111,7 +111,7 @@ final class BackupWriter {
   private SortedMap<ByteString, ByteString> rows(Bucket bucket) {
     SortedMap<ByteString, ByteString> rows = new TreeMap<>(KeyOrder.KEY_ORDER);
     switch (bucket) {
-      case KEY, LEASE -> throw new IllegalArgumentException(bucket + " may be large");
+      case KEY, LEASE -> throw new IllegalArgumentException(bucket + " is too large to buffer");
       case ALARM -> {
         for (AlarmMember alarm : cluster.alarms().all()) {
           rows.put(alarm.toByteString(), ByteString.EMPTY);

@@ -54,7 +54,7 @@ final class BoltCursor {
   static BoltCursor of(BoltFile file, byte[] bucket, int step) throws CorruptBackupException {
     BoltCursor rows = new BoltCursor(file, step);
     if (bucket.length < BoltFormat.BUCKET_HEADER_BYTES) {
-      throw new CorruptBackupException("a bucket header has only " + bucket.length + " bytes");
+      throw new CorruptBackupException("truncated bucket header: " + bucket.length + " bytes");
     }
     ByteBuffer header = ByteBuffer.wrap(bucket).order(ByteOrder.LITTLE_ENDIAN);
     long root = header.getLong();
@@ -63,7 +63,7 @@ final class BoltCursor {
           header.position(BoltFormat.BUCKET_HEADER_BYTES).slice().order(header.order());
       BoltPage inlinePage = new BoltPage(file, file.root(), inline, inline.limit());
       if (!inlinePage.isLeaf()) {
-        throw new CorruptBackupException("an inline bucket is not a leaf page");
+        throw new CorruptBackupException("inline bucket is not a leaf page");
       }
       rows.stack.addLast(new Frame(inlinePage));
     } else {
@@ -78,7 +78,7 @@ final class BoltCursor {
       throw new CorruptBackupException("page " + id + " is referenced twice in a tree");
     }
     if (stack.size() == MAX_DEPTH) {
-      throw new CorruptBackupException("a tree is deeper than " + MAX_DEPTH + " pages");
+      throw new CorruptBackupException("tree depth exceeds " + MAX_DEPTH + " pages");
     }
     visited.set(Math.toIntExact(id));
     stack.addLast(new Frame(page));
@@ -125,8 +125,7 @@ final class BoltCursor {
     value = page.value(element);
     isBucket = page.isBucket(element);
     if (hasPrevious && Arrays.compareUnsigned(previousKey, key) >= 0) {
-      throw new CorruptBackupException(
-          "page " + page.id() + " is damaged: its keys are out of order");
+      throw new CorruptBackupException("page " + page.id() + " is corrupt: keys are out of order");
     }
     hasPrevious = true;
   }

@@ -83,12 +83,12 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
   /// Returns the page with the given ID, which must be a branch or leaf page.
   BoltPage page(long id) throws CorruptBackupException {
     if (id < FIRST_PAGE || id >= pages) {
-      throw new CorruptBackupException("there is no page " + Long.toUnsignedString(id));
+      throw new CorruptBackupException("page ID out of range: " + Long.toUnsignedString(id));
     }
     ByteBuffer start = read(id * pageBytes, Math.min(pageBytes, MAX_BUFFERED_PAGE_BYTES));
     long overflow = Integer.toUnsignedLong(start.getInt(12));
     if (start.getLong(0) != id || overflow >= pages - id) {
-      throw new CorruptBackupException("page " + id + " is damaged: invalid header");
+      throw new CorruptBackupException("page " + id + " is corrupt: invalid header");
     }
     return new BoltPage(this, id, start, (overflow + 1) * pageBytes);
   }

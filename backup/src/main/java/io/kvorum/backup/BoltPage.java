@@ -38,12 +38,12 @@ final class BoltPage {
       throw corrupt("not a branch or leaf page");
     }
     if (elementOffset(count) > size) {
-      throw corrupt("it is too short for its " + count + " elements");
+      throw corrupt("too short for " + count + " elements");
     }
   }
 
   private CorruptBackupException corrupt(String reason) {
-    return new CorruptBackupException("page " + id + " is damaged: " + reason);
+    return new CorruptBackupException("page " + id + " is corrupt: " + reason);
   }
 
   private static long elementOffset(int element) {
@@ -89,7 +89,7 @@ final class BoltPage {
       throw corrupt("a row extends past the end of the page");
     }
     if (length > MAX_VALUE_BYTES) {
-      throw corrupt("a value of " + length + " bytes does not fit into the heap of this process");
+      throw corrupt("a value of " + length + " bytes is too large for the heap");
     }
     if (from + length > buffered.limit()) {
       return readOverflow(from, (int) length).array();

@@ -54,10 +54,10 @@ public final class EtcdImporter {
     this.logDirectory = logDirectory;
   }
 
-  /// Converts a data directory that etcdutl has restored. Does nothing for any other directory.
+  /// Converts a data directory restored by etcdutl. Does nothing for any other directory.
   ///
-  /// @param logDirectory the directory of the Raft log, if it is outside the data directory
-  /// @throws DataDirectoryException if the directory is etcd's and cannot be converted
+  /// @param logDirectory the Raft log directory, if it is outside the data directory
+  /// @throws DataDirectoryException if this is an etcd data directory that cannot be converted
   public static void convertIfPresent(
       Path dataDirectory, Optional<Path> logDirectory, LogOptions logOptions)
       throws DataDirectoryException {
@@ -82,7 +82,7 @@ public final class EtcdImporter {
         DataDirectory.open(dataDirectory, logDirectory, this::readBootstrap)) {
       Optional<Foundation> bootstrap = directory.bootstrap();
       if (bootstrap.isPresent()) {
-        log.atInfo().log("importing a data directory that etcdutl has restored");
+        log.atInfo().log("importing data directory restored by etcdutl");
         try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestPolicy.IGNORED)) {
           BackupRestore.restoreStore(directory, bootstrap.get(), backup, 0, ignored -> {});
         }
@@ -129,7 +129,7 @@ public final class EtcdImporter {
     Path file = wal().resolve(EtcdWalReader.FILE_NAME);
     List<Path> logs = etcdLogs(wal());
     if (logs.isEmpty()) {
-      throw cannotImport("there is no log in " + wal() + " (is --wal-dir right?)");
+      throw cannotImport("no WAL found in " + wal() + " (check --wal-dir)");
     }
     if (!Files.exists(member.resolve(DATABASE))) {
       throw cannotImport(member.resolve(DATABASE) + " is missing");
@@ -140,7 +140,7 @@ public final class EtcdImporter {
           || hasSecondLog()
           || EtcdWalReader.read(Channels.newInputStream(channel)).isEmpty()) {
         throw cannotImport(
-            "etcd has run on it, so its log may hold writes that its database lacks");
+            "it has been used by etcd, so its WAL may contain writes that are not in the database");
       }
       BackupVerifier.verify(member.resolve(DATABASE), DigestPolicy.IGNORED);
       PrivateFiles.createDirectories(source);

@@ -57,12 +57,11 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     Path parent = Objects.requireNonNull(file.toAbsolutePath().getParent()).toRealPath();
     Path wal = logDirectory.orElse(member.resolve("wal"));
     if (!DataDirectory.hasEntries(wal)) {
-      throw new DataDirectoryException(
-          "there is no log in " + wal + "; pass the member's --wal-dir");
+      throw new DataDirectoryException("no WAL found in " + wal + "; pass the member's --wal-dir");
     }
     if (parent.startsWith(member.toRealPath()) || parent.startsWith(wal.toRealPath())) {
       throw new DataDirectoryException(
-          "cannot save a backup among the member's own files, in " + parent);
+          "cannot save a backup inside the member's data or WAL directory: " + parent);
     }
     Path scratch = Files.createTempDirectory(parent, "kvorum-save-");
     try {

@@ -32,8 +32,7 @@ import java.util.concurrent.Semaphore;
 /// Backups are taken from a checkpoint, so the store keeps serving and compacting. Files left
 /// behind when the process exits are deleted on the next startup.
 public final class OnlineBackupSource implements BackupSource {
-  /// Free space that a backup never uses. The log needs it, and a member stops if its log cannot
-  /// grow.
+  /// Free space reserved for the Raft log, since a member stops if its log cannot grow.
   private static final long RESERVED_BYTES = 256L << 20;
 
   private static final int CHUNK_BYTES = 256 << 10;
@@ -89,7 +88,8 @@ public final class OnlineBackupSource implements BackupSource {
       long usable = disk.getUsableSpace();
       if (usable < neededBytes) {
         throw new BackupDiskFullException(
-            "%s has %d bytes left, and a backup needs %d".formatted(directory, usable, neededBytes),
+            "%s has %d bytes available, but a backup requires %d"
+                .formatted(directory, usable, neededBytes),
             neededBytes - usable);
       }
     }
@@ -209,7 +209,7 @@ public final class OnlineBackupSource implements BackupSource {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 
@@ -223,7 +223,7 @@ public final class OnlineBackupSource implements BackupSource {
     long usable = disk.getUsableSpace();
     if (usable < neededBytes) {
       throw new IOException(
-          "the disk of the store has %d bytes left, and a backup needs %d"
+          "the data disk has %d bytes available, but a backup requires %d"
               .formatted(usable, neededBytes));
     }
   }

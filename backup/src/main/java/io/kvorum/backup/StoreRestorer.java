@@ -132,7 +132,7 @@ public final class StoreRestorer {
     KeyValue result = load.put(change.revision(), kv.key(), kv.value(), kv.lease());
     if (result.version() != kv.version() || result.createRevision() != kv.createRevision()) {
       throw new CorruptBackupException(
-          "revision %d has version %d of a key created at %d, and not %d of one created at %d"
+          "key mismatch at revision %d: found version %d and create revision %d, expected %d and %d"
               .formatted(
                   revision,
                   kv.version(),
@@ -164,7 +164,7 @@ public final class StoreRestorer {
           long remainingSeconds = varintField(lease, 3);
           if (id == 0 || ttlSeconds < 1 || ttlSeconds > Lease.MAX_TTL_SECONDS) {
             throw new CorruptBackupException(
-                "lease %x cannot have a TTL of %d s".formatted(id, ttlSeconds));
+                "invalid lease %x with TTL %d s".formatted(id, ttlSeconds));
           }
           boolean isReduced = remainingSeconds > 0 && remainingSeconds < ttlSeconds;
           batch.putLease(

@@ -32,7 +32,7 @@ record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
     StoredChange change = new StoredChange(revision, isDelete, kv);
     if (!isDelete && !change.isRevisionBump() && !hasValidRevisions(kv, revision.main())) {
       throw new CorruptBackupException(
-          "revision %d is damaged: it has a key with version %d, created at %d, changed at %d"
+          "revision %d is corrupt: key has version %d, create revision %d, mod revision %d"
               .formatted(revision.main(), kv.version(), kv.createRevision(), kv.modRevision()));
     }
     return change;

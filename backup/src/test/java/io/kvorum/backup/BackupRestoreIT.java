@@ -274,7 +274,7 @@ class BackupRestoreIT {
       Files.write(file, FileCorruptor.corrupt(whole, random));
 
       assertThatThrownBy(this::restore)
-          .as("damage %d", i)
+          .as("corruption %d", i)
           .isInstanceOf(CorruptBackupException.class);
       assertThat(data).doesNotExist();
     }

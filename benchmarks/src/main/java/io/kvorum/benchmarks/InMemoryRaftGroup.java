@@ -79,7 +79,7 @@ final class InMemoryRaftGroup {
     return cores[cores.length - 1].commitIndex();
   }
 
-  /// The total number of inputs processed by all members.
+  /// Returns the total number of inputs processed by all members.
   long steps() {
     return steps;
   }

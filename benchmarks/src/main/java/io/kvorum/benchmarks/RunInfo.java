@@ -28,7 +28,7 @@ public final class RunInfo {
     return output.lines().findFirst().orElse("");
   }
 
-  /// The root directory of the checkout.
+  /// Returns the root directory of the checkout.
   public static Path root() {
     return Path.of(System.getProperty("kvorum.root", "."));
   }

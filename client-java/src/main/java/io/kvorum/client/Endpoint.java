@@ -48,7 +48,7 @@ public final class Endpoint {
     boolean isUrl = url.matches();
     Matcher parts = HOST_AND_PORT.matcher(isUrl ? url.group(2).replace("%25", "%") : value);
     if (!parts.matches() || Integer.parseInt(parts.group(2)) > MAX_PORT) {
-      throw new IllegalArgumentException("not host:port: " + value);
+      throw new IllegalArgumentException("expected host:port, got " + value);
     }
     String host = parts.group(1).isEmpty() ? "localhost" : parts.group(1);
     return new Endpoint(

@@ -49,7 +49,7 @@ final class EndpointPool implements AutoCloseable {
     this.endpoints =
         endpoints.stream().map(url -> Endpoint.parse(url, tlsOptions.isConfigured())).toList();
     if (this.endpoints.isEmpty()) {
-      throw new IllegalArgumentException("no endpoint");
+      throw new IllegalArgumentException("at least one endpoint is required");
     }
     ReloadingTlsContext reloadingTlsContext =
         this.endpoints.stream().anyMatch(Endpoint::usesTls)

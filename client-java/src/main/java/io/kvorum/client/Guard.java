@@ -5,14 +5,14 @@ import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.Compare.CompareTarget;
 
-/// A comparison that guards a [Txn]. For a range, it must hold for every key.
+/// A comparison that guards a [Txn]. For a range, it must be true for every key.
 public record Guard(Compare compare) {
-  /// Holds if the key does not exist.
+  /// True if the key does not exist.
   public static Guard absent(String key) {
     return createRevision(KeyRange.key(key), CompareResult.EQUAL, 0);
   }
 
-  /// Holds if the key exists.
+  /// True if the key exists.
   public static Guard present(String key) {
     return createRevision(KeyRange.key(key), CompareResult.GREATER, 0);
   }
@@ -29,7 +29,7 @@ public record Guard(Compare compare) {
     return new Guard(of(keys, operator, CompareTarget.MOD).setModRevision(revision).build());
   }
 
-  /// Compares values lexicographically as unsigned bytes. Never holds for a missing key.
+  /// Compares values lexicographically as unsigned bytes. Always false for a missing key.
   public static Guard value(KeyRange keys, CompareResult operator, ByteString value) {
     return new Guard(of(keys, operator, CompareTarget.VALUE).setValue(value).build());
   }

@@ -28,7 +28,7 @@ public final class Lease {
   private final SynchronizationContext syncContext;
   private final ReconnectingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
 
-  /// Active keep-alives by lease ID. Confined to `turns`.
+  /// Active keep-alives by lease ID. Confined to `syncContext`.
   private final Map<Long, KeepAlive> keepAlives = new LinkedHashMap<>();
 
   Lease(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// A bidirectional stream that reconnects to the next endpoint after a failure, for as long as its
 /// listener needs it.
 ///
-/// All methods of this class and its listener run serially in `turns`. The next response is
+/// All methods of this class and its listener run serially in `syncContext`. The next response is
 /// requested only after the previous one is handled, so a slow listener applies backpressure to the
 /// server.
 final class ReconnectingStream<Q, R> {

@@ -65,7 +65,7 @@ final class StatusClassifier {
     }
     if (description.startsWith("gRPC message exceeds maximum size")
         || description.contains("trying to send message larger")
-        || description.startsWith("kvorum: answer of ")) {
+        || description.startsWith("kvorum: response of ")) {
       return Outcome.DONE; // applied, but the response is too large to send or receive
     }
     return Outcome.UNKNOWN;

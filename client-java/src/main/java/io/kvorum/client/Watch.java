@@ -24,7 +24,7 @@ public final class Watch {
   private final SynchronizationContext syncContext;
   private final ReconnectingStream<WatchRequest, WatchResponse> stream;
 
-  // Confined to `turns`.
+  // Confined to `syncContext`.
   private final Set<Watcher> watchers = new LinkedHashSet<>();
 
   /// Watchers with a pending create request on the current stream. The server responds in this

@@ -27,7 +27,7 @@ public record WatchSpec(WatchCreateRequest request) {
   /// revision.
   public WatchSpec from(long revision) {
     if (revision < 1) {
-      throw new IllegalArgumentException("revision " + revision);
+      throw new IllegalArgumentException("revision must be positive: " + revision);
     }
     return new WatchSpec(request.toBuilder().setStartRevision(revision).build());
   }

@@ -195,7 +195,7 @@ public final class Watcher implements AutoCloseable {
       ClientException reason =
           new ClientException(
               Outcome.NOT_DONE,
-              Status.CANCELLED.withDescription("the listener failed").withCause(e));
+              Status.CANCELLED.withDescription("watch listener threw an exception").withCause(e));
       watch.runInSyncContext(() -> onListenerFailure(reason));
     }
     watch.runInSyncContext(() -> onDelivered(batch));

@@ -323,7 +323,7 @@ class CallExecutorIT {
             Outcome.DONE),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
-            "kvorum: answer of 9 bytes exceeds the read budget of 8 bytes; use limit or RangeStream",
+            "kvorum: response of 9 bytes exceeds the read budget of 8 bytes; use limit or RangeStream",
             Outcome.DONE),
         Arguments.of(
             Status.UNAVAILABLE,

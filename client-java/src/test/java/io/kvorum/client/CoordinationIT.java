@@ -148,7 +148,7 @@ class CoordinationIT {
     enqueueBehind();
     LockHandle lockHandle = result(session.lock(NAME));
 
-    assertThat(result(lockHandle.lost())).hasMessageContaining("the session has ended");
+    assertThat(result(lockHandle.lost())).hasMessageContaining("the session has terminated");
     assertThat(lockHandle.isHeld()).isFalse();
     assertThat(session.lock(NAME)).failsWithin(Duration.ofSeconds(ScriptedServer.WAIT_SECONDS));
   }

@@ -51,6 +51,7 @@ class EndpointIT {
   @ParameterizedTest
   @ValueSource(strings = {"", "a", "http://a", "a:65536", "::1:1", "ftp://a:1", "unix://", "a:1/b"})
   void parse_malformedEndpoint_isRejected(String text) {
-    assertThatThrownBy(() -> Endpoint.parse(text, false)).hasMessage("not host:port: " + text);
+    assertThatThrownBy(() -> Endpoint.parse(text, false))
+        .hasMessage("expected host:port, got " + text);
   }
 }

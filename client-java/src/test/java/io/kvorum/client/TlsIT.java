@@ -160,8 +160,7 @@ class TlsIT {
     String name = "kvorum.example.com";
     restartWith(ca.issue(new CertificateBuilder().addSanDnsName(name)));
 
-    assertRejected(
-        builder(url()), "the server's certificate is not accepted: No subject alternative");
+    assertRejected(builder(url()), "the server's certificate was rejected: No subject alternative");
     try (Client client = builder(url()).serverName(name).build()) {
       success(client.kv().put("k", "v"));
     }
@@ -185,11 +184,10 @@ class TlsIT {
     server.close();
     server = new ScriptedServer();
 
-    assertRejected(
-        builder(url()), "the server does not speak TLS, so the URL must begin with http:");
+    assertRejected(builder(url()), "the server does not use TLS, so the URL must start with http:");
   }
 
-  /// Responds to plaintext clients in HTTP/1, as Kvorum does.
+  /// The stub server responds to plaintext clients with HTTP/1, as Kvorum does.
   @Test
   void tlsServer_plaintextClient_failsWithReason() throws Exception {
     try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
@@ -198,7 +196,7 @@ class TlsIT {
 
       assertRejected(
           Client.builder("127.0.0.1:" + port.getLocalPort()).callTimeout(LONG_TIMEOUT),
-          "the server probably requires TLS, so the URL must begin with https:");
+          "the server probably requires TLS, so the URL must start with https:");
     }
   }
 
@@ -251,7 +249,7 @@ class TlsIT {
         .hasMessage(certificate + ": the file contains no private key");
     Files.writeString(key, ca.issue().getPrivateKeyPEM());
     assertThatThrownBy(() -> builder(url()).build())
-        .hasMessage(key + ": the private key does not belong to the certificate");
+        .hasMessage(key + ": the private key does not match the certificate");
   }
 
   /// A member restarts with TLS and later without it. The client is configured with both URLs.
@@ -296,7 +294,9 @@ class TlsIT {
   private void callUntilServerSees(Certificate clientCertificate, Client client) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(2 * ScriptedServer.WAIT_SECONDS);
     while (!server.clientCertificates.contains(clientCertificate)) {
-      assertThat(System.nanoTime()).as("the new certificate is not used").isLessThan(deadline);
+      assertThat(System.nanoTime())
+          .as("timed out waiting for the new certificate to be used")
+          .isLessThan(deadline);
       server.clientCertificates.clear();
       success(client.kv().put("k", "v"));
     }

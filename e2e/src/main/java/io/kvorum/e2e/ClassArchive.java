@@ -60,7 +60,7 @@ final class ClassArchive {
             .start();
     try {
       if (process.waitFor() != 0 || !Files.exists(archive)) {
-        throw new IOException("cannot make " + archive + " by " + training);
+        throw new IOException("failed to create " + archive + " with command " + training);
       }
     } catch (InterruptedException e) {
       process.destroyForcibly();

@@ -9,7 +9,7 @@ import java.util.Optional;
 /// location.
 public final class EtcdBinaries {
   /// The message for tests that are skipped because the binaries are missing.
-  public static final String SKIP_REASON = "needs a current etcd: run e2e/etcd/build";
+  public static final String SKIP_REASON = "requires a recent etcd; run e2e/etcd/build";
 
   private EtcdBinaries() {}
 

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /// Formats exceptions as one-line messages for operators.
 public final class ErrorMessages {
-  /// Netty's native transport puts this in front of the operating system's message.
+  /// The prefix that Netty's native transport adds to the operating system's error message.
   private static final Pattern SYSCALL_PREFIX = Pattern.compile("^\\w+\\(\\.\\.\\) failed[^:]*: ");
 
   private ErrorMessages() {}
@@ -33,7 +33,8 @@ public final class ErrorMessages {
     return message.contains(reason) ? message : message + ": " + reason;
   }
 
-  /// Some JDK exceptions have only a file or host name as their message. Adds what went wrong.
+  /// Describes an exception without its causes. Adds the reason for JDK exceptions whose message is
+  /// only a file or host name.
   private static String ownMessage(Throwable error) {
     String message = error.getMessage();
     String type = error.getClass().getSimpleName();

@@ -34,9 +34,9 @@ public final class OwnerThread {
           state
               + " is owned by thread "
               + existing.getName()
-              + ", but "
+              + " but was accessed by "
               + current.getName()
-              + " used it");
+              + "");
     }
   }
 }

@@ -5,8 +5,8 @@ import com.google.errorprone.annotations.FormatMethod;
 import java.time.Duration;
 import java.util.Locale;
 
-/// Thrown when a setting is invalid, or when settings contradict each other. The message refers to
-/// a setting by the name of its command-line flag, such as `--election-timeout` for
+/// Thrown when a setting is invalid or conflicts with another. The message refers to a setting by
+/// the name of its command-line flag, such as `--election-timeout` for
 /// [KvorumServerBuilder#electionTimeout].
 public final class ConfigException extends IllegalArgumentException {
   private static final long serialVersionUID = 1;

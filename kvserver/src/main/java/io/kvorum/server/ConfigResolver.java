@@ -23,8 +23,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Turns a builder's settings into a [MemberConfig]. It derives the defaults that depend on other
-/// settings, rejects contradictions, and logs warnings, in etcd's words where etcd has them.
+/// Turns a builder's settings into a [MemberConfig]. Derives the defaults that depend on other
+/// settings, rejects conflicting settings, and logs warnings, using etcd's messages where they
+/// exist.
 final class ConfigResolver {
   private static final Logger log = LoggerFactory.getLogger(ConfigResolver.class);
 
@@ -46,7 +47,7 @@ final class ConfigResolver {
   /// Resolves the settings.
   ///
   /// @param assignPort replaces port 0 in a listen URL
-  /// @throws ConfigException if settings contradict each other
+  /// @throws ConfigException if settings conflict
   MemberConfig resolve(UnaryOperator<ListenUrl> assignPort) {
     Listeners listeners = listeners(assignPort);
     MemberConfig.Encryption encryption = encryption(listeners);
@@ -63,7 +64,8 @@ final class ConfigResolver {
         settings.etcdVersion);
   }
 
-  /// Computes the direct memory that the resolved configuration may use, without side effects.
+  /// Computes the maximum direct memory that the resolved configuration can use. Has no side
+  /// effects.
   long directMemoryBytes() {
     return requests(settings.watchProgressNotifyInterval).directMemoryBytes();
   }

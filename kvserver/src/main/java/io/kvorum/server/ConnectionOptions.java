@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// How a new member connects, as a client, to the cluster that it [joins][KvorumServerBuilder#join]
-/// or to a [discovery service][KvorumServerBuilder#discoveryService].
+/// Client settings that a new member uses to connect to the cluster it
+/// [joins][KvorumServerBuilder#join] or to a [discovery
+/// service][KvorumServerBuilder#discoveryService].
 ///
 /// Instances are immutable: each `with` method returns a copy.
 public final class ConnectionOptions {
@@ -82,7 +83,7 @@ public final class ConnectionOptions {
   void checkEndpoints(String flag) {
     check(!endpoints.isEmpty(), "--%s must not be empty", flag);
     for (String endpoint : endpoints) {
-      check(Endpoint.isValid(endpoint), "--%s: not host:port: %s", flag, endpoint);
+      check(Endpoint.isValid(endpoint), "--%s: expected host:port, got %s", flag, endpoint);
     }
   }
 

@@ -7,14 +7,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/// How auth tokens are signed and verified as JSON Web Tokens (`--auth-token=jwt,...`). The key
-/// files are read when the server starts.
+/// Options for signing and verifying auth tokens as JSON Web Tokens (`--auth-token=jwt,...`). The
+/// key files are read when the server starts.
 ///
 /// @param algorithm `EdDSA`, or one of `RS`, `PS`, `ES`, and `HS` followed by 256, 384, or 512
-/// @param publicKey a PEM file with the key that verifies tokens
-/// @param privateKey a PEM file with the key that signs tokens, or the shared secret for `HS*`.
-///   Without it, the server verifies tokens but cannot issue them
-/// @param ttl how long a token is valid after it is issued; positive
+/// @param publicKey a PEM file containing the verification key
+/// @param privateKey a PEM file containing the signing key, or the shared secret for `HS*`. Without
+///   it, the server verifies tokens but cannot issue them
+/// @param ttl how long a token is valid after it is issued; must be positive
 public record JwtOptions(
     String algorithm, Optional<Path> publicKey, Optional<Path> privateKey, Duration ttl) {
   /// @throws ConfigException if the algorithm is unknown or the TTL is not positive

@@ -15,10 +15,9 @@ import java.util.List;
 /// }
 /// ```
 ///
-/// The server runs on threads of its own, which keep the JVM alive until it is [closed][#close]. It
-/// never exits the process, installs no shutdown hook, and changes no system property. It logs
-/// through SLF4J. Several servers can run in one JVM, as members of the same cluster or of
-/// different ones.
+/// The server runs on its own threads, which keep the JVM alive until it is [closed][#close]. It
+/// never exits the process, installs shutdown hooks, or changes system properties. It logs through
+/// SLF4J. Several servers can run in one JVM, as members of the same cluster or of different ones.
 ///
 /// Instances are thread-safe.
 public final class KvorumServer implements AutoCloseable {
@@ -36,8 +35,8 @@ public final class KvorumServer implements AutoCloseable {
     return new KvorumServerBuilder();
   }
 
-  /// Returns the URLs on which the server accepts clients, in the order in which they were
-  /// [configured][KvorumServerBuilder#listenClientUrls]. Port 0 is replaced by the bound port.
+  /// Returns the client listen URLs, in [configuration][KvorumServerBuilder#listenClientUrls]
+  /// order. Port 0 is replaced by the bound port.
   public List<URI> endpoints() {
     return uris(config.listeners().clientUrls());
   }
@@ -47,27 +46,29 @@ public final class KvorumServer implements AutoCloseable {
     return endpoints().getFirst();
   }
 
-  /// Returns the URLs on which the server accepts other members, in the order in which they were
-  /// [configured][KvorumServerBuilder#listenPeerUrls]. Port 0 is replaced by the bound port.
+  /// Returns the peer listen URLs, in [configuration][KvorumServerBuilder#listenPeerUrls] order.
+  /// Port 0 is replaced by the bound port.
   public List<URI> peerEndpoints() {
     return uris(config.listeners().peerUrls());
   }
 
-  /// Returns how long the server works on a request before it times out: 5 seconds plus two
-  /// election timeouts. This is also how long [#close] waits for requests in flight.
+  /// Returns the server-side request timeout: 5 seconds plus twice the election timeout. This is
+  /// also how long [#close] waits for in-flight requests.
   public Duration requestTimeout() {
     return config.consensus().requestTimeout();
   }
 
   /// Shuts the server down gracefully. It transfers leadership if it is the leader, stops accepting
-  /// connections, and drains requests in flight. The member stays part of its cluster, and a new
+  /// connections, and drains in-flight requests. The member remains in its cluster, and a new
   /// server can resume from the same data directory.
   ///
-  /// Blocks until all threads have stopped and all files are closed. Later calls return
+  /// Blocks until all threads have stopped and all files are closed. Subsequent calls return
   /// immediately. Must not be called from the [failure][KvorumServerBuilder#onFailure] or
-  /// [removal][KvorumServerBuilder#onRemoval] listener, because it waits for their thread.
+  /// [removal][KvorumServerBuilder#onRemoval] listener, because it joins the thread that they run
+  /// on.
   ///
-  /// @throws IllegalStateException if a resource could not be released; all others have been
+  /// @throws IllegalStateException if a resource could not be released; all others are still
+  ///   released
   @Override
   public void close() {
     member.close();

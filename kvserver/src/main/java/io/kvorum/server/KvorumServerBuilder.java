@@ -34,16 +34,16 @@ import org.slf4j.LoggerFactory;
 
 /// Configures and starts a [KvorumServer].
 ///
-/// Setters are named after the flags of `kvorum server`, and therefore after etcd's. The flags take
-/// their defaults from here. A setter throws [ConfigException] if its argument is invalid, and
-/// [#start] does if settings contradict each other. No argument may be null.
+/// Setters are named after the `kvorum server` flags, which match etcd's. The flags take their
+/// defaults from this class. A setter throws [ConfigException] if its argument is invalid, and
+/// [#start] throws it if settings conflict. Arguments must not be null.
 ///
 /// URLs have the form `http://host:port`, `https://host:port`, `unix://path`, or `unixs://path`.
 ///
-/// **Memory.** Caches, queues, and response buffers are bounded. The default bounds follow from the
-/// maximum heap, the JVM's direct memory limit, and the memory of the machine or container, so no
-/// JVM flags are required. They assume one server per JVM; with several servers under heavy load,
-/// divide the [storage][#storageMemoryBytes], [read][#readMemoryBytes], and
+/// **Memory.** Caches, queues, and response buffers are bounded. The default limits are derived
+/// from the maximum heap, the JVM's direct memory limit, and the memory of the machine or
+/// container, so no JVM flags are required. They assume one server per JVM; with several servers
+/// under heavy load, divide the [storage][#storageMemoryBytes], [read][#readMemoryBytes], and
 /// [network][#networkMemoryBytes] budgets among them.
 ///
 /// A builder is not thread-safe. It can be reused, for example to restart a server, and later
@@ -124,13 +124,13 @@ public final class KvorumServerBuilder {
 
   KvorumServerBuilder() {}
 
-  /// Starts the server, and blocks until it serves clients. That requires a leader, so a member of
-  /// a larger cluster waits until a quorum is running: start such members concurrently. Interrupt
-  /// the calling thread to give up.
+  /// Starts the server and blocks until it is serving clients. This requires a leader, so in a
+  /// multi-member cluster it waits until a quorum is running: start the members concurrently.
+  /// Interrupt the calling thread to abort.
   ///
   /// If this method throws, no threads are left running and no files are left open.
   ///
-  /// @throws ConfigException if settings contradict each other
+  /// @throws ConfigException if settings conflict
   /// @throws StartupException if a port or the data directory is unusable, the cluster rejects the
   ///   member, or the calling thread is interrupted
   public KvorumServer start() throws StartupException {
@@ -149,9 +149,9 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the data directory, which is created if necessary. If it already holds a member, the
-  /// server resumes as that member and ignores the bootstrap settings, such as [#initialCluster].
-  /// Default: `<name>.etcd` in the working directory.
+  /// Sets the data directory, which is created if necessary. If it already contains a member's
+  /// data, the server resumes as that member and ignores the bootstrap settings, such as
+  /// [#initialCluster]. Default: `<name>.etcd` in the working directory.
   @CanIgnoreReturnValue
   public KvorumServerBuilder dataDir(Path directory) {
     dataDir = Optional.of(directory);
@@ -165,27 +165,27 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Listens for clients and peers on free loopback ports, which suits tests. Use
-  /// [KvorumServer#endpoint()] to connect. See [#listenPeerUrls] for the limits of port 0.
+  /// Listens for clients and peers on ephemeral loopback ports. Intended for tests. Use
+  /// [KvorumServer#endpoint()] to connect. See [#listenPeerUrls] for the limitations of port 0.
   @CanIgnoreReturnValue
   public KvorumServerBuilder ephemeralPorts() {
     URI anyPort = URI.create("http://127.0.0.1:0");
     return listenClientUrls(anyPort).listenPeerUrls(anyPort);
   }
 
-  /// Sets where the server accepts clients, with gRPC and HTTP on the same port. Hosts must be IP
-  /// addresses or `localhost`. Port 0 selects a free port. Default: `http://localhost:2379`.
+  /// Sets the URLs to listen on for client traffic. gRPC and HTTP share the same port. Hosts must
+  /// be IP addresses or `localhost`. Port 0 selects a free port. Default: `http://localhost:2379`.
   @CanIgnoreReturnValue
   public KvorumServerBuilder listenClientUrls(URI... urls) {
     listenClientUrls = nonEmpty("listen-client-urls", bindable("listen-client-urls", urls));
     return this;
   }
 
-  /// Sets where the server accepts other members. Hosts must be IP addresses or `localhost`.
+  /// Sets the URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.
   /// Default: `http://localhost:2380`.
   ///
-  /// Port 0 selects a free port on every start, but the cluster remembers only the first one. Use
-  /// it for single-member clusters, or for members that are never restarted.
+  /// Port 0 selects a free port on every start, but the cluster records only the first one. Use it
+  /// for single-member clusters, or for members that are never restarted.
   @CanIgnoreReturnValue
   public KvorumServerBuilder listenPeerUrls(URI... urls) {
     listenPeerUrls = nonEmpty("listen-peer-urls", bindable("listen-peer-urls", urls));
@@ -245,7 +245,7 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the `Host` headers that plaintext HTTP requests may have, as a defense against DNS
+  /// Sets the allowed `Host` headers for plaintext HTTP requests, as a defense against DNS
   /// rebinding. Default: `*`, any host.
   @CanIgnoreReturnValue
   public KvorumServerBuilder hostWhitelist(List<String> hosts) {
@@ -253,8 +253,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the shortest permitted interval between a client's keepalive pings. Plaintext clients
-  /// that ping more often are disconnected. Default: 5 seconds.
+  /// Sets the minimum interval between a client's keepalive pings. Plaintext clients that ping more
+  /// often are disconnected. Default: 5 seconds.
   @CanIgnoreReturnValue
   public KvorumServerBuilder grpcKeepAliveMinTime(Duration interval) {
     grpcKeepAliveMinTime = checkNotNegative("grpc-keepalive-min-time", interval);
@@ -277,11 +277,11 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Lists the cluster's members statically, as peer URLs by member name, including this member.
-  /// Default: this member alone.
+  /// Sets the static cluster membership, as peer URLs by member name, including this member.
+  /// Default: this member only.
   ///
-  /// This method, [#join], [#discoverySrv], and [#discoveryService] are alternatives. The last call
-  /// wins.
+  /// This method, [#join], [#discoverySrv], and [#discoveryService] are mutually exclusive. The
+  /// last call wins.
   @CanIgnoreReturnValue
   public KvorumServerBuilder initialCluster(Map<String, List<URI>> peerUrlsByName) {
     Map<String, List<ListenUrl>> members = new TreeMap<>();
@@ -293,7 +293,7 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets whether the [#initialCluster] is already running and has had this member added
+  /// Sets whether the [#initialCluster] is already running and this member has been added to it
   /// (`--initial-cluster-state=existing`). Default: `false`, which bootstraps a new cluster.
   @CanIgnoreReturnValue
   public KvorumServerBuilder existingCluster(boolean existing) {
@@ -301,17 +301,17 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the token from which a new cluster derives its cluster and member IDs. Give each cluster
-  /// its own. Default: `etcd-cluster`.
+  /// Sets the token from which a new cluster derives its cluster and member IDs. Use a unique token
+  /// for each cluster. Default: `etcd-cluster`.
   @CanIgnoreReturnValue
   public KvorumServerBuilder initialClusterToken(String token) {
     initialClusterToken = requireNonNull(token);
     return this;
   }
 
-  /// Joins a running cluster: the server adds itself as a learner, and is promoted once it has
-  /// caught up. TLS settings that `cluster` lacks are taken from [#clientTls]. If the cluster has
-  /// auth enabled, the user needs the `root` role.
+  /// Joins a running cluster: the server adds itself as a learner and is promoted once it has
+  /// caught up. TLS settings not specified in `cluster` default to those of [#clientTls]. If the
+  /// cluster has auth enabled, the user needs the `root` role.
   @CanIgnoreReturnValue
   public KvorumServerBuilder join(ConnectionOptions cluster) {
     cluster.checkEndpoints("join");
@@ -386,14 +386,15 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets whether membership changes that would endanger the quorum are rejected. Default: `true`.
+  /// Sets whether membership changes that would risk a loss of quorum are rejected. Default:
+  /// `true`.
   @CanIgnoreReturnValue
   public KvorumServerBuilder strictReconfigCheck(boolean enabled) {
     strictReconfigCheck = enabled;
     return this;
   }
 
-  /// Sets how many learners the cluster may have. Default: 1.
+  /// Sets the maximum number of learners in the cluster. Default: 1.
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxLearners(int count) {
     check(count >= 0, "--max-learners must not be negative (set to %d)", count);
@@ -481,8 +482,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets whether `fsync` is skipped. Use it only in tests: a crash of the machine then loses
-  /// acknowledged writes. Default: `false`.
+  /// Sets whether `fsync` is skipped. Use it only in tests: acknowledged writes are lost if the
+  /// machine crashes. Default: `false`.
   @CanIgnoreReturnValue
   public KvorumServerBuilder unsafeNoFsync(boolean enabled) {
     unsafeNoFsync = enabled;
@@ -517,7 +518,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets how often the leader compares the data of all members. Zero, the default, means never.
+  /// Sets the interval of the leader's corruption check, which compares the data of all members.
+  /// Zero, the default, disables it.
   @CanIgnoreReturnValue
   public KvorumServerBuilder corruptCheckTime(Duration interval) {
     corruptCheckTime = checkNotNegative("corrupt-check-time", interval);
@@ -532,7 +534,7 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the size of the largest request, up to 512 MiB and an eighth of the maximum heap.
+  /// Sets the maximum request size, which cannot exceed 512 MiB or an eighth of the maximum heap.
   /// Default: 1.5 MiB.
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxRequestBytes(int bytes) {
@@ -554,7 +556,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets how many compares, or operations per branch, a transaction may have. Default: 128.
+  /// Sets the maximum number of compares, and of operations per branch, in a transaction. Default:
+  /// 128.
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxTxnOps(int count) {
     check(count >= 0, "--max-txn-ops must not be negative (set to %d)", count);
@@ -562,14 +565,14 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets how many calls may be open on one connection. Default: practically unlimited.
+  /// Sets the maximum number of concurrent streams per connection. Default: effectively unlimited.
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxConcurrentStreams(long count) {
     maxConcurrentStreams = checkPositive("max-concurrent-streams", count);
     return this;
   }
 
-  /// Sets how many client connections may be open. Default: as many as the heap and the file
+  /// Sets the maximum number of client connections. Default: as many as the heap and the file
   /// descriptor limit allow.
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxConnections(int count) {
@@ -605,8 +608,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets how often idle watchers that asked for progress notifications receive one. The interval
-  /// is raised to at least 100 milliseconds. Default: 10 minutes.
+  /// Sets the interval of progress notifications for idle watchers that requested them. The
+  /// interval is raised to at least 100 milliseconds. Default: 10 minutes.
   @CanIgnoreReturnValue
   public KvorumServerBuilder watchProgressNotifyInterval(Duration interval) {
     watchProgressNotifyInterval = requireNonNull(interval);
@@ -628,7 +631,7 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the time above which applying a command is logged as slow. Default: 100 milliseconds.
+  /// Sets the apply latency above which a command is logged as slow. Default: 100 milliseconds.
   @CanIgnoreReturnValue
   public KvorumServerBuilder warningApplyDuration(Duration threshold) {
     warningApplyDuration = checkNotNegative("warning-apply-duration", threshold);
@@ -695,8 +698,9 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Returns the most direct memory, in bytes, that the server uses with the current settings. If
-  /// you raise the read or network budget, make sure that `-XX:MaxDirectMemorySize` allows for it.
+  /// Returns the maximum direct memory, in bytes, that the server uses with the current settings.
+  /// If you raise the read or network budget, make sure that `-XX:MaxDirectMemorySize` allows for
+  /// it.
   public long directMemoryBytes() {
     return new ConfigResolver(this).directMemoryBytes();
   }

@@ -66,7 +66,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
 
   @Override
   public void uncaughtException(Thread thread, Throwable error) {
-    log.atError().addKeyValue("thread", thread.getName()).log("uncaught error");
+    log.atError().addKeyValue("thread", thread.getName()).log("uncaught exception");
     fail(error);
   }
 

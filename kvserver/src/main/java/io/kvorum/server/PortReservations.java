@@ -11,10 +11,10 @@ import java.util.List;
 /// Picks ephemeral ports for listeners that are configured with port 0.
 ///
 /// A member needs its URLs long before it listens: its ID is derived from the peer URLs, and it
-/// publishes the client URLs before it serves. So each port is held by a socket that is bound with
-/// `SO_REUSEADDR` but does not listen. Linux then assigns the port to no one else, yet lets the
-/// member's own listener bind it. Other systems do not allow the second bind, so there the port is
-/// released immediately, and another process could take it.
+/// publishes the client URLs before it starts serving. Each port is therefore reserved by a socket
+/// that is bound with `SO_REUSEADDR` but does not listen. Linux will not assign that port to
+/// another socket, but still lets the member's listener bind it. Other systems reject the second
+/// bind, so on those the port is released immediately and another process could take it.
 final class PortReservations implements AutoCloseable {
   private static final boolean CAN_HOLD = "Linux".equals(System.getProperty("os.name"));
 

@@ -52,10 +52,10 @@ import java.util.stream.Collectors;
 /// from proposal to apply:
 ///
 /// ```
-/// Proposals ------> RaftNode --(committed)--> Applier --> store
-///     |              ^    ^                      |
-/// ChangeRouter ------+    |                      +--> responses, watchers, peer set
-/// LinearizableReads ------+-- peer transport <--> other members
+/// ProposalTracker -> RaftNode --(committed)--> Applier --> store
+///     |               ^    ^                      |
+/// ChangeRouter -------+    |                      +--> responses, watchers, peer set
+/// LinearizableReads -------+-- peer transport <--> other members
 /// ```
 ///
 /// [ClusterServices] and [ApiServer] are built on top of it.

@@ -11,8 +11,8 @@ import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Aborts a startup that would endanger the cluster's data. The checks query the other members or
-/// use locally known membership.
+/// Aborts a startup that would put the cluster's data at risk. The checks query the other members
+/// or use the local membership.
 final class StartupChecks {
   private static final Logger log = LoggerFactory.getLogger(StartupChecks.class);
 

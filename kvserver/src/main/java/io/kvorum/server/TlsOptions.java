@@ -43,8 +43,8 @@ public final class TlsOptions {
 
   private TlsOptions() {}
 
-  /// Presents no certificate, and trusts the JDK's CAs. The server cannot listen with TLS, but it
-  /// can still connect to others with it.
+  /// Presents no certificate and trusts the JDK's CAs. The server cannot listen on TLS URLs, but it
+  /// can still make outbound TLS connections.
   public static TlsOptions defaults() {
     return new TlsOptions();
   }
@@ -75,14 +75,14 @@ public final class TlsOptions {
     return with(copy -> copy.clientCertificate = keyPair(certificate, key));
   }
 
-  /// Trusts only the CAs in `file`, and requires a certificate from everyone who connects
+  /// Trusts only the CAs in `file`, and requires a client certificate on inbound connections
   /// (`--trusted-ca-file`).
   public TlsOptions withTrustedCa(Path file) {
     return with(copy -> copy.trustedCa = Optional.of(file));
   }
 
-  /// Requires a certificate from everyone who connects (`--client-cert-auth`). A client is then
-  /// also authenticated as the user in its certificate's common name. Default: `false`.
+  /// Requires a client certificate on inbound connections (`--client-cert-auth`). The certificate's
+  /// common name is then also used as the client's user name. Default: `false`.
   public TlsOptions withClientCertAuth(boolean enabled) {
     return with(copy -> copy.clientCertAuth = enabled);
   }

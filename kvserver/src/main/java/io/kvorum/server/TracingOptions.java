@@ -5,12 +5,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.client.Endpoint;
 
-/// Distributed tracing of client calls with OpenTelemetry (`--distributed-tracing-*`).
+/// Options for tracing client calls with OpenTelemetry (`--distributed-tracing-*`).
 ///
 /// @param address the `host:port` of a collector that accepts OTLP over plaintext gRPC
 /// @param serviceName the `service.name` resource attribute
 /// @param instanceId the `service.instance.id` resource attribute; may be empty
-/// @param samplesPerMillion how many of a million calls are sampled. A call that carries a trace
+/// @param samplesPerMillion the number of calls sampled per million. A call that carries a trace
 ///   context follows the client's sampling decision instead
 public record TracingOptions(
     String address, String serviceName, String instanceId, int samplesPerMillion) {
@@ -26,7 +26,7 @@ public record TracingOptions(
         samplesPerMillion < 0 ? "positive" : "less than " + MILLION);
     check(
         !address.contains("/") && Endpoint.isValid("http://" + address),
-        "--distributed-tracing-address: not host:port: %s",
+        "--distributed-tracing-address: expected host:port, got %s",
         address);
   }
 

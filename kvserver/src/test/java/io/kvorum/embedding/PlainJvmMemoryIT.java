@@ -88,7 +88,7 @@ class PlainJvmMemoryIT {
     return ByteString.copyFromUtf8(key);
   }
 
-  /// Counts `handled` down when the server has either begun its response or rejected the call.
+  /// Counts down `handled` once the server has started its response or rejected the call.
   private static void requestEverythingWithoutReading(
       ManagedChannel channel, CountDownLatch handled) {
     ClientCall<RangeRequest, RangeResponse> call =

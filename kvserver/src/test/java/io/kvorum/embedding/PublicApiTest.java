@@ -10,7 +10,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/// What an application that embeds the server can rely on (decision 46).
+/// Checks the guarantees made to applications that embed the server (decision 46).
 class PublicApiTest {
   private static final String API = "io.kvorum.server";
   private static final JavaClasses CLASSES =

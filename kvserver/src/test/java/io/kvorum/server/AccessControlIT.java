@@ -125,7 +125,7 @@ class AccessControlIT {
     StatusRuntimeException rejection =
         catchThrowableOfType(StatusRuntimeException.class, call::run);
 
-    assertThat(rejection).as("a refusal").isNotNull();
+    assertThat(rejection).as("rejection").isNotNull();
     assertThat(rejection.getStatus().getDescription()).isEqualTo("etcdserver: permission denied");
   }
 

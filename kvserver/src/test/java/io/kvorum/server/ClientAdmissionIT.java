@@ -144,7 +144,7 @@ class ClientAdmissionIT {
     try {
       Throwable failure = catchThrowable(() -> kv.withCompression("gzip").put(LARGE_PUT));
 
-      assertThat(failure).hasMessage("INTERNAL: grpc: request could not be read");
+      assertThat(failure).hasMessage("INTERNAL: grpc: failed to read the request");
       assertThat(kv.put(LARGE_PUT).getHeader().getRevision()).isEqualTo(2);
     } finally {
       channel.shutdownNow();

@@ -142,7 +142,7 @@ class GatewayChunksIT {
   private WatchResponse nextMessage() throws IOException {
     String chunk = new String(in.readNBytes(Integer.parseInt(readLine(), 16)), US_ASCII);
     assertThat(readLine()).isEmpty();
-    assertThat(chunk.indexOf('\n')).as("the end of the line").isEqualTo(chunk.length() - 1);
+    assertThat(chunk.indexOf('\n')).as("newline position").isEqualTo(chunk.length() - 1);
     WatchResponse.Builder message = WatchResponse.newBuilder();
     JsonFormat.parser().merge(chunk.substring(RESULT.length(), chunk.lastIndexOf('}')), message);
     return message.build();

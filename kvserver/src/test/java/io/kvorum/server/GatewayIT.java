@@ -91,9 +91,9 @@ class GatewayIT {
             + "|{\"code\":11,\"message\":\"etcdserver: mvcc: required revision is a future"
             + " revision\"}",
         "/v3/kv/range|{\"key\":\"YQ==\"|400|{\"code\":3,\"message\":\"unexpected end of JSON\"}",
-        "/v3/kv/range|[]|400|{\"code\":3,\"message\":\"a JSON object is expected\"}",
+        "/v3/kv/range|[]|400|{\"code\":3,\"message\":\"expected a JSON object\"}",
         "/v3/kv/nothing|{}|404|{\"code\":5,\"message\":\"Not Found\"}",
-        "/v3/watch|[]|400|{\"error\":{\"code\":3,\"message\":\"a JSON object is expected\"}}\\n",
+        "/v3/watch|[]|400|{\"error\":{\"code\":3,\"message\":\"expected a JSON object\"}}\\n",
         "/v3/auth/status|##|200|{}",
         "/v3/auth/status|{} and more|200|{}",
       })

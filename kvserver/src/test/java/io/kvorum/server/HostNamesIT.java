@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Host names that Go accepts and the JDK's URI parser and TLS stack do not.
+/// Tests host names that Go accepts but the JDK's URI parser and TLS stack reject.
 class HostNamesIT {
   private static final String FIRST = "app_etcd_1";
   private static final String SECOND = "app_etcd_2.app_default";
@@ -57,7 +57,7 @@ class HostNamesIT {
       }
       try (Client client = client(ca, url(UNCERTIFIED, first.clientPort()))) {
         assertThatThrownBy(() -> client.kv().get("key").join())
-            .hasMessageContaining("the server's certificate is not accepted")
+            .hasMessageContaining("the server's certificate was rejected")
             .hasMessageContaining(UNCERTIFIED);
       }
     }

@@ -207,7 +207,8 @@ class MemberLifecycleIT {
                       failure.complete(
                           catchThrowable(() -> joining.start(List.of(joining, absent)))));
       while (receivesHttpRequest(listener)) {
-        // It first asks over HTTP whether the cluster already knows it, then sends Raft messages.
+        // The member first checks over HTTP whether it is already in the cluster, then sends Raft
+        // messages.
       }
       starter.interrupt();
 

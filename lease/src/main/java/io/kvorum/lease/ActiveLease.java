@@ -2,20 +2,19 @@ package io.kvorum.lease;
 
 /// A lease and its deadline, as tracked by the leader.
 final class ActiveLease {
-  /// The state of the remaining TTL in the log, including pending proposals. A new leader would
-  /// resume from this state.
+  /// The state of the remaining-TTL checkpoint in the log, including pending proposals. A new
+  /// leader would resume from this state.
   ///
   /// ```
-  /// FULL ──remaining TTL proposed──▶ REMAINING ──renewed──▶ CLEARING ──clear applied──▶ FULL
-  ///                                      ▲────clear failed─────┘
+  /// NONE ──checkpoint proposed──▶ CHECKPOINTED ──renewed──▶ CLEARING ──clear applied──▶ NONE
+  ///                                    ▲──────clear failed─────┘
   /// ```
   enum StoredTtl {
-    /// No remaining TTL is logged. Renewals are acknowledged immediately.
+    /// There is no checkpoint. Renewals are acknowledged immediately.
     FULL,
-    /// A remaining TTL is logged or proposed. It must be cleared before a renewal is acknowledged.
+    /// A checkpoint is logged or proposed. It must be cleared before a renewal is acknowledged.
     REMAINING,
-    /// A renewal is waiting for the clear to be applied. No remaining TTL is proposed in this
-    /// state.
+    /// A renewal is waiting for the clear to be applied. No checkpoint is proposed in this state.
     CLEARING
   }
 

@@ -12,11 +12,15 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
 
   public Lease {
     if (ttlSeconds < 1 || ttlSeconds > MAX_TTL_SECONDS) {
-      throw new IllegalArgumentException("a lease cannot have a TTL of " + ttlSeconds + " s");
+      throw new IllegalArgumentException("lease TTL is out of range: " + ttlSeconds + " s");
     }
     if (remainingMillis < 1 || remainingMillis > fullMillis(ttlSeconds)) {
       throw new IllegalArgumentException(
-          "a TTL of " + ttlSeconds + " s cannot have " + remainingMillis + " ms left");
+          "remaining TTL is out of range: granted "
+              + ttlSeconds
+              + " s, remaining "
+              + remainingMillis
+              + " ms");
     }
   }
 

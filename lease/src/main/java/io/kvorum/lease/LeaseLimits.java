@@ -22,12 +22,12 @@ public record LeaseLimits(
   public LeaseLimits {
     if (expiriesPerSecond < 1) {
       throw new IllegalArgumentException(
-          "the limit cannot be " + expiriesPerSecond + " expiries per second");
+          "expiry rate must be positive: " + expiriesPerSecond + " per second");
     }
     if (minCheckpointInterval.compareTo(maxCheckpointInterval) > 0
         || !minCheckpointInterval.isPositive()) {
       throw new IllegalArgumentException(
-          "remaining TTLs cannot be written every "
+          "invalid checkpoint interval range: "
               + minCheckpointInterval
               + " to "
               + maxCheckpointInterval);

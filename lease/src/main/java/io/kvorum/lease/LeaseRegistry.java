@@ -27,7 +27,7 @@ public final class LeaseRegistry {
   public void grant(Lease lease) {
     Lease before = leases.putIfAbsent(lease.id(), lease);
     if (before != null) {
-      throw new IllegalStateException("lease " + lease.id() + " is already granted");
+      throw new IllegalStateException("lease " + lease.id() + " already exists");
     }
   }
 

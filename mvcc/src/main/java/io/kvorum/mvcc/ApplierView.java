@@ -5,8 +5,8 @@ import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
 
-/// The writer state that outlives a batch: the applier's view of the database and its counters. It
-/// is replaced whenever the database is. Confined to the `apply` thread.
+/// The writer state that outlives a batch: the applier's view of the database and its counters.
+/// Replaced along with the database. Confined to the `apply` thread.
 final class ApplierView implements AutoCloseable {
   final StateDb db;
   final StateBatch rows;

@@ -291,11 +291,11 @@ public final class ApplyBatch {
 
   private void checkNoOpenTxn() {
     checkOpen();
-    Invariant.check(openTxn == null, "a transaction is still open");
+    Invariant.check(openTxn == null, "a transaction is already open");
   }
 
   private void checkOpen() {
-    Invariant.check(!finished, "the batch is finished");
+    Invariant.check(!finished, "batch was already committed or rolled back");
     store.checkApplyThread();
   }
 }

@@ -297,8 +297,8 @@ final class DbMaintenance implements AutoCloseable {
     purges.offer(slice);
   }
 
-  /// Runs `next` on the maintenance thread once `before` completes. If `before` fails, so does
-  /// `done`.
+  /// Runs `next` on the maintenance thread once `before` completes. If `before` fails, `done` fails
+  /// with the same cause.
   private void runAfter(
       CompletableFuture<Void> before, CompletableFuture<Void> done, Runnable next) {
     before

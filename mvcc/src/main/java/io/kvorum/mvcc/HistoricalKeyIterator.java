@@ -104,7 +104,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     StoredRecord spilled = nextDeleted();
     Invariant.check(
         spilled != null && historyEnd.isAtOrBefore(spilled.modMain(), spilled.modSub()),
-        "a key is both live and deleted");
+        "key is both live and deleted");
   }
 
   private @Nullable StoredRecord nextDeleted() {
@@ -126,7 +126,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   @Override
   public StoredRecord record() {
     if (record == null) {
-      throw new IllegalStateException("there is no current row");
+      throw new IllegalStateException("no current row");
     }
     return record;
   }

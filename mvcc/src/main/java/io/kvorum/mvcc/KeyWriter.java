@@ -183,7 +183,7 @@ final class KeyWriter {
         old == null
             || old.modMain() < next.modMain()
             || (old.modMain() == next.modMain() && old.modSub() < next.modSub()),
-        "the change at %d.%d replaces a later one",
+        "change %d.%d would overwrite a newer record",
         next.modMain(),
         next.modSub());
     counters.cumulativeHistoryBytes += HistoryEntry.cost(key, next, old);

@@ -178,12 +178,12 @@ public final class MvccStore implements AutoCloseable {
     return published.state().liveKeys();
   }
 
-  /// The number of leases in the published state.
+  /// Returns the number of leases in the published state.
   public long leaseCount() {
     return published.state().leases();
   }
 
-  /// The number of open read transactions.
+  /// Returns the number of open read transactions.
   public long openReads() {
     return openReads.sum();
   }
@@ -192,7 +192,7 @@ public final class MvccStore implements AutoCloseable {
     openReads.decrement();
   }
 
-  /// All leases in the published state.
+  /// Returns all leases in the published state.
   public List<LeaseRecord> leases() {
     return withPinnedState(
         pinnedState ->
@@ -246,7 +246,7 @@ public final class MvccStore implements AutoCloseable {
   ///   finish; sees the published state and must not write
   public ApplyBatch newBatch(Runnable pause) {
     checkApplyThread();
-    Invariant.check(openBatch == null, "a batch is still open");
+    Invariant.check(openBatch == null, "a batch is already open");
     Optional<Throwable> failure = failures.failure();
     if (failure.isPresent()) {
       throw new IllegalStateException("the store has already failed", failure.get());
@@ -292,7 +292,7 @@ public final class MvccStore implements AutoCloseable {
   /// the old state in place.
   public CompletableFuture<Void> install(Path directory) {
     checkApplyThread();
-    Invariant.check(openBatch == null, "a batch is still open");
+    Invariant.check(openBatch == null, "a batch is already open");
     ApplierView before = view;
     StateDb db = before.db.openSibling(directory);
     StateRecord state;
@@ -382,7 +382,7 @@ public final class MvccStore implements AutoCloseable {
   /// done.
   @CanIgnoreReturnValue
   public CompletableFuture<Void> compactPhysically(long revision) {
-    Invariant.check(revision <= compacted, "%d is not compacted yet", revision);
+    Invariant.check(revision <= compacted, "revision %d has not been compacted yet", revision);
     return maintenance.compact();
   }
 

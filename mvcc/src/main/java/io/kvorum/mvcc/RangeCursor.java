@@ -24,7 +24,7 @@ public final class RangeCursor {
 
   RangeCursor(RangeQuery query, Source source) {
     Invariant.check(
-        query.isInKeyOrder(), "a cursor only supports key order, not %s", query.target());
+        query.isInKeyOrder(), "cursors only support key order, got sort target %s", query.target());
     this.query = query;
     this.source = source;
     this.remainingRange = query.range();
@@ -59,7 +59,7 @@ public final class RangeCursor {
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
   /// empty only if the cursor is exhausted.
   public List<KeyValue> next(int maxRows, long maxBytes) {
-    Invariant.check(maxRows > 0, "a chunk cannot have %d rows", maxRows);
+    Invariant.check(maxRows > 0, "maxRows must be positive: %d", maxRows);
     if (exhausted) {
       return List.of();
     }

@@ -34,8 +34,8 @@ final class StoreHasher {
     this.state = state;
   }
 
-  /// Hashes the key-values that are live at `revision`, which must be in `[compacted, head]`. Can
-  /// throw [io.kvorum.mvcc.rocks.HistoryGapException].
+  /// Hashes the key-values that are live at `revision`, which must be between the compacted and
+  /// current revisions, inclusive. Can throw [io.kvorum.mvcc.rocks.HistoryGapException].
   HashResult hashKv(long revision) {
     long combined = RecordHasher.mix(sumOfLive(revision) ^ RecordHasher.mix(revision));
     return new HashResult(fold(combined), state.compacted(), revision);

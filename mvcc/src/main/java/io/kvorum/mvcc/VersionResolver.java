@@ -71,9 +71,13 @@ final class VersionResolver {
   }
 
   private HistoryEntry hop(byte[] key, Target to, Revision end) {
-    Invariant.check(end.isAtOrBefore(to.main(), to.sub()), "a hop to %s is before %s", to, end);
+    Invariant.check(
+        end.isAtOrBefore(to.main(), to.sub()),
+        "skip pointer %s precedes the read bound %s",
+        to,
+        end);
     HistoryEntry entry = history.entry(to.main(), to.sub());
-    Invariant.check(Arrays.equals(entry.key(), key), "the entry at %s belongs to another key", to);
+    Invariant.check(Arrays.equals(entry.key(), key), "key mismatch in history entry %s", to);
     return entry;
   }
 
@@ -90,10 +94,10 @@ final class VersionResolver {
 
     void count(StoredRecord from, StoredRecord to, Revision end) {
       hopCount++;
-      Invariant.check(hopCount <= maxHops, "a search took more than %d hops", maxHops);
+      Invariant.check(hopCount <= maxHops, "version search exceeded %d hops", maxHops);
       Invariant.check(
           !isModifiedSince(to, end) || to.ordinal() < from.ordinal(),
-          "a hop led to ordinal %d from %d",
+          "ordinal did not decrease: got %d after %d",
           to.ordinal(),
           from.ordinal());
     }

@@ -154,6 +154,6 @@ public final class WriteTxn {
   }
 
   private void checkOpen() {
-    Invariant.check(!ended, "the transaction of revision %d has ended", revision);
+    Invariant.check(!ended, "transaction for revision %d has already ended", revision);
   }
 }

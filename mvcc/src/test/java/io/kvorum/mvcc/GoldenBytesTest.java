@@ -103,7 +103,7 @@ class GoldenBytesTest {
                   + f64(66) // live bytes
                   + f64(1) // live keys
                   + f64(1) // leases
-                  + f64(267) // history cum
+                  + f64(267) // cumulative history bytes
                   + f64(0) // history base
                   + f64(
                       new RecordHasher()

@@ -91,7 +91,7 @@ class LargeCommandCrashTest {
     return store;
   }
 
-  /// Applies a command until it has paused `pauses` times, and flushes what was written so far.
+  /// Applies a command until it has yielded `pauses` times, and flushes what was written so far.
   private static void applyPartially(MvccStore store, Consumer<WriteTxn> command, int pauses) {
     int[] left = {pauses};
     ApplyBatch batch =

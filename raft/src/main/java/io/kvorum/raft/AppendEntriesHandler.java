@@ -52,7 +52,7 @@ final class AppendEntriesHandler {
   private static void truncate(MemberState state, long index) {
     Invariant.check(
         index > state.commits().committed(),
-        "truncation at %d, but entries up to %d are committed",
+        "cannot truncate at index %d: entries up to %d are committed",
         index,
         state.commits().committed());
     state.log().truncateFrom(index);

@@ -67,7 +67,7 @@ final class CommitTracker {
   /// the snapshot has been applied (raft-R12).
   void install(long index) {
     Invariant.check(
-        index > committed, "snapshot at %d, but entries up to %d are committed", index, committed);
+        index > committed, "snapshot index %d is not above the commit index %d", index, committed);
     committed = index;
     installing = index;
     applying = index;
@@ -110,7 +110,7 @@ final class CommitTracker {
   long applied(long index) {
     Invariant.check(
         index >= applied && index <= applying,
-        "applied index %d is outside of [%d, %d]",
+        "applied index %d is outside [%d, %d]",
         index,
         applied,
         applying);

@@ -298,8 +298,7 @@ final class Elections {
     become(new Follower(Optional.empty(), timer));
   }
 
-  /// Changes the role, after it has aborted the reads that wait for the old role's leader
-  /// (raft-RI5).
+  /// Aborts the reads that are pending under the old role, then switches to the new one (raft-RI5).
   private void become(Role next) {
     switch (role) {
       case Leader leader -> leader.resign();

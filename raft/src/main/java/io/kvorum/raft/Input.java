@@ -35,8 +35,8 @@ public sealed interface Input {
   /// if the entry had no effect). Must be delivered before [Applied] reaches `index` (raft-M2).
   record ConfigurationApplied(long index, Configuration configuration) implements Input {}
 
-  /// The state machine has durably stored every entry up to `index`. The log can drop that prefix,
-  /// except for the tail retained for slow followers (raft-S10).
+  /// The state machine has durably stored every entry up to `index`. The log can be compacted up to
+  /// that index, except for the entries retained for slow followers (raft-S10).
   record StateDurable(long index) implements Input {}
 
   /// A write to the state store is blocked, and nothing will be applied until [StateStoreResumed].
@@ -72,8 +72,7 @@ public sealed interface Input {
   /// A connection to a peer has been established.
   record PeerConnected(MemberId peer) implements Input {}
 
-  /// A log read has completed. `entries` is empty if they were dropped from the log in the
-  /// meantime.
+  /// A log read has completed. `entries` is empty if they were compacted in the meantime.
   record LogReadDone(Ready.LogRead read, List<Entry> entries) implements Input {
     public LogReadDone {
       entries = List.copyOf(entries);

@@ -13,9 +13,9 @@ final class LogCompactor {
     this.state = state;
   }
 
-  /// Drops the prefix up to `index`, which the state store has persisted, except for the retained
-  /// tail. The marker must carry the configuration in effect at its own index, so if the
-  /// configuration has changed since then, compaction is deferred to a later call.
+  /// Compacts the log up to `index`, which the state store has persisted, except for the entries
+  /// retained for slow followers. The marker must carry the configuration in effect at its own
+  /// index, so if the configuration has changed since then, compaction is deferred to a later call.
   void onStateDurable(long index) {
     LogView log = state.log();
     long target = Math.min(index, log.lastEvictedIndex());

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Maps each retained log index to its term. Terms never decrease along the log, so only the first
-/// entry of each term is stored; a log with millions of entries typically has just a few. The base
-/// is the id of the last dropped entry.
+/// entry of each term is stored; a log with millions of entries typically has just a few terms. The
+/// base is the id of the last compacted entry.
 public final class LogTerms {
   /// The first id of each term, in ascending order. The first element is the base.
   private final List<EntryId> starts = new ArrayList<>();
@@ -44,7 +44,8 @@ public final class LogTerms {
   /// Adds the id of the next entry.
   public void append(EntryId id) {
     long last = starts.getLast().term();
-    Invariant.check(id.term() >= last, "entry %s after term %d", id, last);
+    Invariant.check(
+        id.term() >= last, "entry %s has a lower term than the previous entry's term %d", id, last);
     if (id.term() > last) {
       starts.add(id);
     }
@@ -52,7 +53,11 @@ public final class LogTerms {
 
   /// Removes `index` and all later entries.
   public void truncateFrom(long index) {
-    Invariant.check(index > base().index(), "truncation at %d reaches the base %s", index, base());
+    Invariant.check(
+        index > base().index(),
+        "cannot truncate at index %d: it is at or before the base %s",
+        index,
+        base());
     while (starts.size() > 1 && starts.getLast().index() >= index) {
       starts.removeLast();
     }

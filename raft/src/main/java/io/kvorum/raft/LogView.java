@@ -15,8 +15,8 @@ final class LogView {
   private EntryWindow window;
   private final Deque<Long> unappliedConfigurations = new ArrayDeque<>();
 
-  /// Creates a log that starts after `base`, the id of the last dropped entry. Payloads are held in
-  /// memory starting at `windowIndex`.
+  /// Creates a log that starts after `base`, the id of the last compacted entry. Payloads are held
+  /// in memory starting at `windowIndex`.
   LogView(EntryId base, List<EntryId> termStarts, long windowIndex) {
     terms = new LogTerms(base, termStarts);
     window = new EntryWindow(windowIndex);
@@ -160,16 +160,16 @@ final class LogView {
     }
   }
 
-  /// The last index whose payload has been evicted. The prefix can be dropped up to this index.
+  /// The last index whose payload has been evicted. The log can be compacted up to this index.
   long lastEvictedIndex() {
     return window.firstIndex() - 1;
   }
 
-  /// Drops the prefix up to and including `index`. Its payloads must already be evicted.
+  /// Compacts the log up to and including `index`. Those payloads must already be evicted.
   void dropTo(long index) {
     Invariant.check(
         index <= lastEvictedIndex(),
-        "cannot drop the prefix up to %d: entries are only evicted up to %d",
+        "cannot compact up to index %d: entries are only evicted up to %d",
         index,
         lastEvictedIndex());
     terms.dropTo(index);

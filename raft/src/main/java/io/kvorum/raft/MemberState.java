@@ -90,7 +90,7 @@ final class MemberState {
   void voteFor(MemberId candidate) {
     Invariant.check(
         ballot.vote().isEmpty() || ballot.vote().get().equals(candidate),
-        "second vote in term %d",
+        "already voted for another candidate in term %d",
         ballot.term());
     ballot = new Ballot(ballot.term(), Optional.of(candidate));
   }

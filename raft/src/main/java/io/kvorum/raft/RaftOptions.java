@@ -52,7 +52,7 @@ public record RaftOptions(Election election, Replication replication, Limits lim
     public Replication {
       Invariant.check(
           appendBytes > 0 && windowMessages > 0 && windowBytes >= appendBytes,
-          "an append of %d bytes does not fit a window of %d messages and %d bytes",
+          "invalid flow control limits: %d bytes per append, window of %d messages and %d bytes",
           appendBytes,
           windowMessages,
           windowBytes);
@@ -91,7 +91,7 @@ public record RaftOptions(Election election, Replication replication, Limits lim
   /// catch up without a snapshot (raft-S10). Both limits apply.
   public record Tail(int entries, long bytes) {
     public Tail {
-      Invariant.check(entries >= 0 && bytes >= 0, "tail limits must not be negative");
+      Invariant.check(entries >= 0 && bytes >= 0, "retention limits must not be negative");
     }
   }
 }

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 /// raft-RI5).
 ///
 /// ```
-/// arrival ──▶ parked (no own-term commit yet) ─release─▶ joined ─startRound─▶ open ─confirm─▶
-///        └──────────────── own-term commit known ───────────▲
+/// arrival ──▶ parked (no commit in this term yet) ─release─▶ queued ─startRound─▶ sent ─confirm─▶
+///        └─────────────── committed in this term ──────────────▲
 /// ```
 ///
 /// A read always joins a round that starts after it arrived. Replies are matched by round number, a

@@ -16,13 +16,13 @@ import java.util.OptionalLong;
 /// @param persist the next storage command; the caller reports its completion as an input
 /// @param install a snapshot that this member has accepted and persisted. The state machine must
 ///   install it before applying anything in `committed`, and report its index as applied
-/// @param snapshotRequests followers that need entries already dropped from the log. The caller
+/// @param snapshotRequests followers that need entries that were already compacted. The caller
 ///   responds with `Input.SnapshotReady` once a snapshot is available; otherwise the core repeats
 ///   the request later (raft-S1)
 /// @param logReads reads of durable entries, which must not run on the `raft` thread
 /// @param committed entries to apply, in index order. Each is delivered once per boot, and only
 ///   after it is durable locally (raft-R12)
-/// @param dropLogTo the index, inclusive, up to which the log can drop its prefix
+/// @param dropLogTo the index, inclusive, up to which the log can be compacted
 /// @param roleChange the current role, term and leader, if any of them changed
 public record Ready(
     List<Envelope> messages,
@@ -78,7 +78,7 @@ public record Ready(
   public record LogRead(
       MemberId follower, long term, long fromIndex, long toIndex, long maxBytes) {}
 
-  /// A request for a snapshot, because `peer` needs entries already dropped from the log.
+  /// A request for a snapshot, because `peer` needs entries that were already compacted.
   ///
   /// @param minIndex the lowest snapshot index that leaves no gap before the retained log
   public record SnapshotRequest(MemberId peer, long term, long minIndex) {}

@@ -149,7 +149,7 @@ final class Replicator {
   }
 
   /// Returns the highest index at which this log can match a follower's log that contains `probeAt`
-  /// (raft-R7). If every retained entry has a higher term, the logs diverge within the dropped
+  /// (raft-R7). If every retained entry has a higher term, the logs diverge within the compacted
   /// prefix.
   private long findProbeIndex(EntryId probeAt) {
     LogView log = state.log();
@@ -211,8 +211,8 @@ final class Replicator {
   }
 
   /// Sends one append and returns true, or returns false if the entries must first be read from
-  /// disk or have been dropped from the log. In the latter case it requests a snapshot, but only
-  /// for a recently active follower (raft-S1).
+  /// disk or have been compacted. In the latter case it requests a snapshot, but only for a
+  /// recently active follower (raft-S1).
   private boolean sendAppend(MemberId member, FollowerProgress follower) {
     LogView log = state.log();
     long next = follower.nextIndex();

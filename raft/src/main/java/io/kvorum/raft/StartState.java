@@ -30,7 +30,7 @@ public record StartState(
   LogView openLog() {
     if (applied.index() < base.index()) {
       throw new RaftRecoveryException(
-          "the log begins after entry %s, but the state machine is only at %s"
+          "the log starts after entry %s, but the state machine is only at %s"
               .formatted(base, applied));
     }
     if (last.index() < applied.index()) {
@@ -46,7 +46,7 @@ public record StartState(
     LogView log = new LogView(base, termStarts, applied.index() + 1);
     if (!log.contains(applied)) {
       throw new RaftRecoveryException(
-          "the state machine is at entry %s, but the log holds %s there"
+          "the state machine is at entry %s, but the log has %s at that index"
               .formatted(applied, log.idAt(applied.index())));
     }
     unapplied.forEach(log::append);

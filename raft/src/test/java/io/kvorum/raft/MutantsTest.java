@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Checks that the mutants of `raft/sim --mutants` still fit the sources. If you change a line that
-/// a mutant changes, update the mutant, too.
+/// Checks that the mutants used by `raft/sim --mutants` still apply to the sources. If you change a
+/// line that a mutant patches, update the mutant.
 class MutantsTest {
   private static final Path DIRECTORY = Path.of("src", "test", "mutants");
 

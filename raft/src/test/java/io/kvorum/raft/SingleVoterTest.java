@@ -419,7 +419,7 @@ class SingleVoterTest {
             List.of(),
             SINGLE_VOTER);
 
-    assertStartFails(foreign, "the log holds 3/2 there");
+    assertStartFails(foreign, "the log has 3/2 at that index");
   }
 
   @Test
@@ -434,7 +434,7 @@ class SingleVoterTest {
             List.of(),
             SINGLE_VOTER);
 
-    assertStartFails(gap, "the log begins after entry 2/30");
+    assertStartFails(gap, "the log starts after entry 2/30");
   }
 
   /// raft-RC3.

@@ -26,7 +26,7 @@ class VotePolicyTest {
             VotePolicy rule = new VotePolicy(new Ballot(TERM, vote), isLeaderKnown, localLast);
 
             assertThat(rule.vote(CANDIDATE, candidateLast).isGranted())
-                .as("%s, asked with %s", rule, candidateLast)
+                .as("%s, candidate's last entry %s", rule, candidateLast)
                 .isEqualTo(canVote(vote, isLeaderKnown) && isUpToDate(candidateLast, localLast));
           }
         }
@@ -45,10 +45,10 @@ class VotePolicyTest {
             boolean isNew = isUpToDate(candidateLast, localLast);
 
             assertThat(rule.preVote(TERM + 1, CANDIDATE, candidateLast).isGranted())
-                .as("%s, asked for a later term with %s", rule, candidateLast)
+                .as("%s, later term, candidate's last entry %s", rule, candidateLast)
                 .isEqualTo(isNew);
             assertThat(rule.preVote(TERM, CANDIDATE, candidateLast).isGranted())
-                .as("%s, asked for its term with %s", rule, candidateLast)
+                .as("%s, same term, candidate's last entry %s", rule, candidateLast)
                 .isEqualTo(canVote(vote, isLeaderKnown) && isNew);
           }
         }

@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// A linearizable read gate controlled by the test.
+/// A linearizable read barrier controlled by the test.
 public final class ManualReadGate implements LinearizableReads.Gate {
   private final Queue<PendingRead> pending = new ArrayDeque<>();
 

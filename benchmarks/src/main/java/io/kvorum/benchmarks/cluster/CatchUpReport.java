@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The results table of an [CatchUpRunner]. Rows are printed as they are added, and the whole table
+/// The results table of a [CatchUpRunner]. Rows are printed as they are added, and the whole table
 /// is appended to the results file at the end.
 final class CatchUpReport {
   private final PrintStream out;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 
-/// The cost of bringing one member up to date.
+/// The time and resources that it took one member to catch up.
 ///
 /// @param time the time from its start until it serves reads at the leader's revision
 /// @param leader the leader's CPU time and memory during that period

@@ -56,7 +56,7 @@ public final class FailoverBenchmark {
   /// @param arguments the number of rounds; defaults to 20
   public static void main(String[] arguments) throws Exception {
     int rounds = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 20;
-    Path directory = Files.createTempDirectory("fail-over");
+    Path directory = Files.createTempDirectory("failover");
     try (Candidate kvorum = Candidate.start(ServerKind.KVORUM, directory);
         Candidate etcd = Candidate.start(ServerKind.ETCD, directory)) {
       for (int round = 0; round < rounds; round++) {

@@ -89,7 +89,7 @@ final class FixedRateWriters implements AutoCloseable {
       }
       Thread.sleep(POLL_MILLIS);
     }
-    throw new TimeoutException("no write for " + timeout);
+    throw new TimeoutException("no write was acknowledged within " + timeout);
   }
 
   /// Returns the longest gap between consecutive acknowledgments that ends after `nanos`.

@@ -37,13 +37,13 @@ public final class Compare implements Callable<Integer> {
   @Option(
       names = "--members",
       defaultValue = "1",
-      description = "number of members of each cluster: 1 or 3 (${DEFAULT-VALUE})")
+      description = "members per cluster: 1 or 3 (${DEFAULT-VALUE})")
   private int members;
 
   /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
   private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=8589934592"));
 
-  @Option(names = "--cold", description = "measure new processes in their first 30 s instead")
+  @Option(names = "--cold", description = "measure the first 30 s after a cold start")
   private boolean cold;
 
   @Option(names = "--tls", description = "measure one member with and without client TLS")
@@ -57,12 +57,12 @@ public final class Compare implements Callable<Integer> {
       description = "measure the latency of a well-behaved client alongside greedy ones")
   private boolean neighbors;
 
-  @Option(names = "--values", description = "measure puts with values of 256 B and of 8 KiB")
+  @Option(names = "--values", description = "measure puts with 256 B and 8 KiB values")
   private boolean values;
 
   @Option(
       names = "--etcd",
-      description = "directory of the etcd to compare with (the output of e2e/etcd/build)")
+      description = "directory of the etcd binaries to compare with (the output of e2e/etcd/build)")
   private @Nullable Path etcd;
 
   @Option(
@@ -87,9 +87,7 @@ public final class Compare implements Callable<Integer> {
       defaultValue = "")
   private String only = "";
 
-  @Option(
-      names = "--results",
-      description = "directory for the results (benchmarks/results of the checkout)")
+  @Option(names = "--results", description = "output directory (benchmarks/results)")
   private @Nullable Path results;
 
   @Option(names = "--help", usageHelp = true, description = "print this help and exit")
@@ -253,7 +251,7 @@ public final class Compare implements Callable<Integer> {
       Comparison comparison)
       throws IOException, InterruptedException {
     for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
-      System.out.println(benchmarkCase.name() + ": warming " + entry.getKey());
+      System.out.println(benchmarkCase.name() + ": warming up " + entry.getKey());
       comparison.recordWarmUp(
           benchmarkCase, entry.getKey(), benchmarkCase.warmUp(entry.getValue(), warmUp));
     }

@@ -55,7 +55,7 @@ record LoadCase(
         name, load, connections, inFlight, Target.FOLLOWER, connectionSecurity, thresholds);
   }
 
-  /// Returns this case over TLS.
+  /// Returns a copy of this case that uses TLS.
   LoadCase withTls(SslContext sslContext) {
     return new LoadCase(
         name + " over TLS",
@@ -67,7 +67,7 @@ record LoadCase(
         thresholds);
   }
 
-  /// Returns this case with authenticated calls.
+  /// Returns a copy of this case that authenticates its calls.
   LoadCase withToken(String token) {
     return new LoadCase(
         name, load, connections, inFlight, target, ConnectionSecurity.withToken(token), thresholds);

@@ -103,6 +103,6 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> load)
         return;
       }
     }
-    throw new IOException("the server is still busy long after its clients have stopped");
+    throw new IOException("timed out waiting for the server to become idle");
   }
 }

@@ -57,7 +57,7 @@ record RestartCase(String name, List<Workload> load, List<Threshold> thresholds)
       member.kill();
       running.join();
     } catch (CompletionException e) {
-      throw new IOException("the load before the kill failed", e);
+      throw new IOException("the workload failed before the server was killed", e);
     }
   }
 

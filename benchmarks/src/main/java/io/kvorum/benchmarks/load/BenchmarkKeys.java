@@ -24,7 +24,7 @@ public record BenchmarkKeys(String prefix, int count) {
     return new BenchmarkKeys(PREFIX, count);
   }
 
-  /// Returns the key with this number. `count` is allowed as an exclusive range end.
+  /// Returns the key with the given number. Passing `count` yields the exclusive range end.
   public ByteString key(long number) {
     byte[] start = prefix.getBytes(StandardCharsets.US_ASCII);
     byte[] name = new byte[start.length + DIGITS];

@@ -92,7 +92,7 @@ public final class BulkWriter {
       throw new IOException(label + " is not accepting writes");
     }
     if (failure.get() != null) {
-      throw new IOException(label + " failed a write", failure.get());
+      throw new IOException(label + ": write failed", failure.get());
     }
   }
 

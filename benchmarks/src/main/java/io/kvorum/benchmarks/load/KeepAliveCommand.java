@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "lease-keep-alive",
-    description = "Renews leases. Each operation in flight has its own lease and stream.",
+    description = "Renews leases. Each in-flight operation has its own lease and stream.",
     sortOptions = false)
 final class KeepAliveCommand extends LoadCommand {
   @Option(names = "--ttl", defaultValue = "60", description = "TTL in seconds (${DEFAULT-VALUE})")

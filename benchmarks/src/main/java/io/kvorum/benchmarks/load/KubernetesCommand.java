@@ -6,9 +6,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "kubernetes",
     description = {
-      "Sends the requests of a Kubernetes API server: it creates, updates, deletes, reads, lists"
+      "Simulates a Kubernetes API server: creates, updates, deletes, reads, lists"
           + " and watches objects. Some of them have leases.",
-      "Each operation in flight has its own prefix. Units are watch events."
+      "Each in-flight operation has its own prefix. Units are watch events."
     },
     sortOptions = false)
 final class KubernetesCommand extends LoadCommand {

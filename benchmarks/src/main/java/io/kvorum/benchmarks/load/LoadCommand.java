@@ -49,13 +49,13 @@ abstract class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--warm-up",
       defaultValue = "5",
-      description = "seconds of load before the measurement (${DEFAULT-VALUE})")
+      description = "warm-up time in seconds (${DEFAULT-VALUE})")
   private int warmUpSeconds;
 
   @Option(
       names = "--seconds",
       defaultValue = "10",
-      description = "seconds to measure (${DEFAULT-VALUE})")
+      description = "measurement time in seconds (${DEFAULT-VALUE})")
   private int seconds;
 
   @Option(

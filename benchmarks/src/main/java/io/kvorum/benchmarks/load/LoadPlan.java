@@ -26,7 +26,7 @@ public record LoadPlan(
   public LoadPlan {
     if (endpoints.isEmpty() || connections < 1 || inFlight < 1 || loops < 1) {
       throw new IllegalArgumentException(
-          "endpoints, connections, operations in flight and event loops must be at least one");
+          "at least one endpoint, connection, in-flight operation and event loop is required");
     }
     if (rate < 0 || duration.toSeconds() < 1 || warmUp.isNegative()) {
       throw new IllegalArgumentException(

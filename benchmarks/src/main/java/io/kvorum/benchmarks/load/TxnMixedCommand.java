@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "txn-mixed",
-    description = "Checks in each transaction whether a key exists, and then reads or writes it.",
+    description = "Sends transactions that check whether a key exists and then read or write it.",
     sortOptions = false)
 final class TxnMixedCommand extends LoadCommand {
   @Mixin private KeyOptions data = new KeyOptions();

@@ -21,7 +21,7 @@ public record TxnMixedWorkload(
 
   public TxnMixedWorkload {
     if (!(readRatio >= 0 && readRatio <= 1)) {
-      throw new IllegalArgumentException("read share must be between 0 and 1: " + readRatio);
+      throw new IllegalArgumentException("read ratio must be between 0 and 1: " + readRatio);
     }
   }
 

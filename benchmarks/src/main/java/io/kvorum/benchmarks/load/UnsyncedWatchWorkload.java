@@ -53,7 +53,7 @@ public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevisi
       if (received >= events && open != null && !finished) {
         finished = true;
         open.cancel("all events have been received", null);
-        done.onSuccess("late watch", received);
+        done.onSuccess("unsynced watch", received);
       }
     }
 

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
     name = "watch-fan-out",
     description = {
       "Writes a key with many watchers. An operation completes when all of them receive the event.",
-      "Each operation in flight has its own key and watchers."
+      "Each in-flight operation has its own key and watchers."
     },
     sortOptions = false)
 final class WatchFanOutCommand extends LoadCommand {
@@ -17,7 +17,7 @@ final class WatchFanOutCommand extends LoadCommand {
   @Option(
       names = "--watchers",
       defaultValue = "1000",
-      description = "number of watchers of each key (${DEFAULT-VALUE})")
+      description = "watchers per key (${DEFAULT-VALUE})")
   private int watchers;
 
   @Option(

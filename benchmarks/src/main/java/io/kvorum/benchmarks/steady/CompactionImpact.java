@@ -73,7 +73,7 @@ final class CompactionImpact {
     try {
       return new Window(running.join().millisAt(99), millis);
     } catch (CompletionException e) {
-      throw new IOException("the load failed", e);
+      throw new IOException("the workload failed", e);
     }
   }
 

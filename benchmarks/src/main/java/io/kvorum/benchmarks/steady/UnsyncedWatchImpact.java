@@ -53,7 +53,7 @@ final class UnsyncedWatchImpact {
       details.append(
           String.format(
               Locale.ROOT,
-              " %,.0f, %.2f → %,.0f, %.2f beside %,.0f events per s;",
+              " %,.0f, %.2f → %,.0f, %.2f with %,.0f events per s;",
               baseline.operationsPerSecond(),
               baseline.millisAt(50),
               withWatchers.operationsPerSecond(),
@@ -62,8 +62,7 @@ final class UnsyncedWatchImpact {
     }
     details.setLength(details.length() - 1);
     return new MeasurementResult(
-        "puts without watchers, divided by puts while watchers read 500,000 old revisions, %s"
-            .formatted(loadLevel),
+        "put slowdown while watchers replay 500,000 revisions, %s".formatted(loadLevel),
         details.toString(),
         Median.of(rates),
         1.1,

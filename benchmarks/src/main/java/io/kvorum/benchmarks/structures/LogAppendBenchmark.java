@@ -37,7 +37,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /// Measures Raft log appends of `batch` 256-byte entries. Each append is encoded, written and,
-/// depending on `sync`, fsynced. Segments are created and dropped as in a real member, so the disk
+/// depending on `sync`, fsynced. Segments are created and deleted as in a real member, so the disk
 /// also handles background preallocation.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -53,7 +53,7 @@ public class LogAppendBenchmark {
   private static final Ballot BALLOT = new Ballot(1, Optional.empty());
   private static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
 
-  /// The number of entries, two segments' worth, appended before the log prefix is dropped.
+  /// The number of entries appended between log compactions: two segments' worth.
   private static final long DROP_ENTRIES = 128L * (1 << 20) / 256;
 
   @Param({"1", "64", "512"})

@@ -132,7 +132,7 @@ public class RangeBenchmark {
 
   private static void check(long expected, long read) {
     if (read != expected) {
-      throw new IllegalStateException(read + " keys, not " + expected);
+      throw new IllegalStateException(read + " keys were read, expected " + expected);
     }
   }
 

@@ -128,7 +128,7 @@ public class WatchMatchingBenchmark {
     scratch.close();
     long expected = published * (watched == Watched.ONE_KEY ? KEYS : 1);
     if (sink.events != expected) {
-      throw new IllegalStateException(sink.events + " events, not " + expected);
+      throw new IllegalStateException(sink.events + " events were delivered, expected " + expected);
     }
   }
 

@@ -4,11 +4,11 @@ import io.kvorum.client.Client;
 import java.io.Console;
 import java.util.Optional;
 
-/// How a client authenticates. Like etcdctl, it sends credentials over plaintext connections, too.
+/// How a client authenticates. As in etcdctl, credentials are sent even over plaintext connections.
 public interface ClientCredentials {
   Client.Builder applyTo(Client.Builder builder);
 
-  /// Resolves a user option and a password option, prompting if neither holds the password.
+  /// Resolves the user and password options, prompting if neither contains the password.
   ///
   /// @param user `name`, `name:password`, or empty for anonymous access
   static ClientCredentials of(String user, String password, String prompt) {

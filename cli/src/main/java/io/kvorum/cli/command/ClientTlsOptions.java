@@ -15,7 +15,7 @@ public record ClientTlsOptions(
   public ClientTlsOptions {
     if ((certFile == null) != (keyFile == null)) {
       throw CommandException.badArguments(
-          "a client certificate and its key must be given together");
+          "a client certificate and its key must be specified together");
     }
     requireExists(caFile);
     requireExists(certFile);

@@ -71,7 +71,8 @@ public final class CommandMain {
     LogManager.getLogManager().reset(); // gRPC logs a stack trace for an unresolvable host
     Thread.setDefaultUncaughtExceptionHandler(
         (_, error) -> {
-          // A call that is canceled on exit may find its event loop already terminated.
+          // A call that is canceled on exit can be rejected by an event loop that has already
+          // terminated.
           if (!(error instanceof RejectedExecutionException)) {
             error.printStackTrace();
           }

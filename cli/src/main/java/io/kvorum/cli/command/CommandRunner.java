@@ -125,7 +125,7 @@ public final class CommandRunner {
         exitCode(error), "%s%nRun '%s --help' for usage.".formatted(error.getMessage(), command));
   }
 
-  /// Like etcdctl, distinguishes a wrong argument or ID from an unknown command or a malformed
+  /// Like etcdctl, distinguishes an invalid argument or ID from an unknown command or a malformed
   /// option.
   private static int exitCode(ParameterException error) {
     ArgSpec argument = error.getArgSpec();

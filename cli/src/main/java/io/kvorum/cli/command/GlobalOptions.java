@@ -35,7 +35,7 @@ final class GlobalOptions {
       names = "--command-timeout",
       paramLabel = "<duration>",
       scope = INHERIT,
-      description = "Timeout of short-running commands (default: 5s).")
+      description = "Timeout for short-running commands (default: 5s).")
   @Nullable Duration commandTimeout;
 
   @Option(

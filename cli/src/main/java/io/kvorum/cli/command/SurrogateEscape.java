@@ -45,8 +45,8 @@ public final class SurrogateEscape {
     return ByteString.copyFrom(out.toByteArray());
   }
 
-  /// Decodes the arguments of this process again from their original bytes. The JVM decodes them
-  /// with the locale's charset and replaces whatever does not fit, which would corrupt a key.
+  /// Re-decodes the process arguments from their original bytes. The JVM decodes them with the
+  /// locale's charset and replaces invalid sequences, which would corrupt a key.
   public static List<String> processArguments(String[] arguments) {
     if (Stream.of(arguments).allMatch(StandardCharsets.US_ASCII.newEncoder()::canEncode)) {
       return List.of(arguments);
@@ -54,7 +54,7 @@ public final class SurrogateEscape {
     try {
       ByteString original = ByteString.copyFrom(Files.readAllBytes(Path.of("/proc/self/cmdline")));
       List<String> words = List.of(decode(original).split("\0", -1));
-      int end = words.size() - 1; // the last argument is NUL-terminated, too
+      int end = words.size() - 1; // the last argument is also NUL-terminated
       return words.subList(end - arguments.length, end);
     } catch (IOException _) {
       return List.of(arguments); // not Linux

@@ -14,7 +14,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /// Translates flags into calls on a [KvorumServerBuilder], which validates the values and owns the
-/// defaults. A setter is called only if its flag is given. As in etcd, many flags also treat 0 as
+/// defaults. A setter is called only if its flag is set. As in etcd, many flags also treat 0 as
 /// "use the default".
 final class BuilderFlags {
   private final FlagValues flagValues;
@@ -90,7 +90,7 @@ final class BuilderFlags {
     given("corrupt-check-time", flagValues::getDuration, builder::corruptCheckTime);
     given("compact-hash-check-time", flagValues::getDuration, builder::compactHashCheckTime);
 
-    // The schedule is validated even if there is no directory, and therefore no backup.
+    // The schedule is validated even if no directory is set and backups are disabled.
     Optional<Path> directory = flagValues.getPath("snapshot-dir");
     BackupOptions backups =
         new BackupOptions(
@@ -124,7 +124,7 @@ final class BuilderFlags {
     switch (flagValues.getString("metrics")) {
       case "basic", "" -> {}
       case "extensive" -> builder.extensiveMetrics(true);
-      case String other -> throw Refusal.invalid("unknown metrics detail \"" + other + "\"");
+      case String other -> throw Refusal.invalid("unknown metrics level \"" + other + "\"");
     }
     given(
         "warning-unary-request-duration",

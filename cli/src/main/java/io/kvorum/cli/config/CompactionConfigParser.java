@@ -8,7 +8,7 @@ import java.util.Optional;
 /// Translates the auto-compaction flags. The retention is a duration or a number of hours in
 /// `periodic` mode, and a number of revisions in `revision` mode.
 final class CompactionConfigParser {
-  /// The longest retention that fits into a Go duration.
+  /// The maximum retention that fits in a Go duration.
   private static final long MAX_HOURS = Duration.ofNanos(Long.MAX_VALUE).toHours();
 
   private CompactionConfigParser() {}
@@ -26,16 +26,16 @@ final class CompactionConfigParser {
       case "revision" ->
           builder.revisionCompaction(
               number(retention, Long.MAX_VALUE)
-                  .orElseThrow(() -> invalid("not a number of revisions: " + retention)));
+                  .orElseThrow(() -> invalid("invalid revision count: " + retention)));
       case String mode -> throw Refusal.invalid("unknown auto-compaction-mode \"" + mode + "\"");
     }
   }
 
-  /// Returns the retention as a plain number, unless it is something else or exceeds `max`.
+  /// Parses the retention as an integer. Returns empty if it is not one or exceeds `max`.
   private static Optional<Long> number(String retention, long max) throws Refusal {
     Optional<BigInteger> number = Flag.Kind.integer(retention);
     if (number.isPresent() && number.get().signum() < 0) {
-      throw invalid("negative: " + retention);
+      throw invalid("must not be negative: " + retention);
     }
     return number.filter(n -> n.compareTo(BigInteger.valueOf(max)) <= 0).map(BigInteger::longValue);
   }

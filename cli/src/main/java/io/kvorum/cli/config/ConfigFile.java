@@ -91,12 +91,12 @@ final class ConfigFile {
   private static Object load(Path path) throws Refusal {
     try {
       if (Files.size(path) > MAX_BYTES) {
-        throw loadError(path, "larger than 1 MiB");
+        throw loadError(path, "file is larger than 1 MiB");
       }
       String text = Files.readString(path, StandardCharsets.UTF_8);
       Object tree = new Load(LoadSettings.builder().build()).loadFromString(text);
       if (tree != null && !(tree instanceof Map<?, ?>)) {
-        throw loadError(path, "not a map of settings");
+        throw loadError(path, "the top-level element must be a mapping");
       }
       return tree == null ? Map.of() : tree;
     } catch (IOException | YamlEngineException e) {

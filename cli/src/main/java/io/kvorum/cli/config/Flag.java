@@ -133,7 +133,7 @@ record Flag(
     return name.matches(".*-(user|password|auth-jwt-token)");
   }
 
-  /// The environment variable that sets the flag.
+  /// Returns the name of the environment variable that sets the flag.
   String environmentName() {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }

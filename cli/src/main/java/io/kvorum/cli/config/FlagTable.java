@@ -9,11 +9,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// Lists every flag that the server knows: etcd's flags, our own, and names that older releases of
-/// etcd had. The help of the server and the tables of spec/operations.md §1 are made from this
-/// list.
+/// Defines all server flags: etcd's, Kvorum's, and deprecated names from older etcd releases. The
+/// `--help` output and the tables in spec/operations.md §1 are generated from this table.
 ///
-/// [FlagValues] does what the last column says, and [BuilderFlags] decides what the values mean.
+/// [FlagValues] enforces each flag's policy, and [BuilderFlags] interprets the values.
 final class FlagTable {
   /// One row per flag, grouped under section headings. Flags that differ only in name share a row.
   /// The columns are:
@@ -23,7 +22,7 @@ final class FlagTable {
   /// ```
   ///
   /// A flag without a policy is fully supported. `no effect` means that it is accepted with a
-  /// warning, and `refused` that only the default is accepted; the reason follows the colon. A
+  /// warning, and `unsupported` that only the default is accepted; the reason follows the colon. A
   /// deprecated alias has only two columns: its name and its replacement.
   private static final String ROWS =
       """
@@ -35,12 +34,12 @@ final class FlagTable {
       snapshot-catchup-entries        | uint     | 5000                  | Number of log entries retained for slow followers. 0 means the default.
       heartbeat-interval              | uint     | 100                   | Heartbeat interval, in milliseconds.
       election-timeout                | uint     | 1000                  | Election timeout, in milliseconds.
-      initial-election-tick-advance   | bool     | true                  | Fast-forward the initial election ticks. | no effect: elections have their own time limits
+      initial-election-tick-advance   | bool     | true                  | Fast-forward the initial election ticks. | no effect: Kvorum manages initial election timing itself
       listen-peer-urls                | urls     | http://localhost:2380 | URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.
       listen-client-urls              | urls     | http://localhost:2379 | URLs to listen on for client traffic, both gRPC and HTTP.
       listen-client-http-urls         | urls     |                       | URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.
-      max-snapshots                   | uint     | 5                     | Maximum number of snapshot files to retain. | no effect: snapshot files are not kept
-      max-wals                        | uint     | 5                     | Maximum number of WAL files to retain. | no effect: the log is dropped as soon as the state is durable
+      max-snapshots                   | uint     | 5                     | Maximum number of snapshot files to retain. | no effect: snapshot files are not retained
+      max-wals                        | uint     | 5                     | Maximum number of WAL files to retain. | no effect: the log is truncated as soon as the state is durable
       memory-mlock                    | bool     | false                 | Lock the store in memory. | no effect: memory is not locked
       quota-backend-bytes             | int      | 0                     | Store size at which writes are rejected. 0 means 2 GiB, and a negative value disables the quota. Values above 8 GiB log a warning.
       backend-bbolt-freelist-type     | text     | map                   | bbolt tuning option. | no effect: the storage engine is not bbolt
@@ -55,7 +54,7 @@ final class FlagTable {
       socket-reuse-port               | bool     | false                 | Set `SO_REUSEPORT` for all listeners.
       socket-reuse-address            | bool     | false                 | Set `SO_REUSEADDR` for all listeners.
       enable-grpc-gateway             | bool     | true                  | Enable the JSON gateway.
-      raft-read-timeout raft-write-timeout | duration | 5s               | Read or write timeout for peer connections. | no effect: these connections have their own time limits
+      raft-read-timeout raft-write-timeout | duration | 5s               | Read or write timeout for peer connections. | no effect: these connections use built-in timeouts
       feature-gates                   | text     |                       | Feature gates to enable or disable, such as `InitialCorruptCheck=true,LeaseCheckpoint=false`.
       config-file                     | text     |                       | Path to a YAML or JSON configuration file. If set, all other flags and environment variables are ignored.
       version                         | bool     | false                 | Print the version and exit.
@@ -66,15 +65,15 @@ final class FlagTable {
       initial-cluster-state           | new/existing | new               | Whether to bootstrap a new cluster or join an existing one.
       initial-cluster-token           | text     | etcd-cluster          | Cluster token, used to derive the initial member IDs.
       advertise-client-urls           | urls     | http://localhost:2379 | URLs to advertise to clients. Required if `--listen-client-urls` is set.
-      discovery                       | text     |                       | URL of the legacy discovery service. | refused: this service is gone, use --discovery-token and --discovery-endpoints
+      discovery                       | text     |                       | URL of the legacy discovery service. | unsupported: v2 discovery has been removed; use --discovery-token and --discovery-endpoints
       discovery-fallback              | exit/proxy | exit                | Behavior if discovery fails. `proxy` is no longer supported.
-      discovery-proxy                 | text     |                       | Proxy for `--discovery`. | no effect: it belongs to old releases
+      discovery-proxy                 | text     |                       | Proxy for `--discovery`. | no effect: obsolete flag from earlier etcd releases
       discovery-token                 | text     |                       | Token under which the initial members register with the discovery service.
       discovery-endpoints             | text     |                       | Endpoints of the discovery service.
-      discovery-dial-timeout          | duration | 2s                    | Dial timeout for the discovery service. | no effect: these connections have their own time limits
+      discovery-dial-timeout          | duration | 2s                    | Dial timeout for the discovery service. | no effect: these connections use built-in timeouts
       discovery-request-timeout       | duration | 5s                    | Request timeout for the discovery service.
-      discovery-keepalive-time        | duration | 2s                    | Keepalive interval for the discovery service. | no effect: these connections have their own time limits
-      discovery-keepalive-timeout     | duration | 6s                    | Keepalive timeout for the discovery service. | no effect: these connections have their own time limits
+      discovery-keepalive-time        | duration | 2s                    | Keepalive interval for the discovery service. | no effect: these connections use built-in timeouts
+      discovery-keepalive-timeout     | duration | 6s                    | Keepalive timeout for the discovery service. | no effect: these connections use built-in timeouts
       discovery-insecure-transport    | bool     | true                  | Connect to the discovery service without TLS, unless a URL or another flag requires it.
       discovery-insecure-skip-tls-verify | bool  | false                 | Skip verification of the discovery service's certificate. For testing only.
       discovery-cert                  | text     |                       | Path to the client certificate for the discovery service.
@@ -118,7 +117,7 @@ final class FlagTable {
       cors                            | text     | *                     | Allowed CORS origins for the HTTP endpoints.
       host-whitelist                  | text     | *                     | Allowed host names for plaintext HTTP requests.
 
-      Authentication, metrics, logs, traces
+      Authentication, metrics, logging, and tracing
       auth-token                      | text     | simple                | Auth token type: `simple`, or `jwt` followed by options.
       auth-token-ttl                  | uint     | 300                   | Idle lifetime of a simple token, in seconds.
       bcrypt-cost                     | uint     | 10                    | bcrypt cost factor for password hashes, from 4 to 31.
@@ -139,18 +138,18 @@ final class FlagTable {
       distributed-tracing-instance-id | text     |                       | Instance ID that identifies this member in traces.
       distributed-tracing-sampling-rate | int    | 0                     | Number of calls to sample per million. A client's sampling decision takes precedence.
 
-      Checks, compaction, and what is unsafe
+      Corruption checks, compaction, and unsafe options
       corrupt-check-time              | duration | 0s                    | Interval between the leader's corruption checks. 0 disables them.
       compact-hash-check-time         | duration | 1m0s                  | Interval between the leader's compaction hash checks.
-      compaction-batch-limit          | int      | 1000                  | Compaction batch size. | no effect: a compaction drops whole files
-      compaction-sleep-interval       | duration | 10ms                  | Pause between compaction batches. | no effect: a compaction drops whole files
+      compaction-batch-limit          | int      | 1000                  | Compaction batch size. | no effect: compaction deletes entire files
+      compaction-sleep-interval       | duration | 10ms                  | Pause between compaction batches. | no effect: compaction deletes entire files
       watch-progress-notify-interval  | duration | 10m0s                 | Interval between progress notifications to idle watchers. At least `100ms`.
       bootstrap-defrag-threshold-megabytes | uint | 0                    | Defragment at startup if it would free at least this much space. | no effect: space is freed in the background
-      downgrade-check-time            | duration | 5s                    | Interval between downgrade status checks. | no effect: a cluster is not downgraded in place
+      downgrade-check-time            | duration | 5s                    | Interval between downgrade status checks. | no effect: in-place downgrades are not supported
       force-new-cluster               | bool     | false                 | Force a new single-member cluster by removing all other members.
       unsafe-no-fsync                 | bool     | false                 | Disable fsync. Unsafe: a power failure loses data.
 
-      Kvorum's own flags
+      Kvorum-specific flags
       join                            | text     |                       | Endpoints of a running cluster for a new member to join.
       join-user                       | text     |                       | User with the `root` role in that cluster, as `name` or `name:password`.
       join-password                   | text     |                       | Password for `--join-user`.
@@ -164,7 +163,7 @@ final class FlagTable {
       kvorum-network-memory-bytes     | int      | 0                     | Memory budget for requests, watchers and small responses, capped at 1/4 of the heap. 0 means 1/16 of machine or container memory, up to 128 MiB.
       kvorum-max-connections          | uint32   | 0                     | Maximum number of client connections. 0 derives the limit from the heap size and the open file limit.
 
-      Old names
+      Deprecated flag names
       experimental-backend-bbolt-freelist-type          | backend-bbolt-freelist-type
       experimental-bootstrap-defrag-threshold-megabytes | bootstrap-defrag-threshold-megabytes
       experimental-compact-hash-check-enabled           | feature-gates=CompactHashCheck
@@ -191,8 +190,8 @@ final class FlagTable {
       experimental-warning-apply-duration               | warning-apply-duration
       experimental-warning-unary-request-duration       | warning-unary-request-duration
       experimental-watch-progress-notify-interval       | watch-progress-notify-interval
-      ca-file experimental-enable-v2v3 log-output log-package-levels peer-ca-file proxy proxy-dial-timeout proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout v2-deprecation | text | | | no effect: it belongs to old releases
-      cluster-active-size cluster-remove-delay cluster-sync-interval config debug enable-v2 force max-result-buffer max-retry-attempts peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv | bool | false | | no effect: it belongs to old releases
+      ca-file experimental-enable-v2v3 log-output log-package-levels peer-ca-file proxy proxy-dial-timeout proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout v2-deprecation | text | | | no effect: obsolete flag from earlier etcd releases
+      cluster-active-size cluster-remove-delay cluster-sync-interval config debug enable-v2 force max-result-buffer max-retry-attempts peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv | bool | false | | no effect: obsolete flag from earlier etcd releases
       """;
 
   private static final String GATE_PREFIX = "feature-gates=";
@@ -235,7 +234,7 @@ final class FlagTable {
     String[] parts = text.split(": ", 2);
     return switch (parts[0]) {
       case "no effect" -> new Policy.Ignored(parts[1]);
-      case "refused" -> new Policy.Unsupported(parts[1]);
+      case "unsupported" -> new Policy.Unsupported(parts[1]);
       default -> throw new IllegalStateException("unknown flag policy: " + text);
     };
   }

@@ -79,7 +79,7 @@ final class FlagValues {
 
   private static void requireDefault(Flag flag, String text, String reason) throws Refusal {
     if (!text.equals(flag.defaultValue())) {
-      throw Refusal.invalid("--" + flag.name() + " is refused: " + reason);
+      throw Refusal.invalid("--" + flag.name() + " is unsupported: " + reason);
     }
   }
 
@@ -162,7 +162,7 @@ final class FlagValues {
       return Path.of(text);
     } catch (InvalidPathException e) {
       throw Refusal.invalid(
-          "--%s cannot be a path (%s): %s; if it is not all ASCII, start with LC_ALL=C.UTF-8"
+          "--%s is not a valid path (%s): %s; if it contains non-ASCII characters, start with LC_ALL=C.UTF-8"
               .formatted(name, e.getReason(), text));
     }
   }

@@ -87,10 +87,10 @@ final class LoggingConfigParser {
     try {
       tree = new Load(LoadSettings.builder().build()).loadFromString(json);
     } catch (YamlEngineException e) {
-      throw Refusal.invalid("improper log rotation JSON: " + firstLine(e));
+      throw Refusal.invalid("invalid log rotation JSON: " + firstLine(e));
     }
     if (!(tree instanceof Map<?, ?> map)) {
-      throw Refusal.invalid("improper log rotation JSON: not an object");
+      throw Refusal.invalid("invalid log rotation JSON: not an object");
     }
     int megabytes = number(map, "maxsize");
     return new LogConfig.LogRotation(

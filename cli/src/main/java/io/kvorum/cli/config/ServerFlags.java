@@ -74,9 +74,9 @@ public final class ServerFlags {
     Optional<String> unreadable = findUndecodable(arguments, environment);
     if (unreadable.isPresent()) {
       String message =
-          "cannot read "
+          "cannot decode "
               + unreadable.get()
-              + " in the encoding of this locale: start with LC_ALL=C.UTF-8\n";
+              + " in the current locale's encoding; start with LC_ALL=C.UTF-8\n";
       return new CommandLine.Print("", message, 1);
     }
     return switch (GoFlagParser.parse(arguments, TABLE)) {

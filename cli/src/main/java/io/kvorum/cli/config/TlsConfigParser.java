@@ -25,8 +25,8 @@ final class TlsConfigParser {
 
   /// Reads the flags that exist for both clients and peers.
   ///
-  /// @param prefix what most of this side's flags start with
-  /// @param side what its other flags start with
+  /// @param prefix the prefix of most of this endpoint's flags: empty or `peer-`
+  /// @param side `client` or `peer`, which prefixes the remaining flags
   private static TlsOptions options(
       FlagValues flagValues, String prefix, String side, List<Notice> notices) throws Refusal {
     Optional<FlagValues.KeyPair> server =

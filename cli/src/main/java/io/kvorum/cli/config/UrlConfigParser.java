@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// Translates the flags for listen and advertised URLs. Unlike the builder, and like etcd, they do
-/// not derive the advertised URLs from the listen URLs.
+/// Translates the flags for listen and advertised URLs. As in etcd, and unlike with the builder,
+/// the advertised URLs are not derived from the listen URLs.
 final class UrlConfigParser {
   private UrlConfigParser() {}
 

@@ -13,13 +13,13 @@ final class Usage {
           Start a member.
 
         kvorum server --version
-          Show the version of the server.
+          Show the server version.
 
         kvorum server --help
-          Show the flags of the server.
+          List the server flags.
 
         kvorum server --config-file FILE
-          Start a member with the settings of a file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
+          Start a member using a configuration file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
       """;
 
   /// The version from the JAR manifest, which is absent when not running from a JAR.
@@ -47,7 +47,7 @@ final class Usage {
         switch (flag.policy()) {
           case Flag.Policy.Effective effective -> "";
           case Flag.Policy.Ignored(var reason) -> "No effect: " + reason + ".";
-          case Flag.Policy.Unsupported(var reason) -> "Refused: " + reason + ".";
+          case Flag.Policy.Unsupported(var reason) -> "Unsupported: " + reason + ".";
           case Flag.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";
           case Flag.Policy.ReplacedByGate(var gate) ->
               "Deprecated: use --feature-gates=" + gate + "=true.";

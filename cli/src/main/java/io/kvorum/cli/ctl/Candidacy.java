@@ -16,9 +16,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// A won lock or election. The two share one protocol: the oldest key under the name wins.
+/// An acquired lock or election leadership. Both use the same protocol: the oldest key under the
+/// name wins.
 ///
-/// @param key the winning key, read after it won
+/// @param key the winning key, read after acquisition
 /// @param interrupted completes on SIGINT or SIGTERM
 record Candidacy(
     CommandContext context,
@@ -27,7 +28,7 @@ record Candidacy(
     CompletableFuture<Void> interrupted) {
   static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
 
-  /// Opens a session, waits until it wins `name`, runs `action`, and releases the session.
+  /// Opens a session, waits until it acquires `name`, runs `action`, and closes the session.
   static void run(
       CommandContext context,
       ByteString name,

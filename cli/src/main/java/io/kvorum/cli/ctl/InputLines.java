@@ -12,7 +12,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The syntax of the lines that `txn` and `watch --interactive` read from stdin.
+/// Reads and tokenizes the lines that `txn` and `watch --interactive` accept on stdin.
 final class InputLines {
   /// Matches a double-quoted string, which may contain escape sequences.
   static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"";

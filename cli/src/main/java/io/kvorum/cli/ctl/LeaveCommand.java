@@ -25,7 +25,7 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     List<String> endpoints = context.endpoints();
     if (endpoints.size() != 1) {
-      throw CommandException.badArguments("--endpoints must name exactly the member to remove");
+      throw CommandException.badArguments("--endpoints must specify only the member to remove");
     }
     Client client = context.client(endpoints.getFirst());
     StatusResponse status = await(client.maintenance().status());
@@ -40,7 +40,7 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
     return 0;
   }
 
-  /// Spares clients the election timeout that would follow the leader's removal.
+  /// Avoids the election timeout that clients would otherwise see after the leader's removal.
   private static void transferLeadership(Client client, long id) {
     Optional<Member> successor =
         await(client.members().list()).getMembersList().stream()
@@ -50,7 +50,7 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
     try {
       successor.ifPresent(member -> await(client.maintenance().moveLeader(member.getID())));
     } catch (ClientException _) {
-      // The successor may be down, in which case the remaining members hold an election.
+      // The transferee may be down, in which case the remaining members hold an election.
     }
   }
 

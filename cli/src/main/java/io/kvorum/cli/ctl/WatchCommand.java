@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// Watches print from the client's threads, so `this` guards stdout.
+/// Events are printed from the client's threads, so stdout is guarded by `this`.
 @Command(
     name = "watch",
     customSynopsis = "kvorum ctl watch [OPTIONS] <key> [<range_end>] [-- <command>...]",

@@ -31,7 +31,7 @@ final class WatchOptions {
   @Option(names = "--progress-notify", description = "Report progress while there are no events.")
   private boolean progressNotify;
 
-  /// What to watch, and the command to run for each event, which may be empty.
+  /// A watch specification and the command to run for each event. The command can be empty.
   record Subscription(WatchSpec spec, List<String> command) {}
 
   /// @param arguments the unparsed arguments, because picocli does not report where `--` was

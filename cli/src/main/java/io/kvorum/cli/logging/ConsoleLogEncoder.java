@@ -35,7 +35,7 @@ final class ConsoleLogEncoder extends EncoderBase<ILoggingEvent> {
       JsonLogEncoder.writeFields(out, line);
       out.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("failed to encode log event", e);
     }
     return text.toString();
   }

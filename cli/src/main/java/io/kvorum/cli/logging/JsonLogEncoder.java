@@ -32,7 +32,7 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
       out.writeEndObject();
       out.writeRaw('\n');
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("failed to encode log event", e);
     }
     return bytes.toByteArray();
   }

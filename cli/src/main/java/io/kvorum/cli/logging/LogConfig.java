@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Where log lines go, and in which format.
+/// The log level, format and destinations.
 ///
 /// @param rotation present only if the single output is a file
 public record LogConfig(

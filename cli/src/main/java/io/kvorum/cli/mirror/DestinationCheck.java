@@ -11,16 +11,16 @@ import io.kvorum.client.KeyRange;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.Optional;
 
-/// Keeps the mirror from overwriting data that it did not write.
+/// Prevents the mirror from overwriting data that it did not write.
 ///
 /// @param range the keys to replicate
 record DestinationCheck(
     RetryingClient source, RetryingClient destination, KeyRange range, KeyRange markerKey) {
-  /// Enough to see past the markers of other mirrors.
+  /// Large enough to skip over the markers of other mirrors.
   private static final int SAMPLE_KEYS = 100;
 
-  /// Requires that every key on the destination was written by a mirror of this source. It does not
-  /// detect keys that someone else deleted.
+  /// Requires that every key on the destination was written by a mirror of this source. Does not
+  /// detect keys deleted by other clients.
   void requireOnlyMirroredKeys(ProgressMarker marker, long clusterId) {
     if (marker.exists() && marker.clusterId() != clusterId) {
       throw new CommandException(
@@ -67,7 +67,8 @@ record DestinationCheck(
   }
 
   /// Requires that the marker just written is not visible on the source, or the mirror would replay
-  /// its own writes forever. Cluster IDs cannot tell: clusters with default settings share one.
+  /// its own writes forever. Comparing cluster IDs is not enough, because clusters with default
+  /// settings have the same ID.
   void requireDistinctClusters() {
     ByteString written = ProgressMarker.read(destination, markerKey).value();
     try {

@@ -12,7 +12,7 @@ record KeyDiff(RangeScanner source, RangeScanner destination) {
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /// One key as each cluster has it. At least one side is present.
+  /// A key's state in both clusters. At least one of the two is present.
   record KeyMismatch(Optional<KeyValue> source, Optional<KeyValue> destination) {
     ByteString key() {
       return source.or(() -> destination).orElseThrow().getKey();

@@ -33,10 +33,10 @@ import java.util.stream.Collectors;
 /// replays each later revision as one transaction. It starts from the last revision it replicated
 /// if the source still has it, so a restart neither skips nor repeats an event.
 final class Mirror {
-  /// How many differences are batched into one write.
+  /// The number of differences per write.
   private static final int DIFF_BATCH_SIZE = 100;
 
-  /// How long a stopping mirror waits for outstanding events without receiving any.
+  /// The idle timeout for draining outstanding events on shutdown.
   private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /// How often an idle mirror checks that the source has not been rolled back.
@@ -54,7 +54,7 @@ final class Mirror {
   /// `--overwrite` applies only until the mirror has claimed the destination.
   private boolean mayOverwrite;
 
-  /// What to replicate, and how.
+  /// The replication settings.
   ///
   /// @param restoredRevision the revision of the source snapshot that the destination was restored
   ///   from, or 0
@@ -62,7 +62,7 @@ final class Mirror {
   /// @param maxTxnOps the destination's limit on operations per transaction
   record Config(ByteString prefix, long restoredRevision, boolean overwrite, int maxTxnOps) {}
 
-  /// Two revisions at which the clusters hold the same keys and values.
+  /// A pair of revisions at which the clusters have the same keys and values.
   record SyncPoint(long sourceRevision, long destinationRevision) {}
 
   /// @param output receives status messages

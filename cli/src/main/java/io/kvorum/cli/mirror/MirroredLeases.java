@@ -66,7 +66,7 @@ final class MirroredLeases {
     }
   }
 
-  /// The lease to attach to the copy of `original`. That is none if the lease has expired on the
+  /// Returns the lease to attach to the copy of `original`, or 0 if the lease has expired on the
   /// source, in which case the key's delete event is about to arrive.
   long leaseFor(KeyValue original) {
     return keepAlives.containsKey(original.getLease()) ? original.getLease() : 0;

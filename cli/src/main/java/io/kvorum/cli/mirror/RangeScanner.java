@@ -29,7 +29,7 @@ final class RangeScanner {
   private int limit = INITIAL_PAGE_KEYS;
   private boolean hasMore = true;
 
-  /// @param onPage sees each page before any of its key-values is returned
+  /// @param onPage called for each page before any of its key-values is returned
   RangeScanner(
       RetryingClient cluster, KeyRange range, long revision, Consumer<List<KeyValue>> onPage) {
     this.cluster = cluster;

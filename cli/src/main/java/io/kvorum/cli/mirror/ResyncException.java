@@ -1,6 +1,6 @@
 package io.kvorum.cli.mirror;
 
-/// Makes the [Mirror] abandon its current attempt and start over with a full diff.
+/// Thrown to make the [Mirror] abandon its current attempt and start over with a full diff.
 final class ResyncException extends RuntimeException {
   ResyncException(String reason) {
     super(reason, null, false, false);

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Hands the source's watch events to the mirror's thread. The queue holds one batch, so a slow
+/// Passes the source's watch events to the mirror's thread. The queue holds one batch, so a slow
 /// destination blocks the listener, and the client applies backpressure to the watch.
 final class SourceEvents implements WatchListener {
   private static final int POLL_MILLIS = 100;

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// This is not the canonical protobuf JSON mapping: etcdctl serializes its Go structs, so 64-bit
 /// integers and enums are numbers. Most structs mirror their protobuf message and are derived from
-/// its descriptor here. Watch and lease responses have structs of their own.
+/// its descriptor here. Watch and lease responses have dedicated structs.
 ///
 /// @param hex whether membership responses show cluster and member IDs in hexadecimal
 record JsonPrinter(PrintStream out, boolean hex) implements Printer {

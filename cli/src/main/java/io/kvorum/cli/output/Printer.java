@@ -11,13 +11,13 @@ public interface Printer {
 
   void print(CommandReport report);
 
-  /// Prints a response that needs its request to make sense to a person. The `simple` format prints
+  /// Prints a response that is not meaningful without its request. The `simple` format prints
   /// `summary` instead of the response.
   default void print(Message response, String summary) {
     print(response);
   }
 
-  /// Prints the response to a request that asked for the lease's keys.
+  /// Prints a time-to-live response, including the lease's attached keys.
   default void printWithKeys(LeaseTimeToLiveResponse response) {
     print(response);
   }

@@ -31,7 +31,7 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.io.PrintStream;
 import java.util.HexFormat;
 
-/// Prints plain lines for people and shell scripts. Keys and values are written as raw bytes.
+/// Prints plain text for humans and shell scripts. Keys and values are written as raw bytes.
 ///
 /// @param hex whether keys and values are escaped instead, as in `\x66\x6f\x6f`
 record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements Printer {

@@ -44,7 +44,7 @@ record TablePrinter(PrintStream out) implements Printer {
             .collect(joining(middle, left, right)));
   }
 
-  /// @param leftPadding maps a cell's total padding to the share that goes on its left
+  /// @param leftPadding computes a cell's left padding from its total padding
   private void row(int[] widths, List<String> cells, IntUnaryOperator leftPadding) {
     for (int column = 0; column < widths.length; column++) {
       String cell = cells.get(column);

@@ -118,10 +118,10 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
     }
     return switch (StorageException.kindOf(cause)) {
       case DAMAGED -> REPLACE_MEMBER_REMEDY;
-      case DISK_FULL -> "free some disk space, and start the member again";
+      case DISK_FULL -> "free up disk space and restart the member";
       case TOO_MANY_OPEN_FILES -> "raise the open file limit and restart the member";
       case DEVICE ->
-          "check the disk and the file's permissions, and start the member again; if the error"
+          "check the disk and file permissions, then restart the member; if the error"
               + " persists, "
               + REPLACE_MEMBER_REMEDY;
     };
@@ -135,7 +135,7 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
 
   @Override
   public void uncaughtException(Thread thread, Throwable error) {
-    log.atError().addKeyValue("thread", thread.getName()).log("uncaught error");
+    log.atError().addKeyValue("thread", thread.getName()).log("uncaught exception");
     stop(error);
   }
 }

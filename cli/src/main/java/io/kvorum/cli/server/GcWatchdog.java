@@ -47,7 +47,7 @@ final class GcWatchdog {
               try {
                 log.atError()
                     .addKeyValue("max-heap-bytes", Runtime.getRuntime().maxMemory())
-                    .addKeyValue("remedy", "give the member more memory, or reduce its load")
+                    .addKeyValue("remedy", "increase the member's memory or reduce its load")
                     .addKeyValue("status", FatalErrorHandler.EXIT_INTERNAL_ERROR)
                     .log(
                         "the heap is full and the JVM is thrashing in garbage collection; stopping member");

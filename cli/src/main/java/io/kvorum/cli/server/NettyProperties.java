@@ -1,16 +1,17 @@
 package io.kvorum.cli.server;
 
-/// Tunes Netty for a process that runs nothing but one member. Netty reads these system properties
-/// once per JVM, which is why the library leaves them alone.
+/// Tunes Netty for a standalone server process. These system properties are global to the JVM, so
+/// an embedded server does not set them.
 final class NettyProperties {
   private static final String BOUND = "io.netty.maxDirectMemory";
 
-  /// Stops Netty from pooling buffers above 16 KiB. Netty would enable it even at a member's
-  /// default heap size, where zeroing new buffers noticeably slows large responses.
+  /// Enables Netty's low-memory mode, in which buffers above 16 KiB are not pooled. Netty would
+  /// enable it even at a member's default heap size, where zeroing new buffers noticeably slows
+  /// large responses.
   private static final String LOW_MEMORY = "io.netty.allocator.lowMemory";
 
-  /// A member with a smaller heap has less than 1 GiB in total, and cannot afford the large chunks
-  /// that the pool retains after a burst, outside any budget.
+  /// With a smaller heap, the member has less than 1 GiB in total and cannot afford the large
+  /// chunks that the pool retains after a burst, which no budget accounts for.
   private static final long POOLING_HEAP_BYTES = 240L << 20;
 
   /// Controls per-buffer JFR events. Loading their classes delays the first request.
@@ -22,9 +23,10 @@ final class NettyProperties {
 
   private NettyProperties() {}
 
-  /// Sets the properties that the command line has not set. Must be called before Netty is used.
+  /// Sets any properties that were not set on the command line. Must be called before Netty is
+  /// used.
   ///
-  /// @param directMemoryBytes caps the buffer pool, as a backstop behind the server's own budgets.
+  /// @param directMemoryBytes caps the buffer pool, as a backstop for the server's memory budgets.
   ///   If the cap is reached, the connection that needs a buffer is closed
   static void apply(long directMemoryBytes) {
     setUnlessGiven(BOUND, Long.toString(directMemoryBytes));

@@ -86,7 +86,7 @@ public final class StartupTraining {
     ProcessBuilder builder = new ProcessBuilder(client).inheritIO().redirectInput(DEV_NULL);
     builder.environment().put("ETCDCTL_ENDPOINTS", authority);
     if (builder.start().waitFor() != 0) {
-      throw new IllegalStateException("failed: " + client);
+      throw new IllegalStateException("command failed: " + client);
     }
   }
 

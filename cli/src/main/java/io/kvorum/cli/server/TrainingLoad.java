@@ -24,8 +24,8 @@ import java.util.List;
 final class TrainingLoad {
   private static final long DURATION_NANOS = 5_000_000_000L;
   private static final int CONNECTIONS = 4;
-  private static final int CLIENTS = 16; // per connection
-  private static final int KEYS = 1000; // per client
+  private static final int CLIENTS = 16;
+  private static final int KEYS = 1000;
   private static final int VALUE_BYTES = 256;
   private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;

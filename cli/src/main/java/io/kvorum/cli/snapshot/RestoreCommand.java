@@ -100,7 +100,7 @@ final class RestoreCommand implements Callable<Integer> {
     long revision = restore(target);
     if (revisionBump == 0) {
       context.warn(
-          "Warning: existing watchers and caches that have seen a later revision than "
+          "Warning: existing watchers and caches that have seen a revision later than "
               + revision
               + " will silently miss changes. Restart those clients, or restore every member with"
               + " --bump-revision 1000000000 --mark-compacted.");

@@ -81,10 +81,11 @@ public final class SaveCommand implements Callable<Integer> {
   /// Downloads to a temporary file, so that `file` is either complete or untouched.
   private void saveOnline() throws IOException {
     if (context.endpoints().size() != 1) {
-      throw new CommandException(ExitCode.INTERRUPTED, "--endpoints must name exactly one member");
+      throw new CommandException(
+          ExitCode.INTERRUPTED, "--endpoints must specify exactly one member");
     }
     Path partial = Path.of(file + ".part");
-    Files.deleteIfExists(partial); // a leftover may have other permissions or hard links
+    Files.deleteIfExists(partial); // a leftover file could have different permissions or hard links
     String version;
     try {
       version = download(partial);

@@ -66,7 +66,7 @@ class DiscoveryConfigParserTest {
       delimiter = '|',
       value = {
         "--discovery-cert=c|--discovery-cert and --discovery-key must both be set",
-        "--discovery-endpoints=a|--discovery-endpoints: not host:port: a",
+        "--discovery-endpoints=a|--discovery-endpoints: expected host:port, got a",
         "--discovery-request-timeout=0s|--discovery-request-timeout must be >0 (set to 0s)",
       })
   void discoveryService_misconfigured_failsStartup(String flag, String error) {

@@ -71,7 +71,7 @@ class FlagTableTest {
         switch (flag.policy()) {
           case Policy.Effective _ -> "yes";
           case Policy.Ignored(var why) -> "no effect: " + why;
-          case Policy.Unsupported(var why) -> "refused: " + why;
+          case Policy.Unsupported(var why) -> "unsupported: " + why;
           case Policy.RenamedTo(var name) -> "means `--" + name + "`";
           case Policy.ReplacedByGate(var gate) -> "means `--feature-gates=" + gate + "`";
         };

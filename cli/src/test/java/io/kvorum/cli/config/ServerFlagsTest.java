@@ -239,7 +239,7 @@ class ServerFlagsTest {
         "--auth-token=jwt,sign-method=RS256,ttl=5|auth: invalid auth options",
         "--auth-token=jwt,priv-key=k|auth: invalid auth signature method",
         "--auth-token=jwt,sign-method=none|auth: invalid auth signature method",
-        "--discovery=http://example.com/t|--discovery is refused: this service is gone, use"
+        "--discovery=http://example.com/t|--discovery is unsupported: v2 discovery has been removed; use"
             + " --discovery-token and --discovery-endpoints",
         "--discovery-srv=a/b|--discovery-srv is not a valid domain name: a/b",
         "--discovery-token=t|both --discovery-token and --discovery-endpoints must be set",
@@ -340,7 +340,7 @@ class ServerFlagsTest {
 
     assertThat(error)
         .isEqualTo(
-            "error parsing CompactionRetention: not a number of revisions: 99999999999999999999");
+            "error parsing CompactionRetention: invalid revision count: 99999999999999999999");
   }
 
   @Test
@@ -399,7 +399,7 @@ class ServerFlagsTest {
             "distributed tracing configurition is not valid: (tracing sampling rate must be less"
                 + " than 1000000)");
     assertThat(errorMessage(Map.of(), enabled, "--distributed-tracing-address=http://c:1"))
-        .isEqualTo("--distributed-tracing-address: not host:port: http://c:1");
+        .isEqualTo("--distributed-tracing-address: expected host:port, got http://c:1");
   }
 
   @Test

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// How command lines and environment variables turn into requests.
+/// Tests how command lines and environment variables map to requests.
 class CtlArgumentsTest {
   @AutoClose private final CtlFixture ctl = new CtlFixture();
 

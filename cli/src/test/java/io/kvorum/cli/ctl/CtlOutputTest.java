@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The four output formats. The end-to-end tests compare them with etcdctl itself.
+/// Tests the four output formats. The end-to-end tests compare them with etcdctl itself.
 class CtlOutputTest {
   private static final String HEADER =
       "header { cluster_id: 18446744073709551615 member_id: 171 revision: 17 raft_term: 3 }";

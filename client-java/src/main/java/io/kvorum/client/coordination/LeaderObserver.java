@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 /// Observes the leader of an election.
 ///
 /// ```java
-/// LeaderObserver office = new LeaderObserver(client, "office");
+/// LeaderObserver observer = new LeaderObserver(client, "scheduler");
 /// while (true) {
-///   office.next().join().getKvsList().forEach(leader -> connectTo(leader.getValue()));
+///   observer.next().join().getKvsList().forEach(leader -> connectTo(leader.getValue()));
 /// }
 /// ```
 ///

@@ -63,7 +63,7 @@ public final class LockHandle implements AutoCloseable {
   }
 
   private QueuedKey requireQueued() {
-    return Objects.requireNonNull(queued, "not held yet");
+    return Objects.requireNonNull(queued, "lock has not been acquired yet");
   }
 
   /// Whether the lock is currently guaranteed to be held.

@@ -14,7 +14,7 @@ public final class RequestSequencer {
 
   private final CoordinationStore coordinationStore;
   private Future<?> current = CompletableFuture.completedFuture(null);
-  private long generation; // includes `current`
+  private long generation; // incremented for every request
   private boolean stopped;
 
   public RequestSequencer(CoordinationStore coordinationStore) {

@@ -51,7 +51,8 @@ public final class Session implements AutoCloseable {
                         .serialExecutor()
                         .execute(
                             () ->
-                                terminate(new LockLostException("the session has ended", cause))));
+                                terminate(
+                                    new LockLostException("the session has terminated", cause))));
   }
 
   /// Opens a session.
@@ -109,7 +110,8 @@ public final class Session implements AutoCloseable {
   private void enqueue(ByteString name, ByteString value, CompletableFuture<LockHandle> acquired) {
     if (isTerminated) {
       dispatch(
-          () -> acquired.completeExceptionally(new LockLostException("the session has ended")));
+          () ->
+              acquired.completeExceptionally(new LockLostException("the session has terminated")));
       return;
     }
     ByteString key = QueuedKey.keyOf(name, lease());

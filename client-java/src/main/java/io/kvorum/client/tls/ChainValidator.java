@@ -85,7 +85,7 @@ final class ChainValidator {
     throw rejection != null
         ? rejection
         : new CertificateException(
-            new CertPathBuilderException("there is no valid certification path to a trusted CA"));
+            new CertPathBuilderException("no valid certification path to a trusted CA"));
   }
 
   private static Instant nearestValidTime(List<X509Certificate> chain, Instant now) {
@@ -96,7 +96,7 @@ final class ChainValidator {
     return Collections.min(ends);
   }
 
-  /// Returns a path that begins with the leaf and ends with one of the roots.
+  /// Returns a path from the leaf to one of the roots.
   private static List<X509Certificate> buildPath(
       List<X509Certificate> chain, List<X509Certificate> roots, Instant time)
       throws GeneralSecurityException {
@@ -150,7 +150,8 @@ final class ChainValidator {
         throw rejected(certificate, "has an extended key usage that does not permit this use");
       }
     }
-    // Checked last, because open connections survive an expiry but no other rejection.
+    // Checked last, because expiry is the only validation failure that does not close open
+    // connections.
     for (X509Certificate certificate : path) {
       certificate.checkValidity();
     }
@@ -163,7 +164,7 @@ final class ChainValidator {
     }
     boolean[] keyUsage = root.getKeyUsage();
     if (root.getBasicConstraints() < 0 || (keyUsage != null && !keyUsage[KEY_CERT_SIGN])) {
-      throw rejected(root, "may not sign certificates");
+      throw rejected(root, "is not authorized to sign certificates");
     }
     if (intermediates > root.getBasicConstraints()) {
       throw rejected(root, "has a path length constraint that the chain exceeds");

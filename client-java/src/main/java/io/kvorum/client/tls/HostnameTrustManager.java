@@ -31,7 +31,8 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager
 
   private final X509ExtendedTrustManager delegate;
 
-  /// Wraps `delegate`. Connections must not have an endpoint identification algorithm when it runs.
+  /// Wraps `delegate`. The endpoint identification algorithm must be unset on the connections that
+  /// it verifies.
   public HostnameTrustManager(X509ExtendedTrustManager delegate) {
     this.delegate = delegate;
   }

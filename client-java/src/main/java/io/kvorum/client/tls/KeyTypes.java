@@ -20,13 +20,13 @@ public final class KeyTypes {
 
   private KeyTypes() {}
 
-  /// Checks that the key of a certificate can sign a handshake.
+  /// Checks that a certificate's key type can be used to sign a handshake.
   ///
-  /// @throws CertificateException if it is of a type that etcd does not support either
+  /// @throws CertificateException if the key type is unsupported; etcd rejects the same types
   public static void checkSupported(X509Certificate certificate) throws CertificateException {
     if (!isSupported(certificate.getPublicKey())) {
       throw new CertificateException(
-          "the key of "
+          "the key type for "
               + certificate.getSubjectX500Principal()
               + " is not supported; use RSA with at least 1024 bits, ECDSA on P-256, P-384 or"
               + " P-521, or Ed25519");

@@ -154,7 +154,7 @@ public final class Pem {
         // Try the next algorithm.
       }
     }
-    throw new InvalidKeyException("the public key is malformed, or of an unknown algorithm");
+    throw new InvalidKeyException("the public key is malformed or uses an unsupported algorithm");
   }
 
   private static List<Block> blocks(byte[] file) {
@@ -175,7 +175,7 @@ public final class Pem {
         // Try the next algorithm.
       }
     }
-    throw new InvalidKeyException("the private key is malformed, or of an unknown algorithm");
+    throw new InvalidKeyException("the private key is malformed or uses an unsupported algorithm");
   }
 
   /// Wraps an algorithm-specific key in PKCS #8, the only format that the JDK reads.
@@ -199,7 +199,7 @@ public final class Pem {
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
       throw new InvalidKeyException("the private key is malformed", e);
     }
-    throw new InvalidKeyException("the private key does not name its curve");
+    throw new InvalidKeyException("the private key does not specify a named curve");
   }
 
   /// Reads the next DER value and returns its content.

@@ -160,7 +160,7 @@ public final class ReloadingTlsContext {
       PrivateKey key = parseFile(options.key().get(), contents, Pem::privateKey);
       if (!Pem.keyMatches(key, chain.get(0))) {
         throw new GeneralSecurityException(
-            options.key().get() + ": the private key does not belong to the certificate");
+            options.key().get() + ": the private key does not match the certificate");
       }
       KeyTypes.checkSupported(chain.get(0));
       keyManager.updateIdentityCredentials(chain.toArray(X509Certificate[]::new), key);

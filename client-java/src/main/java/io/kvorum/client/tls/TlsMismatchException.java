@@ -45,23 +45,23 @@ public final class TlsMismatchException extends SSLException {
 
   private static Optional<String> explanation(List<Throwable> causes) {
     if (messages(causes).anyMatch(message -> message.contains(HTTP_1))) {
-      return Optional.of("the server probably requires TLS, so the URL must begin with https://");
+      return Optional.of("the server probably requires TLS, so the URL must start with https://");
     }
     if (contains(NotSslRecordException.class, causes)) {
-      return Optional.of("the server does not speak TLS, so the URL must begin with http://");
+      return Optional.of("the server does not use TLS, so the URL must start with http://");
     }
     if (contains(CertificateExpiredException.class, causes)) {
       return Optional.of("the server's certificate has expired");
     }
     if (contains(CertificateNotYetValidException.class, causes)) {
-      return Optional.of("the server's certificate is not valid yet");
+      return Optional.of("the server's certificate is not yet valid");
     }
     if (contains(CertPathBuilderException.class, causes)) {
       return Optional.of("the server's certificate is not signed by a trusted CA");
     }
     if (contains(CertificateException.class, causes)) {
       String reason = causes.get(causes.size() - 1).getMessage();
-      return Optional.of("the server's certificate is not accepted: " + reason);
+      return Optional.of("the server's certificate was rejected: " + reason);
     }
     return messages(causes)
         .map(ALERT::matcher)

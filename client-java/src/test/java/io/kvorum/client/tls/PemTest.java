@@ -121,7 +121,7 @@ class PemTest {
     assertThat(Pem.publicKey(bytes(own.getCertificatePEM()))).isEqualTo(key);
     assertThat(Pem.publicKey(pem("PUBLIC KEY", plain))).isEqualTo(key);
     assertThat(Pem.publicKey(pem("RSA PUBLIC KEY", Arrays.copyOfRange(plain, 24, plain.length))))
-        .as("without the name of the algorithm")
+        .as("without the algorithm name")
         .isEqualTo(key);
     assertThatThrownBy(() -> Pem.publicKey(bytes(own.getPrivateKeyPEM())))
         .hasMessage("the file contains no public key");

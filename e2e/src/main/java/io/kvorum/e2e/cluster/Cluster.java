@@ -215,7 +215,7 @@ public final class Cluster implements AutoCloseable {
     return member;
   }
 
-  /// Removes a member from the membership, leaving its process and its data alone.
+  /// Removes a member from the membership without stopping its process or deleting its data.
   public void removeMember(ClusterMember member) {
     ClusterMember leader = leader();
     for (Member listed :

@@ -62,9 +62,9 @@ public final class ClusterBuilder {
   }
 
   /// Raises the election timeout to 5 s, so that the leader does not change on a slow machine. With
-  /// the default, a one-second fsync or pause moves the leadership (raft-H3) or aborts a transfer.
-  /// The first election, and an election after the leader exits, do not wait for this timeout
-  /// (decision 15).
+  /// the default, a one-second fsync or pause causes a leader change (raft-H3) or aborts a
+  /// transfer. The first election, and an election after the leader exits, do not wait for this
+  /// timeout (decision 15).
   public ClusterBuilder stableLeader() {
     return flags("--election-timeout=5000");
   }

@@ -232,8 +232,8 @@ public final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /// Takes a member that has been removed from the membership out of service: gives it
-  /// `gracePeriod` to exit on its own, wipes it, and disables [#start] until [#recommission].
+  /// Decommissions a member that has been removed from the cluster: waits up to `gracePeriod` for
+  /// it to exit, wipes its data, and disables [#start] until [#recommission] is called.
   public synchronized void decommission(Duration gracePeriod)
       throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + gracePeriod.toNanos();

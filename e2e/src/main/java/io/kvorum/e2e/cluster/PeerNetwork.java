@@ -18,11 +18,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// A fault-injecting network between the members of a cluster. Each member advertises the address
-/// of a proxy, which identifies the connecting member by asking Linux which process owns the other
-/// socket.
+/// of a proxy, which identifies the connecting member by looking up the process that owns the
+/// remote socket in `/proc`.
 ///
-/// Each ordered pair of members has a link that carries all data from the first to the second, no
-/// matter which of them opened the connection. This allows asymmetric partitions.
+/// Each ordered pair of members has a link that carries all data from the first to the second,
+/// regardless of which one opened the connection. This allows asymmetric partitions.
 public final class PeerNetwork implements AutoCloseable {
   private final List<PeerListener> listeners = new ArrayList<>();
   private final Map<Route, Link> links = new HashMap<>();
@@ -127,6 +127,6 @@ public final class PeerNetwork implements AutoCloseable {
   public void close() {
     listeners.forEach(PeerListener::close);
     relays.values().forEach(Relay::close);
-    heal(); // Wakes blocked threads, which then find their sockets closed.
+    heal(); // Wakes blocked threads so that they notice the closed sockets.
   }
 }

@@ -1,8 +1,8 @@
 package io.kvorum.e2e.cluster;
 
-/// One direction between two members, which are identified by their zero-based indexes.
+/// A one-way path from one member to another. Members are identified by their zero-based indexes.
 public record Route(int from, int to) {
-  /// The opposite direction.
+  /// Returns the route in the opposite direction.
   public Route reverse() {
     return new Route(to, from);
   }

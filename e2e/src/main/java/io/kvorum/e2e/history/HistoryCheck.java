@@ -62,7 +62,7 @@ public final class HistoryCheck {
     long expected = committed.revisions().isEmpty() ? 0 : committed.revisions().firstKey();
     for (var revision : committed.revisions().entrySet()) {
       if (revision.getKey() != expected || revision.getValue().isEmpty()) {
-        fail("revision %d is missing or changes nothing", expected);
+        fail("revision %d is missing or empty", expected);
       }
       expected = revision.getKey() + 1;
     }
@@ -122,12 +122,12 @@ public final class HistoryCheck {
   private void attribute(Operation operation, long revision) {
     Operation other = writers.put(revision, operation);
     if (other != null && !other.equals(operation)) {
-      fail("revision %d belongs to two operations: %s and %s", revision, other, operation);
+      fail("revision %d is claimed by two operations: %s and %s", revision, other, operation);
     }
     List<Change> expected = ((Write) operation.request()).changes();
     if (!committed.at(revision).equals(expected)) {
       fail(
-          "lost or different: %s is not what revision %d did: %s",
+          "lost or altered write: %s does not match revision %d: %s",
           operation, revision, committed.at(revision));
     }
   }
@@ -195,7 +195,7 @@ public final class HistoryCheck {
       long atLeast = isAcknowledgedWrite(operation) ? floor + 1 : floor;
       if (revisionOf(operation) < atLeast) {
         fail(
-            "stale: %s does not come after %s, which had returned before it began",
+            "real-time order violated: %s is not ordered after %s, which returned before it was invoked",
             operation, newest.orElseThrow());
       }
     }
@@ -211,7 +211,7 @@ public final class HistoryCheck {
     for (Operation operation : done) {
       var seen = latestInvocation.floorEntry(revisionOf(operation));
       if (seen != null && seen.getValue() > operation.returnedNanos()) {
-        fail("too new: %s observed a write that was invoked after it returned", operation);
+        fail("future read: %s observed a write that was invoked after it returned", operation);
       }
     }
   }
@@ -240,14 +240,14 @@ public final class HistoryCheck {
       case Put _, PutAll _ -> {}
       case Delete(var key) -> {
         if (state.containsKey(key) != done.succeeded()) {
-          fail("wrong decision: %s found %s", operation, Optional.ofNullable(state.get(key)));
+          fail("wrong result: %s found %s", operation, Optional.ofNullable(state.get(key)));
         }
       }
       case CompareAndPut(var key, var expected, _) -> {
         ObservedKeyValue current = state.get(key);
         boolean holds = expected == (current == null ? 0 : current.modRevision());
         if (holds != done.succeeded()) {
-          fail("wrong decision: %s compared with %s", operation, Optional.ofNullable(current));
+          fail("wrong result: %s compared with %s", operation, Optional.ofNullable(current));
         }
       }
       case Range(var from, var to, _) -> checkState(operation, state.subMap(from, true, to, false));
@@ -259,7 +259,7 @@ public final class HistoryCheck {
   private void checkState(Operation operation, NavigableMap<String, ObservedKeyValue> state) {
     List<ObservedKeyValue> expected = List.copyOf(state.values());
     if (!expected.equals(((Done) operation.outcome()).keyValues())) {
-      fail("wrong state: %s should show %s", operation, expected);
+      fail("wrong state: %s should have returned %s", operation, expected);
     }
   }
 

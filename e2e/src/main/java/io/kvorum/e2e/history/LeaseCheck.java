@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Checks that a lease lasted at least as long as the cluster promised, and not much longer
+/// Checks that a lease lasted at least as long as its TTL guarantees, and not much longer
 /// (spec/raft.md §6.2).
 public final class LeaseCheck {
   private LeaseCheck() {}
@@ -26,14 +26,15 @@ public final class LeaseCheck {
       latestEndNanos =
           Math.max(latestEndNanos, renewal.returnedNanos() + lease.ttlNanos + graceNanos);
       if (lease.goneNanos.isPresent() && renewal.invokedNanos() > lease.goneNanos.getAsLong()) {
-        violations.add(name + " was renewed after it was gone");
+        violations.add(name + " was renewed after it had expired or been revoked");
       }
     }
     if (!lease.isRevoked
         && lease.goneNanos.isPresent()
         && lease.goneNanos.getAsLong() < promisedNanos) {
       violations.add(
-          "%s ended %d ns too early".formatted(name, promisedNanos - lease.goneNanos.getAsLong()));
+          "%s expired %d ns too early"
+              .formatted(name, promisedNanos - lease.goneNanos.getAsLong()));
     }
     if (lease.aliveNanos.isPresent() && lease.aliveNanos.getAsLong() > latestEndNanos) {
       violations.add(
@@ -68,7 +69,7 @@ public final class LeaseCheck {
     return revisions.size() <= 1 && isAllOrNothing
         ? List.of()
         : List.of(
-            "lease %x, which had %s, lost %s in revisions %s"
+            "keys of lease %x were not deleted atomically: attached %s, deleted %s in revisions %s"
                 .formatted(lease.id, written, deleted, revisions));
   }
 }

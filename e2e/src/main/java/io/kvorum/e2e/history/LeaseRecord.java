@@ -39,8 +39,8 @@ public final class LeaseRecord {
     return this;
   }
 
-  /// Records evidence that the lease is gone: a keep-alive did not find it, or one of its keys was
-  /// deleted. The earliest observation wins.
+  /// Records evidence that the lease no longer exists: a keep-alive did not find it, or one of its
+  /// keys was deleted. The earliest observation wins.
   public LeaseRecord goneAt(long nanos) {
     goneNanos = OptionalLong.of(Math.min(nanos, goneNanos.orElse(nanos)));
     return this;

@@ -30,7 +30,7 @@ public sealed interface Request {
     public PutAll {
       changes = List.copyOf(changes);
       if (changes.isEmpty() || changes.stream().anyMatch(change -> change.value().isEmpty())) {
-        throw new IllegalArgumentException("puts of " + changes);
+        throw new IllegalArgumentException("expected one or more puts: " + changes);
       }
     }
   }

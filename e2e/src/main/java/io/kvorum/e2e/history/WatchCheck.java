@@ -80,7 +80,7 @@ public final class WatchCheck {
       }
     }
     if (next < received.size()) {
-      fail("%s never happened", received.get(next));
+      fail("%s was never committed", received.get(next));
     }
   }
 

@@ -87,7 +87,7 @@ public final class TcpProxy implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     relay.close();
-    heal(); // Wakes blocked threads, which then find their sockets closed.
+    heal(); // Wakes blocked threads so that they notice the closed sockets.
   }
 
   private void accept() {

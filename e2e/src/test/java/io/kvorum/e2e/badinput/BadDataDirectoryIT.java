@@ -67,7 +67,7 @@ class BadDataDirectoryIT {
         List.of(
             bad(data, Fault::file, "is not a directory"),
             bad(member, Fault::file, "cannot use data directory"),
-            bad(member.resolve("identity"), Fault::file, "is damaged"),
+            bad(member.resolve("identity"), Fault::file, "is corrupt"),
             bad(member.resolve("identity"), Fault::nothing, "no identity file"),
             bad(
                 member.resolve("identity"),
@@ -76,7 +76,7 @@ class BadDataDirectoryIT {
             bad(member.resolve("wal"), Fault::file, "member/wal is not a directory"),
             bad(member.resolve("wal"), Fault::nothing, "data directory is incomplete"),
             bad(segment, Fault::directoryInstead, "cannot use data directory"),
-            bad(segment, Fault::file, "log is damaged"),
+            bad(segment, Fault::file, "log is corrupt"),
             bad(
                 segment,
                 BadDataDirectoryIT::newerSegment,
@@ -110,7 +110,7 @@ class BadDataDirectoryIT {
     byte[] members = replaceMetaRecord(database, "membership", record -> record.put(1, (byte) 2));
     assertThat(startExpectingFailure())
         .startsWith("server exited with status 1:")
-        .contains("stored membership has format 2, this program knows 1");
+        .contains("stored membership has format 2, but this build supports 1");
     byte[] _ = replaceMetaRecord(database, "membership", record -> record.put(0, members));
 
     verify(revision);
@@ -248,7 +248,7 @@ class BadDataDirectoryIT {
                 assertThat(server.isAlive()).as("server should have exited").isFalse();
               }
             });
-    assertThat(rejection).as("a refusal").isNotNull();
+    assertThat(rejection).as("startup failure").isNotNull();
     return String.valueOf(rejection.getMessage());
   }
 }

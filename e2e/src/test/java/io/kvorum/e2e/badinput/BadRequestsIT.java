@@ -71,7 +71,7 @@ class BadRequestsIT {
     StatusRuntimeException rejection =
         catchThrowableOfType(StatusRuntimeException.class, () -> bad.request().accept(client));
 
-    assertThat(rejection).as("a refusal").isNotNull();
+    assertThat(rejection).as("rejection").isNotNull();
     assertThat(rejection.getStatus().getCode()).isEqualTo(bad.code());
     assertThat(rejection.getStatus().getDescription()).isEqualTo(bad.message());
     HashKVResponse after = client.hash();

@@ -33,7 +33,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, CanaryClient clie
   /// Log fragments that indicate an unexpected error: an internal failure, a library warning, or an
   /// exception in an HTTP handler. All other warnings explain why a connection was rejected.
   private static final List<String> UNEXPECTED =
-      List.of("{\"level\":\"error\"", "\"logger\":\"", "an HTTP connection failed");
+      List.of("{\"level\":\"error\"", "\"logger\":\"", "unexpected error on HTTP connection");
 
   /// Starts the client against the member.
   static FuzzedMember of(ServerProcess server, TestClient client) throws IOException {

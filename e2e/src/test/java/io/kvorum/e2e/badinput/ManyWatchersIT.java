@@ -68,7 +68,7 @@ class ManyWatchersIT {
       for (Event event : response.getEventsList()) {
         int number = Integer.parseInt(event.getKv().getKey().toStringUtf8().substring(4));
         Map<Integer, Long> seen = response.getWatchId() == WATCHERS ? together : alone;
-        assertThat(seen.put(number, event.getKv().getModRevision())).as("twice").isNull();
+        assertThat(seen.put(number, event.getKv().getModRevision())).as("duplicate event").isNull();
         if (response.getWatchId() != WATCHERS) {
           assertThat(response.getWatchId()).isEqualTo(number);
         }

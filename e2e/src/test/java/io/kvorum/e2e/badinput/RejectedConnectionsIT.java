@@ -143,7 +143,7 @@ class RejectedConnectionsIT {
                 Listener.WITHOUT_TLS,
                 accepted,
                 "Unsupported or unrecognized SSL message",
-                "the client speaks TLS, but this port does not"),
+                "received a TLS handshake on a plaintext port"),
             new BadHandshake(
                 "the name of another server",
                 Listener.GRPC,
@@ -171,20 +171,20 @@ class RejectedConnectionsIT {
               Optional.empty(),
               "127.0.0.1",
               "Client sent an HTTP request to an HTTPS server.",
-              "the client speaks plain text, but this port requires TLS"),
+              "received plaintext data, but this port requires TLS"),
           new BadHandshake(
               "an expired certificate",
               listener,
               presenting(CA.issueExpired("user", NAME)),
               "certificate_expired" + orLost,
-              "the certificate of CN=user has expired"),
+              "the certificate for CN=user has expired"),
           // With a different CA name, clients would not present the certificate at all.
           new BadHandshake(
               "an authority that only has the same name",
               listener,
               presenting(new TestCertificateAuthority("authority").issue("user", NAME)),
               "unknown_ca" + orLost,
-              "the certificate of CN=user is not accepted"),
+              "the certificate for CN=user was rejected"),
           // Must be last: the next handshake uses the JDK engine, whose alerts are less specific.
           new BadHandshake(
               "no certificate",

@@ -1,8 +1,7 @@
-/// Checks the limits on memory and on the cost of reads with real server processes. Memory is the
-/// resident memory that the kernel reports. Times are compared only with other times of the same
-/// run.
+/// Tests memory bounds and read costs against real server processes. Memory is measured as the RSS
+/// reported by the kernel. Timings are compared only within a single run.
 ///
-/// Start reading at [MemoryBoundsIT]. The tests print their figures, and `docs/evidence/soak.md`
+/// Start with [MemoryBoundsIT]. The tests print their measurements, and `docs/evidence/soak.md`
 /// lists some of them.
 @NullMarked
 package io.kvorum.e2e.bounds;

@@ -127,7 +127,9 @@ class SecretLeakIT {
     assertThat(log)
         .contains("rejected authentication attempt", "request stats", "apply request took too long")
         .doesNotContain(HASH, ENCODED_HASH);
-    assertThat(filesWith(ENCODED_HASH)).as("files with hashes, so the search works").isNotEmpty();
+    assertThat(filesWith(ENCODED_HASH))
+        .as("sanity check: the search finds password hashes")
+        .isNotEmpty();
     for (String secret : List.of(PASSWORD, NEXT_PASSWORD, MISTYPED_PASSWORD)) {
       assertThat(filesWith(secret)).as(secret).isEmpty();
     }

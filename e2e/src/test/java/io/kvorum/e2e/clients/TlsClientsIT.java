@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests clients against a member that requires client certificates. gRPC and HTTP share one port.
 class TlsClientsIT {
-  /// The most connection attempts a gRPC client can make in 5 s when its backoff starts at one
-  /// second.
+  /// The maximum number of connection attempts a gRPC client can make in 5 s when its backoff
+  /// starts at one second.
   private static final long MAX_ATTEMPTS = 5;
 
   @TempDir private static Path directory;
@@ -81,7 +81,7 @@ class TlsClientsIT {
 
     assertThat(output).contains("looked like an HTTP/1.1 header");
     try (Stream<String> lines = Files.lines(server.logFile())) {
-      assertThat(lines.filter(line -> line.contains("the client speaks plain text")).count())
+      assertThat(lines.filter(line -> line.contains("received plaintext data")).count())
           .isBetween(1L, MAX_ATTEMPTS);
     }
   }

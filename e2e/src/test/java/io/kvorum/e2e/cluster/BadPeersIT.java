@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BadPeersIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int HUGE_BYTES = 100 << 20;
-  private static final String UNKNOWN_PROTOCOL = "neither a handshake nor an HTTP request";
+  private static final String UNKNOWN_PROTOCOL = "unrecognized protocol";
 
   @TempDir private static Path directory;
   private static Cluster cluster;
@@ -87,10 +87,10 @@ class BadPeersIT {
       foreignMember.start(
           initialClusterFlag(List.of(foreignMember, cluster.member(0))),
           "--initial-cluster-token=another");
-      ours.await("refused peer connection", "wrong cluster");
+      ours.await("rejected peer connection", "wrong cluster");
       LogTail.of(foreignMember)
           .fromStart()
-          .await("cannot connect to peer", "it belongs to the cluster");
+          .await("cannot connect to peer", "the peer belongs to cluster");
       assertThat(foreignMember.isRunning()).isTrue();
       assertThat(foreignMember.logFile())
           .content()
@@ -107,7 +107,7 @@ class BadPeersIT {
       assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.UNSUPPORTED_VERSION);
       peer.awaitClosed();
     }
-    logTail.await("refused peer connection", "unsupported version");
+    logTail.await("rejected peer connection", "unsupported version");
   }
 
   @Test
@@ -120,7 +120,7 @@ class BadPeersIT {
       assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.STORE_REPLACED);
       peer.awaitClosed();
     }
-    logTail.await("refused peer connection", "store replaced");
+    logTail.await("rejected peer connection", "store replaced");
   }
 
   @Test
@@ -132,8 +132,8 @@ class BadPeersIT {
     assertRejected(UNKNOWN_PROTOCOL, peer -> peer.write(noise));
     assertRejected(
         UNKNOWN_PROTOCOL, peer -> peer.write("SSH-2.0-x\r\n".getBytes(StandardCharsets.UTF_8)));
-    assertRejected("no handshake", peer -> peer.frame(noise, 512));
-    assertRejected("no handshake", peer -> peer.frame(new byte[1], 1));
+    assertRejected("invalid handshake", peer -> peer.frame(noise, 512));
+    assertRejected("invalid handshake", peer -> peer.frame(new byte[1], 1));
   }
 
   @Test
@@ -198,7 +198,7 @@ class BadPeersIT {
       LogTail.of(learner)
           .fromStart()
           .await("the member has been permanently removed from the cluster");
-      ours.await("refused peer connection", "removed");
+      ours.await("rejected peer connection", "removed");
     }
   }
 
@@ -264,7 +264,7 @@ class BadPeersIT {
         peerScript.run(peer);
         peer.awaitClosed();
       }
-      logTail.await("refused peer connection", reason);
+      logTail.await("rejected peer connection", reason);
     }
   }
 

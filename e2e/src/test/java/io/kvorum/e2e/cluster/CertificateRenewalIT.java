@@ -37,7 +37,7 @@ class CertificateRenewalIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String RENEWED = "\"msg\":\"reloaded certificates\",\"endpoint\":\"";
   private static final String UNUSABLE =
-      "\"msg\":\"cannot use the new certificates; keeping the previous ones\"";
+      "\"msg\":\"failed to reload certificates; keeping the previous ones\"";
 
   @TempDir private Path directory;
 

@@ -26,7 +26,7 @@ class SocketFilePeersIT {
       put(founder, "1");
       awaitValue(learner, "1");
 
-      founder.kill(); // its socket file stays
+      founder.kill(); // leaves its socket file behind
       founder.restart();
 
       put(founder, "2");

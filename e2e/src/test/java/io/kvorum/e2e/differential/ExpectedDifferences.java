@@ -16,13 +16,13 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// The differences that are allowed between Kvorum and an etcd: the current release, or 3.4.23,
-/// which has an older API. Everything that is not in these tables must be equal. Sections are those
-/// of spec/api-3.4-differences.md, unless the row names another page.
+/// The allowed differences between Kvorum and etcd, either the current release or 3.4.23, which has
+/// an older API. Anything not listed in these tables must match. Section numbers refer to
+/// spec/api-3.4-differences.md unless the row cites another page.
 ///
 /// Two more differences need no row, because [ResultNormalizer] removes them for all servers: the
-/// order of equal elements, and the lease in keys_only answers (§2). The scripts contain no
-/// progress requests (§3), HashKV and Status (§5); see [SingleServerIT].
+/// order of ties, and the lease in keys_only responses (§2). The scripts contain no progress
+/// requests (§3), HashKV or Status calls (§5); see [SingleServerIT].
 final class ExpectedDifferences {
 
   /// How to compare a listed command.

@@ -7,11 +7,11 @@ import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import java.util.List;
 
-/// Creates random requests for leases (spec/api.md §3.4). Most leases are so long that they cannot
-/// expire during a script; [LeaseExpiryIT] compares expiry.
+/// Generates random lease requests (spec/api.md §3.4). Most TTLs are too long to expire during a
+/// script; [LeaseExpiryIT] compares expiry.
 final class LeaseScript {
 
-  /// Which side assigns lease IDs.
+  /// Whether the client or the server assigns lease IDs.
   enum Ids {
     BY_CLIENT,
     BY_SERVER

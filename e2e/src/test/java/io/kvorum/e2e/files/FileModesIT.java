@@ -67,11 +67,11 @@ class FileModesIT {
                 "--listen-client-urls=%s,https://127.0.0.1:%d,unix://%s"
                     .formatted(plain, Ports.free(), socket)))) {
       server.awaitHealthy();
-      while (!Files.readString(server.logFile()).contains("wrote a backup")) {
+      while (!Files.readString(server.logFile()).contains("saved backup")) {
         assertThat(server.isAlive()).isTrue();
         Thread.sleep(20);
       }
-      assertThat(mode(socket)).as("the group may connect").matches("rwx.wx...");
+      assertThat(mode(socket)).as("socket is group-writable").matches("rwx.wx...");
       var _ = server.terminate();
     }
     try (Stream<Path> files = Files.list(backups)) {

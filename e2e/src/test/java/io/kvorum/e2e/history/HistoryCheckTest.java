@@ -42,7 +42,7 @@ class HistoryCheckTest {
     write(2, 3, new Put("a", "2"), 3);
     read(4, 5, 2, pair("a", "1", 2, 2, 1));
 
-    assertViolation("does not come after");
+    assertViolation("is not ordered after");
   }
 
   @Test
@@ -60,7 +60,7 @@ class HistoryCheckTest {
     write(0, 1, new Put("a", "1"), 2);
     read(2, 3, 2);
 
-    assertViolation("should show");
+    assertViolation("should have returned");
   }
 
   @Test
@@ -86,7 +86,7 @@ class HistoryCheckTest {
     committed.add(3, List.of(Change.put("b", "2")));
     history.add(new Operation("w", 2, 3, new Put("b", "2"), UNKNOWN));
 
-    assertViolation("belongs to two operations");
+    assertViolation("is claimed by two operations");
   }
 
   @Test
@@ -122,7 +122,7 @@ class HistoryCheckTest {
     write(0, 1, new Put("a", "1"), 3);
     write(2, 3, new Put("a", "2"), 2);
 
-    assertViolation("does not come after");
+    assertViolation("is not ordered after");
   }
 
   @Test
@@ -131,7 +131,7 @@ class HistoryCheckTest {
     committed.add(2, List.of(Change.put("a", "1"), Change.put("b", "2")));
     history.add(new Operation("w", 0, 1, new Put("b", "2"), Outcome.Done.write(2)));
 
-    assertViolation("belongs to two operations");
+    assertViolation("is claimed by two operations");
   }
 
   @Test
@@ -164,7 +164,7 @@ class HistoryCheckTest {
     committed.add(2, List.of(Change.put("a", "1"), Change.put("b", "from nowhere")));
     history.add(new Operation("w", 0, 1, new Put("a", "1"), Outcome.Done.write(2)));
 
-    assertViolation("is not what revision 2 did");
+    assertViolation("does not match revision 2");
   }
 
   @Test
@@ -173,7 +173,7 @@ class HistoryCheckTest {
     history.add(new Operation("w", 2, 3, new Delete("a"), Outcome.Done.write(3)));
     committed.add(3, List.of(Change.put("a", "from nowhere")));
 
-    assertViolation("is not what revision 3 did");
+    assertViolation("does not match revision 3");
   }
 
   @Test
@@ -228,7 +228,7 @@ class HistoryCheckTest {
     history.add(new Operation("w", 0, 1, both, Outcome.Done.write(2)));
     committed.add(2, List.of(Change.put("a", "1"))).add(3, List.of(Change.put("b", "2")));
 
-    assertViolation("is not what revision 2 did");
+    assertViolation("does not match revision 2");
     assertViolation("no operation explains revision 3");
   }
 

@@ -25,7 +25,7 @@ class LeaseCheckTest {
   void expiresTooSoonAfterLastKeepAlive_isDetected() {
     lease.renewed(0, 10).renewed(500, 520).goneAt(1_400);
 
-    assertThat(violations()).singleElement().asString().contains("ended 100 ns too early");
+    assertThat(violations()).singleElement().asString().contains("expired 100 ns too early");
   }
 
   @Test
@@ -46,7 +46,8 @@ class LeaseCheckTest {
   void renewedAfterExpiry_isDetected() {
     lease.renewed(0, 10).goneAt(1_200).renewed(1_201, 1_210);
 
-    assertThat(violations()).anySatisfy(it -> assertThat(it).contains("after it was gone"));
+    assertThat(violations())
+        .anySatisfy(it -> assertThat(it).contains("after it had expired or been revoked"));
   }
 
   @Test
@@ -62,7 +63,7 @@ class LeaseCheckTest {
     lease.renewed(0, 10).goneAt(1_100);
     committed.add(2, List.of(Change.delete("a")));
 
-    assertThat(violations()).singleElement().asString().contains("lost [a]");
+    assertThat(violations()).singleElement().asString().contains("deleted [a]");
   }
 
   @Test

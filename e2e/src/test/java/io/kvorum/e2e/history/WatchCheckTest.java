@@ -77,7 +77,7 @@ class WatchCheckTest {
     watch.events(List.of(event(2, A1), event(4, A2), event(4, B), event(5, DELETE_A)));
     watch.events(List.of(event(6, A1)));
 
-    assertViolation("never happened");
+    assertViolation("was never committed");
   }
 
   @Test

@@ -12,9 +12,9 @@ import java.util.stream.IntStream;
 
 /// The data that makes requests expensive. A test loads only what its attacks need.
 enum Dataset {
-  /// 100,000 keys that make a range response of 28 MB.
+  /// 100,000 keys that add up to a 28 MB range response.
   MANY_KEYS,
-  /// 20,000 keys that are attached to the lease [#LEASE_ID].
+  /// 20,000 keys attached to lease [#LEASE_ID].
   LEASED_KEYS,
   /// A value of 1 MiB under [#LARGE_VALUE_KEY].
   LARGE_VALUE;

@@ -27,14 +27,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/// A cluster with authentication enabled, whose members are sized for a container's memory limit.
+/// A cluster with authentication enabled, whose members are sized for a container memory limit.
 ///
-/// The launcher of the distribution starts the members, so they run with the JVM options that users
-/// get. No cgroup enforces the limit: the heap and the budgets outside it are set as the launcher
-/// and the server's `MemoryDefaults` would derive them, and [Member#peakResidentBytes] tells
-/// whether the kernel would have killed the member.
+/// Members are started by the distribution's launcher, so they run with the production JVM options.
+/// No cgroup enforces the limit: the heap size and off-heap budgets are set to the values that the
+/// launcher and the server's `MemoryDefaults` would derive, and [Member#peakResidentBytes] shows
+/// whether the member would have been OOM-killed.
 final class Testbed implements AutoCloseable {
-  /// The default leaves room for slow test machines. A member's own default is 1000.
+  /// The default allows for slow test machines. The server default is 1000.
   private static final int ELECTION_TIMEOUT_MILLIS =
       Integer.getInteger("kvorum.hostile.electionTimeout", 3_000);
 
@@ -42,17 +42,17 @@ final class Testbed implements AutoCloseable {
   private final List<Member> members = new ArrayList<>();
   private final Map<User, String> tokens = new EnumMap<>(User.class);
 
-  /// Who a client is.
+  /// The identity of a client.
   enum User {
     /// Has no credentials.
     ANONYMOUS,
     /// Has a token, but no permissions.
     NO_ROLES,
-    /// May read and write `hostile/` and `shared/`.
+    /// Can read and write `hostile/` and `shared/`.
     PERMITTED,
-    /// May read and write `good/` and `shared/`.
+    /// Can read and write `good/` and `shared/`.
     WELL_BEHAVED,
-    /// Only logs in, so that a flood of new tokens evicts none that a test uses.
+    /// Only authenticates, so that a flood of new tokens does not evict any that a test uses.
     LOGIN_FLOODER,
     ROOT;
 
@@ -76,11 +76,11 @@ final class Testbed implements AutoCloseable {
     }
   }
 
-  /// How the members are started.
+  /// Startup options for the members.
   ///
   /// @param memoryMib the memory limit of each member, at most 1024
   record Options(int size, int memoryMib, String jvmOptions, int bcryptCost) {
-    /// The C2 compiler costs a short test more CPU time than it saves.
+    /// In a short test, the C2 compiler costs more CPU time than it saves.
     static final String WITHOUT_C2 = "-XX:TieredStopAtLevel=1";
 
     static Options of(int size, int memoryMib) {
@@ -170,7 +170,7 @@ final class Testbed implements AutoCloseable {
     }
   }
 
-  /// Gives the user a role of the same name, with access to the keys below these directories.
+  /// Grants the user a role of the same name, with access to the keys under these prefixes.
   private static void grant(Session session, User user, String... directories) {
     String name = user.userName();
     session.auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
@@ -207,7 +207,7 @@ final class Testbed implements AutoCloseable {
     throw new AssertionError("there is no leader");
   }
 
-  /// The Raft term of each member. Fails if a member has exited or does not respond.
+  /// Returns the Raft term of each member. Fails if a member has exited or does not respond.
   List<Long> terms() {
     return members.stream().map(member -> status(member).getRaftTerm()).toList();
   }
@@ -227,7 +227,7 @@ final class Testbed implements AutoCloseable {
     return new Session(member.clientPort(), Optional.ofNullable(tokens.get(user)));
   }
 
-  /// Starts an attack, which goes on until the result is closed.
+  /// Starts an attack, which runs until the returned attacker is closed.
   Attacker attack(Member target, User user, Attack attack) throws IOException {
     Attacker attacker = new Attacker(target, Optional.ofNullable(tokens.get(user)));
     attack.launch(attacker);

@@ -1,8 +1,8 @@
-/// Attacks real server processes with hostile clients, and checks that the members survive and that
-/// well-behaved clients are still served.
+/// Attacks real server processes with hostile clients, and checks that the members survive and keep
+/// serving well-behaved clients.
 ///
-/// Start reading at [Attack], the catalog of hostile clients. An [Attacker] runs one of them
-/// against a member of a [Testbed], and [HostileSoakIT] combines them at random.
+/// Start with [Attack], the catalog of hostile clients. An [Attacker] runs one of them against a
+/// member of a [Testbed], and [HostileSoakIT] combines them at random.
 @NullMarked
 package io.kvorum.e2e.hostile;
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The command `e2e/nemesis`. It makes one run after the other until one finds a violation.
+/// The `e2e/nemesis` command. Executes runs sequentially until one finds a violation.
 final class NemesisCommand {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;

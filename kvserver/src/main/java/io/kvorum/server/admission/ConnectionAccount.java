@@ -8,11 +8,11 @@ import java.util.function.Supplier;
 /// Tracks the memory used by one connection: its network buffers and the heap of its calls.
 ///
 /// ```
-/// charge = heap + max(0, buffers - prepaid)
+/// charge = heap + max(0, buffers - reserved)
 /// ```
 ///
 /// Large responses reserve their buffers from a separate budget, where they can wait instead of
-/// being rejected. That reservation is recorded here as *prepaid* to avoid double counting.
+/// being rejected. That reservation is subtracted here to avoid double counting.
 ///
 /// Thread-safe.
 public final class ConnectionAccount {
@@ -125,7 +125,7 @@ public final class ConnectionAccount {
     reclaimAfter(bytes);
   }
 
-  /// Records buffers charged to another budget, or releases them if `bytes` is negative.
+  /// Records buffer memory reserved from another budget, or releases it if `bytes` is negative.
   public synchronized void prepay(long bytes) {
     long before = usage.chargedBytes();
     usage.prepaidBytes += bytes;
@@ -150,7 +150,7 @@ public final class ConnectionAccount {
     return usage.chargedBytes();
   }
 
-  /// Returns the size of the network buffers in use, including prepaid ones.
+  /// Returns the size of the network buffers in use, including those covered by a reservation.
   public synchronized long bufferBytes() {
     return usage.bufferBytes;
   }

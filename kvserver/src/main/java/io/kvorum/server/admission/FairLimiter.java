@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Limits the total cost of in-flight operations and admits queued ones fairly.
 ///
 /// It sits in front of a FIFO pipeline such as the Raft log. This keeps the pipeline short: a
-/// client's backlog queues here instead, where other clients can overtake it. A queued operation
+/// client's backlog queues here instead, where it does not block other clients. A queued operation
 /// keeps its call's memory charged, so the [ClientBudget] bounds the queue.
 ///
 /// Thread-safe. Operations are started without the lock held.

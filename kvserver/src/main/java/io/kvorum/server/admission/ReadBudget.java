@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
 /// bytes granted to each client. While any are waiting, the budget preempts clients that have
 /// stopped reading or are starving others.
 ///
-/// Thread-safe. [Callback] callbacks run outside the lock, on the thread that triggered them.
+/// Thread-safe. [Callback] methods run outside the lock, on the thread that triggered them.
 public final class ReadBudget {
   /// The maximum number of over-budget responses that can be streamed concurrently.
   public static final int MAX_STREAMED = 2;
@@ -100,8 +100,9 @@ public final class ReadBudget {
     private static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
     public Limits {
-      Invariant.check(budgetBytes > 0, "a read budget of %d bytes", budgetBytes);
-      Invariant.check(minBytesPerSecond > 0, "%d bytes per second", minBytesPerSecond);
+      Invariant.check(budgetBytes > 0, "read budget must be positive: %d", budgetBytes);
+      Invariant.check(
+          minBytesPerSecond > 0, "minimum read rate must be positive: %d", minBytesPerSecond);
     }
 
     /// Returns the default limits for a budget of this size, with a heap limit of a quarter of the
@@ -168,7 +169,7 @@ public final class ReadBudget {
   /// A [streamed][#isStreamed] response needs little memory but occupies a thread while the client
   /// reads. Its reservation is sized so that at most [#MAX_STREAMED] run concurrently.
   public Reservation reserve(CallAccount call, Size size, Callback callback) {
-    Invariant.check(size.bytes() > 0, "a reservation of %d bytes", size.bytes());
+    Invariant.check(size.bytes() > 0, "reservation size must be positive: %d", size.bytes());
     long bytes = isStreamed(size) ? limits.budgetBytes() / MAX_STREAMED : size.bytes();
     Reservation reservation = new Reservation(call, size, bytes, callback);
     if (bytes > limits.budgetBytes()) {

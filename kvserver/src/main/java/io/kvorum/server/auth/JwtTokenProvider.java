@@ -95,7 +95,7 @@ final class JwtTokenProvider implements TokenProvider {
       tokens.checkKeys();
       return tokens;
     } catch (GeneralSecurityException | JwtException e) {
-      throw new IOException("cannot use the keys for tokens: " + e.getMessage(), e);
+      throw new IOException("cannot load the JWT keys: " + e.getMessage(), e);
     }
   }
 

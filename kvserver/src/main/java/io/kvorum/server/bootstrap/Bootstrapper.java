@@ -31,7 +31,7 @@ public final class Bootstrapper {
 
   private Bootstrapper() {}
 
-  /// Opens the files of a member. A data directory restored by etcdutl is converted first.
+  /// Opens a member's storage. A data directory restored by etcdutl is converted first.
   ///
   /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
   ///   cluster
@@ -202,7 +202,7 @@ public final class Bootstrapper {
     if (clusterVersion.isPresent()
         && !clusterVersion.get().isCompatibleWith(version, FeatureLevel.latest())) {
       throw new DataDirectoryException(
-          "incompatible with current running cluster: it has reached %s, this member supports %s"
+          "incompatible with current running cluster: cluster is at %s, but this member supports %s"
               .formatted(clusterVersion.get(), version));
     }
   }

@@ -48,7 +48,9 @@ final class DnsDiscovery {
       InetSocketAddress address = new InetSocketAddress(url.host(), url.port());
       if (address.isUnresolved()) {
         throw new DiscoveryException(
-            "error setting up initial cluster: cannot resolve " + url + " of this member");
+            "error setting up initial cluster: cannot resolve "
+                + url
+                + " (advertised by this member)");
       }
       localUrls.put(address, url);
     }
@@ -125,7 +127,7 @@ final class DnsDiscovery {
     if (members.isEmpty()) {
       throw new DiscoveryException(
           "error setting up initial cluster: "
-              + (errors.isEmpty() ? "there are no SRV records" : String.join("; ", errors)));
+              + (errors.isEmpty() ? "no SRV records found" : String.join("; ", errors)));
     }
     members.forEach(
         (name, urls) ->

@@ -27,7 +27,10 @@ final class LearnerPromoter implements AutoCloseable {
   /// @param isLearner whether this member is still a learner, according to its local state
   static LearnerPromoter start(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
     return new LearnerPromoter(
-        Thread.ofPlatform().name("promotion").daemon(true).start(() -> run(self, join, isLearner)));
+        Thread.ofPlatform()
+            .name("learner-promoter")
+            .daemon(true)
+            .start(() -> run(self, join, isLearner)));
   }
 
   private static void run(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {

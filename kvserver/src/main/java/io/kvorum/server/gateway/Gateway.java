@@ -109,6 +109,6 @@ public final class Gateway implements HttpExchange.Handler {
     if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
       return schema.getMethodDescriptor();
     }
-    throw new IllegalArgumentException(method + " is not a method of a proto file");
+    throw new IllegalArgumentException(method + " has no proto descriptor");
   }
 }

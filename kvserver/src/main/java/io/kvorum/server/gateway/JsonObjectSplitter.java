@@ -28,7 +28,7 @@ final class JsonObjectSplitter {
         isEscaped = !isEscaped && next == '\\';
       } else if (depth == 0 && next != '{') {
         if (next != ' ' && next != '\n' && next != '\r' && next != '\t') {
-          throw GatewayErrors.malformed("a JSON object is expected");
+          throw GatewayErrors.malformed("expected a JSON object");
         }
       } else if (endsObject(next)) {
         OptionalInt end = OptionalInt.of(position);

@@ -93,7 +93,7 @@ final class RequestTranscoder {
     } catch (JsonProcessingException e) {
       throw GatewayErrors.malformed(e.getOriginalMessage());
     } catch (IOException ex) { // the only possible failure for in-memory input
-      throw GatewayErrors.malformed("the JSON is not in UTF-8");
+      throw GatewayErrors.malformed("JSON input is not valid UTF-8");
     }
   }
 
@@ -228,7 +228,7 @@ final class RequestTranscoder {
     }
   }
 
-  /// Reads an integer in `[least, end)`. It can be quoted, because JavaScript numbers have only 53
+  /// Reads an integer in `[min, end)`. It can be quoted, because JavaScript numbers have only 53
   /// bits of precision, and can be written as 1.0 or 1e3.
   private long readInteger(FieldDescriptor field, double min, double end)
       throws IOException, StatusException {

@@ -80,14 +80,14 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     HttpExchange.Handler endpoint = byPath.get(request.path());
     if (!exchange.isEncrypted() && !isAllowedHost(request)) {
       exchange.send(
-          SimpleHttpResponse.text(
-              421, "the host of this request is not in the whitelist (--host-whitelist)\n"));
+          SimpleHttpResponse.text(421, "request host is not whitelisted (--host-whitelist)\n"));
     } else if (request.method().equals("OPTIONS")) {
       exchange.send(new SimpleHttpResponse(200, List.of(), ByteString.EMPTY));
     } else if (corsHeaders.isEmpty()
         && request.isWebSocketUpgrade()
         && request.header("origin").isPresent()) { // browsers ignore CORS headers for WebSockets
-      exchange.send(SimpleHttpResponse.text(403, "this origin may not open WebSockets (--cors)\n"));
+      exchange.send(
+          SimpleHttpResponse.text(403, "origin is not allowed to open a WebSocket (--cors)\n"));
     } else if (gateway.isPresent() && Gateway.handles(request.path())) {
       gateway.get().handle(exchange);
     } else if (endpoint == null) {

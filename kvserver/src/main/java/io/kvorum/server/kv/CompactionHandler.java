@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 /// this member has deleted the compacted data, even if the revision was already compacted.
 final class CompactionHandler {
   private static final Status REMOVAL_FAILED =
-      Status.INTERNAL.withDescription("kvorum: compacted data could not be removed");
+      Status.INTERNAL.withDescription("kvorum: physical compaction failed");
 
   private final WriteExecutor writeExecutor;
   private final ResponseHeaders headers;

@@ -35,7 +35,7 @@ final class KeyValueBuffer implements AutoCloseable {
     try {
       RangeConverter.encode(kv, encoder);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
     // The encoder's counter is an `int`, but the difference is correct even after it overflows.
     sizeBytes += encoder.getTotalBytesWritten() - before;
@@ -52,7 +52,7 @@ final class KeyValueBuffer implements AutoCloseable {
     try {
       encoder.flush();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
     return complete;
   }

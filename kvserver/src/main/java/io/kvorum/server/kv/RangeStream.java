@@ -39,8 +39,8 @@ import java.util.concurrent.RejectedExecutionException;
 /// pinned between chunks, so the revision can be compacted mid-stream, which fails the stream with
 /// `compacted`.
 ///
-/// Confined to the call's event loop, except that a pool thread accesses `position`, `sizes` and
-/// `reader` while `reading` is true.
+/// Confined to the call's event loop, except that a pool thread accesses `position`, `sizer` and
+/// `authorizer` while `reading` is true.
 final class RangeStream {
   private final RangeRequest request;
   private final RangeQuery query;

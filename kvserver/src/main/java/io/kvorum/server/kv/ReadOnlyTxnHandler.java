@@ -131,7 +131,7 @@ final class ReadOnlyTxnHandler {
       out.writeUInt32NoTag(range);
       out.flush();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
     return frame.toByteString();
   }

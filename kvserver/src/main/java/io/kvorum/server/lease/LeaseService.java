@@ -128,7 +128,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       StreamObserver<LeaseKeepAliveResponse> observer) {
     Invariant.check(
         observer instanceof ServerCallStreamObserver<LeaseKeepAliveResponse>,
-        "a server call is expected");
+        "expected a ServerCallStreamObserver");
     return new KeepAliveStream(
         (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
         lessor,

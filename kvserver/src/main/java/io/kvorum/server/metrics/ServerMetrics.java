@@ -51,11 +51,11 @@ public final class ServerMetrics {
   private volatile Runnable refresh = () -> {}; // registers new series before a scrape
   private final Counter leaderChanges =
       meters.counter(
-          "etcd_server_leader_changes_seen_total", "Leader changes this member has seen.");
+          "etcd_server_leader_changes_seen_total", "Total number of leader changes seen.");
   private final Counter lateHeartbeats =
       meters.counter(
           "etcd_server_heartbeat_send_failures_total",
-          "Heartbeats that this member sent too late while it was the leader.");
+          "Total number of delayed leader heartbeats.");
   private final Counter healthy =
       meters.counter("etcd_server_health_success", "Total number of successful health checks.");
   private final Counter unhealthy =
@@ -217,7 +217,7 @@ public final class ServerMetrics {
         "1 if this member is a learner.",
         () -> sources.isLearner().getAsBoolean() ? 1 : 0);
     meters.gauge(
-        "etcd_server_id", "This member's id.", () -> 1, "server_id", raft.get().self().toString());
+        "etcd_server_id", "ID of this member.", () -> 1, "server_id", raft.get().self().toString());
     meters.gauge(
         "etcd_server_version",
         "The version this member reports.",
@@ -262,23 +262,28 @@ public final class ServerMetrics {
         () -> sources.store().auth(AuthState::of).revision());
     meters.gauge(
         "etcd_debugging_mvcc_watch_stream_total",
-        "Watch streams.",
+        "Total number of watch streams.",
         () -> sources.watches().streams());
     meters.gauge(
-        "etcd_debugging_mvcc_watcher_total", "Watchers.", () -> sources.watches().watchers());
+        "etcd_debugging_mvcc_watcher_total",
+        "Total number of watchers.",
+        () -> sources.watches().watchers());
     meters.gauge(
         "etcd_debugging_mvcc_slow_watcher_total",
         "Number of unsynced watchers.",
         () -> sources.watches().slowWatchers());
     meters.gauge(
         "etcd_debugging_mvcc_pending_events_total",
-        "Events matched and not yet sent.",
+        "Number of events pending delivery.",
         () -> sources.watches().pendingEvents());
     meters.functionCounter(
         "etcd_debugging_mvcc_events_total",
         "Events sent to watchers.",
         () -> sources.watches().sentEvents());
-    meters.gauge("etcd_debugging_mvcc_keys_total", "Keys.", () -> sources.store().liveKeys());
+    meters.gauge(
+        "etcd_debugging_mvcc_keys_total",
+        "Total number of keys.",
+        () -> sources.store().liveKeys());
     meters.gauge(
         "etcd_mvcc_db_open_read_transactions",
         "Number of open read transactions.",

@@ -248,7 +248,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     // Connection resets and undecodable input are client errors and are not logged.
     if (!(cause instanceof IOException || cause instanceof DecoderException)) {
-      LOG.atWarn().setCause(cause).log("an HTTP connection failed");
+      LOG.atWarn().setCause(cause).log("unexpected error on HTTP connection");
     }
     closeNow(context);
   }

@@ -122,7 +122,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       case HttpStream request -> request.exchange.body().add(Unpooled.EMPTY_BUFFER, endOfStream);
       // gRPC requests have no trailers, and grpc-java would treat them as a second call.
       case GrpcStream grpcStream ->
-          throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "trailers");
+          throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "unexpected request trailers");
       case null, default -> {
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && isGrpc(type)) {

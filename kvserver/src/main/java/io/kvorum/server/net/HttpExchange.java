@@ -346,7 +346,10 @@ public final class HttpExchange {
       return write(new DefaultHttpContent(Unpooled.wrappedBuffer(data.asReadOnlyByteBuffer())));
     }
     remainingChunkBytes -= data.size();
-    Invariant.check(remainingChunkBytes >= 0, "a chunk has %d extra bytes", -remainingChunkBytes);
+    Invariant.check(
+        remainingChunkBytes >= 0,
+        "chunk exceeds its declared size by %d bytes",
+        -remainingChunkBytes);
     return writeUnframed(remainingChunkBytes == 0 ? data.concat(CRLF) : data);
   }
 

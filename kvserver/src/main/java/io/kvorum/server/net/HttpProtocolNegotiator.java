@@ -199,7 +199,7 @@ record HttpProtocolNegotiator(
       if (isHandshake) {
         LOG.atWarn()
             .addKeyValue("remote-addr", context.channel().remoteAddress())
-            .addKeyValue("error", "the client speaks TLS, but this port does not")
+            .addKeyValue("error", "received a TLS handshake on a plaintext port")
             .log("rejected connection on client endpoint");
         var unused = context.writeAndFlush(Unpooled.copiedBuffer(PLAINTEXT_PORT_RESPONSE));
       }

@@ -98,12 +98,13 @@ public record ListenerSpec(ListenUrl url, GrpcServices calls, HttpExchange.Handl
 
   private SocketAddress unixSocketAddress(NettyEventLoops loops) throws IOException {
     if (!loops.usesEpoll()) {
-      throw new IOException("cannot listen on " + url + ": unix sockets need Linux");
+      throw new IOException("cannot listen on " + url + ": Unix domain sockets require Linux");
     }
     try {
       Files.deleteIfExists(Path.of(url.host()));
     } catch (IOException e) {
-      throw new IOException("cannot listen on " + url + ": cannot remove the old socket file", e);
+      throw new IOException(
+          "cannot listen on " + url + ": failed to remove the stale socket file", e);
     }
     return new DomainSocketAddress(url.host());
   }

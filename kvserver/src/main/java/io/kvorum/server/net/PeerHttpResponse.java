@@ -184,7 +184,8 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      response.completeExceptionally(new EOFException("connection closed before the response"));
+      response.completeExceptionally(
+          new EOFException("connection closed before a response was received"));
     }
   }
 }

@@ -61,11 +61,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   /// Notified of conditions that require this member to shut down.
   public interface ShutdownListener {
-    /// Member `by` rejected the connection because this member was removed from the cluster.
-    /// `voters` is the current set of voters.
+    /// Called when member `by` rejects the connection because this member was removed from the
+    /// cluster. `voters` is the current set of voters.
     void removed(MemberId by, Set<MemberId> voters);
 
-    /// The peer transport has failed.
+    /// Called when the peer transport fails.
     void failed(Throwable cause);
   }
 

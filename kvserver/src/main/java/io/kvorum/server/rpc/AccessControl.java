@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 ///
 /// Methods that refer to the current call must run in its gRPC context. Thread-safe.
 public final class AccessControl {
-  /// The budget for a read on an event loop: about 20 µs of work and no disk I/O.
+  /// The limit for a read on an event loop: about 20 µs of work and no disk I/O.
   public static final ReadLimit INLINE = new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
 
   private static final Optional<Principal> ANONYMOUS = Optional.of(Principal.ANONYMOUS);
@@ -103,13 +103,14 @@ public final class AccessControl {
   }
 
   /// Returns a context for requests made much later on behalf of the current call, such as while
-  /// its client waits for a lock. Credentials are verified only now (see [AuthenticatedUser]). The
-  /// context outlives the call.
+  /// its client waits for a lock. Credentials are verified only once, when this method is called
+  /// (see [AuthenticatedUser]). The context outlives the call.
   public Context longLivedContext() {
     return longLivedCaller(ClientCredentials.ofCurrentCall()).context().fork();
   }
 
-  /// Returns the caller for a long-lived call, whose credentials are verified only now.
+  /// Returns the credentials for a long-lived call, which are verified only once, when this method
+  /// is called.
   ClientCredentials longLivedCaller(ClientCredentials clientCredentials) {
     AuthState state = state();
     return principal(clientCredentials, state).orElse(Principal.ANONYMOUS)

@@ -36,7 +36,7 @@ record ClientCredentials(
   private static final ClientCredentials NONE =
       new ClientCredentials(Optional.empty(), Optional.empty());
   private static final Context.Key<ClientCredentials> CURRENT =
-      Context.keyWithDefault("kvorum-caller", NONE);
+      Context.keyWithDefault("kvorum-credentials", NONE);
 
   ClientCredentials(Optional<String> token, Optional<String> commonName) {
     this(token, commonName, Optional.empty());
@@ -91,7 +91,9 @@ record ClientCredentials(
   /// Omits the token, which is a secret and must not be logged.
   @Override
   public String toString() {
-    return token.isPresent() ? "a caller with a token" : "a caller without a token";
+    return token.isPresent()
+        ? "ClientCredentials[token=<redacted>]"
+        : "ClientCredentials[token=<none>]";
   }
 
   private static Metadata.Key<String> key(String name) {

@@ -34,10 +34,10 @@ public final class GrpcErrors {
   public static final Status NO_CLUSTER_VERSION =
       failedPrecondition("etcdserver: cluster version not found during downgrade");
 
-  /// Rejects a cluster downgrade, which etcd would start.
+  /// Rejects a request to downgrade the cluster, which etcd would accept.
   public static final Status DOWNGRADE_UNSUPPORTED =
       failedPrecondition(
-          "kvorum: a cluster cannot be downgraded; start a new one with the older version, and copy"
+          "kvorum: downgrading a cluster is not supported; start a new one on the older version and copy"
               + " the keys to it with 'kvorum mirror'");
 
   public static final Status UNKNOWN_METHOD =
@@ -61,7 +61,7 @@ public final class GrpcErrors {
   static final Status CONNECTION_CLOSED =
       Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
   static final Status REQUEST_INCOMPLETE =
-      Status.DEADLINE_EXCEEDED.withDescription("kvorum: the request did not arrive in time");
+      Status.DEADLINE_EXCEEDED.withDescription("kvorum: timed out receiving the request");
   public static final Status TOO_MANY_LEASES =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many leases; revoke some, or give the members a larger heap");
@@ -212,7 +212,7 @@ public final class GrpcErrors {
       case ProposalFailure.TooManyRequests requests -> TOO_MANY_REQUESTS;
       case ProposalFailure.ChangeRejected(var rejection) -> statusOf(rejection);
       case ProposalFailure.UpgradeRequired outdated ->
-          failedPrecondition("kvorum: not possible until every member has been upgraded");
+          failedPrecondition("kvorum: request is not supported until all members are upgraded");
       case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
       case ProposalFailure.StoppedBeforePropose stoppedBefore -> STOPPED;
       case ProposalFailure.StoppedAfterPropose stoppedAfterPropose -> STOPPED;
@@ -257,14 +257,14 @@ public final class GrpcErrors {
 
   /// Returns the status for a backup that could not be created or sent.
   public static Status snapshotFailed(IOException cause) {
-    return Status.INTERNAL.withDescription("kvorum: no snapshot: " + cause.getMessage());
+    return Status.INTERNAL.withDescription("kvorum: snapshot failed: " + cause.getMessage());
   }
 
   /// Returns the status for a response that needs more memory than the entire read budget. etcd has
   /// no such limit.
   public static Status exceedsReadBudget(long responseBytes, long budgetBytes) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
-        "kvorum: answer of %d bytes exceeds the read budget of %d bytes; use limit or RangeStream"
+        "kvorum: response of %d bytes exceeds the read budget of %d bytes; use limit or RangeStream"
             .formatted(responseBytes, budgetBytes));
   }
 

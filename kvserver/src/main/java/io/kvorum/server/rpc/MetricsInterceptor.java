@@ -77,7 +77,7 @@ final class MetricsInterceptor implements ServerInterceptor {
   /// [KvService] registers some unary methods as streaming.
   private static String typeName(MethodDescriptor<?, ?> method) {
     if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
-      throw new IllegalArgumentException(method + " is not a method of a proto file");
+      throw new IllegalArgumentException(method + " has no proto descriptor");
     }
     boolean clientStreams = schema.getMethodDescriptor().isClientStreaming();
     if (schema.getMethodDescriptor().isServerStreaming()) {

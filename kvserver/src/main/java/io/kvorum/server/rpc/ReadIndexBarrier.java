@@ -41,7 +41,7 @@ public final class ReadIndexBarrier {
     }
     Context call = Context.current();
     CallAccount account = CallAccount.current();
-    account.retain(); // the request stays in memory even if the call is cancelled
+    account.retain(); // the request stays in memory even if the call is canceled
     gate.whenReady(
         loops.current(),
         Requirement.APPLIED,

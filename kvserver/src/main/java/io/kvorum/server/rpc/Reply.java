@@ -48,7 +48,8 @@ public final class Reply<A> {
   /// Creates the reply for a call. Must be called before the handler returns, because gRPC does not
   /// accept cancel or close handlers after that.
   public static <A> Reply<A> to(StreamObserver<A> observer) {
-    Invariant.check(observer instanceof ServerCallStreamObserver<A>, "a server call is expected");
+    Invariant.check(
+        observer instanceof ServerCallStreamObserver<A>, "expected a ServerCallStreamObserver");
     Reply<A> reply = new Reply<>((ServerCallStreamObserver<A>) observer);
     reply.call.setOnCancelHandler(reply::handleClose);
     reply.call.setOnCloseHandler(reply::handleClose);

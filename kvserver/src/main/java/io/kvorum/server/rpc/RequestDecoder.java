@@ -212,7 +212,8 @@ final class RequestDecoder {
           }
         }
         case Decoded.Invalid<Q>(var status) -> reject(status);
-        case Decoded.Compressed<Q> compressed -> throw new IllegalStateException("not inflated");
+        case Decoded.Compressed<Q> compressed ->
+            throw new IllegalStateException("unexpected compressed message");
       }
     }
 

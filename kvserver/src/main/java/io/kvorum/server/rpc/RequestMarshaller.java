@@ -100,7 +100,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
       return new Decoded.Invalid<>(parseErrorStatus(e));
     } catch (IOException e) {
       return new Decoded.Invalid<>(
-          Status.INTERNAL.withDescription("grpc: request could not be read").withCause(e));
+          Status.INTERNAL.withDescription("grpc: failed to read the request").withCause(e));
     }
   }
 

@@ -61,7 +61,7 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
     Optional<CallStream> body = currentStream();
     Optional<Context.CancellableContext> resettable = currentContext();
     return () -> {
-      log.atWarn().log("reset the stream of a slow consumer");
+      log.atWarn().log("resetting stream of slow consumer");
       body.ifPresent(CallStream::reset);
       resettable.ifPresent(StreamResetTracer::reset);
     };

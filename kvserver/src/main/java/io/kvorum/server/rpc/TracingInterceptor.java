@@ -41,9 +41,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Sends traces of clients' calls to an OpenTelemetry collector (decision 31). A call is a span,
-/// and so is each request within it. Their names and attributes are those that etcd gives them
-/// ([RequestSpans]).
+/// Exports traces of client calls to an OpenTelemetry collector (decision 31). Each call gets a
+/// span, with a child span per request. Span names and attributes match etcd's (see
+/// [RequestSpans]).
 ///
 /// Thread-safe.
 public final class TracingInterceptor implements ServerInterceptor, AutoCloseable {

@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 /// Admission control for proposals (decision 39).
 ///
 /// The Raft log is FIFO, so this class bounds the total cost in flight and holds the remaining
-/// commands in fair queues. Liveness-critical commands (leases and cluster upkeep), small writes
-/// and bulk writes each have a separate queue and capacity.
+/// commands in fair queues. Liveness-critical commands (leases and cluster maintenance), small
+/// writes and bulk writes each have a separate queue and capacity.
 ///
 /// Costs are in bytes. Work that is independent of a command's size is expressed as the number of
 /// bytes that would take about as long to replicate and apply. Thread-safe.

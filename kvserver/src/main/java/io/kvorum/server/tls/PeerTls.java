@@ -115,7 +115,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     requireTls()
         .recordRejection(
             channel,
-            "the certificate of %s does not match the member's peer hosts %s"
+            "the certificate for %s does not match the member's peer hosts %s"
                 .formatted(certificate.get().getSubjectX500Principal(), String.join(", ", hosts)));
     return false;
   }

@@ -123,13 +123,13 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
     } catch (CertificateException error) {
       if (hasExpired(error)) {
         throw new OpenSslCertificateException(
-            "the certificate of %s has expired".formatted(chain[0].getSubjectX500Principal()),
+            "the certificate for %s has expired".formatted(chain[0].getSubjectX500Principal()),
             error,
             EXPIRED);
       }
       Throwable reason = rootCause(error);
       throw new OpenSslCertificateException(
-          "the certificate of %s is not accepted: %s"
+          "the certificate for %s was rejected: %s"
               .formatted(chain[0].getSubjectX500Principal(), reason.getMessage()),
           error,
           // The JDK's root cause is a different exception type if the CA is unknown.

@@ -59,8 +59,7 @@ final class RequireTlsHandler extends ByteToMessageDecoder {
           .replace(this, null, tls.newServerSslHandler(context.channel(), handshakeExecutor));
     } else {
       isRejected = true;
-      tls.recordRejection(
-          context.channel(), "the client speaks plain text, but this port requires TLS");
+      tls.recordRejection(context.channel(), "received plaintext data, but this port requires TLS");
       byte[] response = first >= 'A' && first <= 'Z' ? HTTP_BAD_REQUEST : ALERT;
       context
           .writeAndFlush(Unpooled.wrappedBuffer(response))

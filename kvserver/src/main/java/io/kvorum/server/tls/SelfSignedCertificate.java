@@ -66,7 +66,7 @@ final class SelfSignedCertificate {
               buildCertificate(
                   pair, Der.sequence(Der.time(notBefore), Der.time(notAfter)), options)));
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot generate a certificate", e);
+      throw new IOException("failed to generate a self-signed certificate", e);
     }
   }
 

@@ -131,7 +131,7 @@ public final class Tls implements AutoCloseable {
     try {
       return TlsCredentials.of(TlsCredentials.read(config), config, protocols);
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the certificates for " + side + " connections", e);
+      throw new IOException("failed to load the certificates for " + side + " connections", e);
     }
   }
 
@@ -220,7 +220,7 @@ public final class Tls implements AutoCloseable {
       }
     }
     return failure instanceof NotSslRecordException
-        ? "the other end does not speak TLS"
+        ? "the remote endpoint is not using TLS"
         : ErrorMessages.of(failure);
   }
 
@@ -307,7 +307,7 @@ public final class Tls implements AutoCloseable {
       log.atError()
           .addKeyValue("endpoint", side)
           .addKeyValue("error", reason)
-          .log("cannot use the new certificates; keeping the previous ones");
+          .log("failed to reload certificates; keeping the previous ones");
     }
   }
 
@@ -318,7 +318,7 @@ public final class Tls implements AutoCloseable {
         && !tlsCredentials
             .trustManager()
             .isStillTrusted(remoteIdentity.chain(), remoteIdentity.tlsRole())) {
-      recordRejection(channel, "its certificate is revoked or no longer trusted");
+      recordRejection(channel, "the certificate has been revoked or is no longer trusted");
       var unused = sslContext.close();
     }
   }

@@ -142,7 +142,7 @@ final class TlsCredentials {
         return certificates;
       }
     }
-    throw new GeneralSecurityException("this JDK cannot check certificates");
+    throw new GeneralSecurityException("no X509ExtendedTrustManager is available");
   }
 
   private Set<BigInteger> loadRevokedSerials() throws GeneralSecurityException {
@@ -199,7 +199,7 @@ final class TlsCredentials {
     String prefix = isRsa ? "TLS_ECDHE_RSA_" : "TLS_ECDHE_ECDSA_";
     if (protocols.cipherSuites().stream().noneMatch(suite -> suite.startsWith(prefix))) {
       throw new SSLException(
-          "none of the --cipher-suites works with the key of %s: add a %s* suite, or enable TLS 1.3"
+          "no suite in --cipher-suites is compatible with the key for %s: add a %s* suite, or enable TLS 1.3"
               .formatted(certificate.getSubjectX500Principal(), prefix));
     }
   }
@@ -251,7 +251,8 @@ final class TlsCredentials {
       try {
         fallback = new TlsCredentials(files, config, protocols, SslProvider.JDK);
       } catch (IOException | GeneralSecurityException e) {
-        throw new IllegalStateException("the JDK's engine cannot use the certificates", e);
+        throw new IllegalStateException(
+            "failed to load the certificates into the JDK's TLS engine", e);
       }
       jdkFallback = fallback; // benign race: at worst, built twice
     }
@@ -267,7 +268,8 @@ final class TlsCredentials {
   ///
   /// @throws IllegalStateException if no server certificate is configured
   SslContext serverContext() {
-    return serverContext.orElseThrow(() -> new IllegalStateException("there is no certificate"));
+    return serverContext.orElseThrow(
+        () -> new IllegalStateException("no server certificate is configured"));
   }
 
   /// Returns the context for outbound connections.

@@ -106,7 +106,7 @@ final class WatchFrame extends InputStream
     try {
       return encodedEvents();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
   }
 

@@ -135,7 +135,7 @@ public final class WatchService implements BindableService {
 
     @Override
     public WatchFrame parse(InputStream stream) {
-      throw new UnsupportedOperationException("a server does not parse responses");
+      throw new UnsupportedOperationException("parsing responses is not supported on the server");
     }
   }
 }

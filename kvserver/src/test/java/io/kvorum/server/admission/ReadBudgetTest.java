@@ -145,7 +145,7 @@ class ReadBudgetTest {
     Reservation second = reserve("second", 70);
     reserve("third", 30);
     assertThat(notifications)
-        .as("the third must not pass the second")
+        .as("the third must not be granted before the second")
         .containsExactly("first granted");
 
     first.release();
@@ -261,7 +261,7 @@ class ReadBudgetTest {
     budget.tick();
 
     assertThat(notifications).containsExactly("slow granted", "slow overdue");
-    assertThat(budget.reservedBytes()).as("until its call has ended").isEqualTo(100);
+    assertThat(budget.reservedBytes()).as("still reserved until its call completes").isEqualTo(100);
   }
 
   @Test

@@ -46,7 +46,7 @@ class MemberProbesTest {
       probes.checkLinearizableRead(outcomes::add);
 
       assertThat(outcomes)
-          .containsExactly(Optional.of("disk is stalled: a write has waited for 3000 ms"));
+          .containsExactly(Optional.of("disk is stalled: a write has been pending for 3000 ms"));
     }
   }
 

@@ -56,7 +56,8 @@ class DeferredReadHandlerIT {
 
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription())
-        .startsWith("kvorum: the request took effect, but its response failed: kvorum: answer of ");
+        .startsWith(
+            "kvorum: the request took effect, but its response failed: kvorum: response of ");
   }
 
   @Test

@@ -94,7 +94,7 @@ class KeyValueBufferTest {
     for (int i = 0; i < 5; i++) {
       taken.add(buffers.tryAcquire().orElseThrow());
     }
-    assertThat(taken).as("no buffer has two owners").doesNotHaveDuplicates();
+    assertThat(taken).as("no buffer is handed out twice").doesNotHaveDuplicates();
   }
 
   private ByteString written(long from, long to) throws IOException {

@@ -268,7 +268,7 @@ class MaintenanceServiceIT {
         .isEmpty();
   }
 
-  /// Case 57. Ids are unsigned; the header has no revision.
+  /// Case 57. IDs are unsigned; the header has no revision.
   @Test
   void memberList_withoutQuorum_isServedLocallyOnly() {
     served.failReads(ReadFailure.TIMED_OUT);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PeerHttpResponseIT {
-  /// Longer than the timeout of the tests, so that only the peer's response can end a request.
+  /// Longer than the test timeout, so that only the peer's response can complete a request.
   private static final Duration TIMEOUT = Duration.ofHours(1);
 
   private TlsConfig tls;

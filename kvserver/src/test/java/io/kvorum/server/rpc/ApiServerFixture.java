@@ -251,7 +251,7 @@ public final class ApiServerFixture implements AutoCloseable {
     return ClusterState.load(fact -> Optional.ofNullable(clusterMeta.get(fact)));
   }
 
-  /// Reports the scripted status and never transfers the leadership.
+  /// Reports the scripted status and never transfers leadership.
   private final class FakeRaft implements LeaderOperations {
     @Override
     public RaftStatus status() {

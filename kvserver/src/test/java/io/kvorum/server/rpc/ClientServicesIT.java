@@ -163,7 +163,7 @@ class ClientServicesIT {
         .extracting(Status::getCode, Status::getDescription)
         .containsExactly(Status.Code.UNAVAILABLE, "etcdserver: no leader");
     assertThat(requiringLeader("True").range(RANGE).getCount())
-        .as("any other value does not count")
+        .as("other header values are ignored")
         .isZero();
     served.leaderKnown = true;
     assertThat(requiringLeader("true").range(RANGE).getCount()).isZero();

@@ -180,7 +180,7 @@ class GrpcErrorsTest {
         row(
             of(new ProposalFailure.UpgradeRequired()),
             Code.FAILED_PRECONDITION,
-            "kvorum: not possible until every member has been upgraded"),
+            "kvorum: request is not supported until all members are upgraded"),
         row(
             of(new ProposalFailure.RequestTooLarge(1_600_000)),
             Code.INVALID_ARGUMENT,

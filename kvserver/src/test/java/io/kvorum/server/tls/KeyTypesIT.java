@@ -130,7 +130,7 @@ class KeyTypesIT {
     assertThatThrownBy(() -> start("server", ed448).close())
         .isInstanceOf(IOException.class)
         .rootCause()
-        .hasMessageContaining("the key of CN=server is not supported");
+        .hasMessageContaining("the key type for CN=server is not supported");
   }
 
   private Tls start(String name, CertificateBuilder template) throws Exception {

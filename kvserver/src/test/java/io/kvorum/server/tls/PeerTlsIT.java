@@ -232,7 +232,7 @@ class PeerTlsIT {
     impostor.follow(second);
 
     impostor.await("failed");
-    assertThat(lines.containing("it refuses this member: wrong certificate")).hasSize(1);
+    assertThat(lines.containing("the peer rejected this member: wrong certificate")).hasSize(1);
     assertThat(lines.containing("rejected connection on peer endpoint"))
         .first()
         .asString()
@@ -268,7 +268,7 @@ class PeerTlsIT {
     assertThat(lines.containing("rejected connection on peer endpoint"))
         .first()
         .asString()
-        .contains("the certificate of CN=foreign is not accepted");
+        .contains("the certificate for CN=foreign was rejected");
 
     Node distrusting = new Node(FIRST, unknown.configOf(foreign, true));
     distrusting.follow(second);
@@ -276,7 +276,7 @@ class PeerTlsIT {
     assertThat(lines.containing("cannot connect to peer"))
         .last()
         .asString()
-        .contains("the certificate of CN=member-2 is not accepted");
+        .contains("the certificate for CN=member-2 was rejected");
   }
 
   @Test
@@ -293,7 +293,7 @@ class PeerTlsIT {
         .asString()
         .contains("the port requires TLS");
     assertThat(lines.containing("but this port requires TLS")).isNotEmpty();
-    assertThat(lines.containing("refused peer connection")).isEmpty();
+    assertThat(lines.containing("rejected peer connection")).isEmpty();
   }
 
   @Test
@@ -308,11 +308,11 @@ class PeerTlsIT {
     assertThat(lines.containing("cannot connect to peer"))
         .singleElement()
         .asString()
-        .contains("the other end does not speak TLS");
-    assertThat(lines.containing("refused peer connection"))
+        .contains("the remote endpoint is not using TLS");
+    assertThat(lines.containing("rejected peer connection"))
         .first()
         .asString()
-        .contains("a TLS handshake, but this port speaks plain text");
+        .contains("received a TLS handshake on a plaintext port");
   }
 
   /// Such a member uses the JDK's default trust store, which lacks the test CA.
@@ -339,6 +339,6 @@ class PeerTlsIT {
     assertThat(lines.containing("cannot connect to peer"))
         .singleElement()
         .asString()
-        .contains("the certificate of CN=member-2 is not accepted");
+        .contains("the certificate for CN=member-2 was rejected");
   }
 }

@@ -45,7 +45,8 @@ class TlsCredentialsTest {
 
     assertThatThrownBy(() -> start(key, suite, "TLSv1.2"))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("none of the --cipher-suites works with the key of CN=server");
+        .hasMessageContaining(
+            "no suite in --cipher-suites is compatible with the key for CN=server");
   }
 
   @ParameterizedTest

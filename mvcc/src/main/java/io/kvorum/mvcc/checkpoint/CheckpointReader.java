@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A reader for a store checkpoint ([io.kvorum.mvcc.MvccStore#checkpoint]).
 ///
-/// Unbounded data is streamed to a [IoConsumer]. Not thread-safe.
+/// Data of unbounded size is streamed to an [IoConsumer]. Not thread-safe.
 public final class CheckpointReader implements AutoCloseable {
   private static final int SORT_BUFFER_BYTES = 8 << 20;
   private static final byte[] MIN_KEY = {};

@@ -59,7 +59,7 @@ public final class IncrementalSync {
         try {
           sync.join();
         } catch (CompletionException e) {
-          throw new IOException("cannot sync a large file", e.getCause());
+          throw new IOException("background fsync failed", e.getCause());
         }
       }
     };

@@ -123,7 +123,7 @@ public final class BlockCountTracker implements KeyCounter {
       }
     }
     Invariant.check(
-        found == total, "the count of a block is %d, but it contains %d keys", total, found);
+        found == total, "block count mismatch: expected %d keys, found %d", total, found);
     return median;
   }
 

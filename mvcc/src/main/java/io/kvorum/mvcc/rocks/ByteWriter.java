@@ -47,7 +47,7 @@ final class ByteWriter {
   byte[] finish() {
     Invariant.check(
         position == bytes.length,
-        "%d bytes were written into an array of %d",
+        "encoded size mismatch: wrote %d bytes, expected %d",
         position,
         bytes.length);
     return bytes;

@@ -76,7 +76,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
       Path path = directory.resolve(file.fileName().substring(1)); // strip the leading slash
       long size = Files.size(path);
       if (size != file.size()) {
-        throw new IOException(path + " has " + size + " bytes instead of " + file.size());
+        throw new IOException(path + " has " + size + " bytes, expected " + file.size());
       }
     }
   }

@@ -33,7 +33,8 @@ public final class HistoryEntry {
     ByteReader in = new ByteReader(value, 0, value.length);
     int flags = in.u8();
     if ((flags & ~OLD_PRESENT) != 0) {
-      throw StorageException.corruption("entry %d.%d with flags %02x", main, sub, flags);
+      throw StorageException.corruption(
+          "history entry %d.%d has invalid flags %02x", main, sub, flags);
     }
     this.cumulativeCost = in.varint();
     int keySize = in.varint31();
@@ -44,7 +45,8 @@ public final class HistoryEntry {
     this.newRecord = StoredRecord.parse(value, newOffset, newOffset + newSize);
     if (newRecord.modMain() != main || newRecord.modSub() != sub) {
       throw StorageException.corruption(
-          "entry %d.%d holds record %d.%d", main, sub, newRecord.modMain(), newRecord.modSub());
+          "history entry %d.%d does not match record revision %d.%d",
+          main, sub, newRecord.modMain(), newRecord.modSub());
     }
     if (flags == OLD_PRESENT) {
       this.oldRecord = StoredRecord.parse(value, in.position(), in.end());

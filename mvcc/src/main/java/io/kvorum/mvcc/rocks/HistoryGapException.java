@@ -10,7 +10,7 @@ public final class HistoryGapException extends RuntimeException {
     this.main = main;
   }
 
-  /// The main revision of the missing row.
+  /// Returns the main revision of the missing row.
   public long main() {
     return main;
   }

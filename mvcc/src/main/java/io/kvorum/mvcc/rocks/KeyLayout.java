@@ -46,7 +46,7 @@ public final class KeyLayout {
 
   private static void checkHistoryKey(byte[] key) {
     if (key.length != HISTORY_KEY_BYTES) {
-      throw StorageException.corruption("history key of %d bytes", key.length);
+      throw StorageException.corruption("invalid history key length: %d", key.length);
     }
   }
 

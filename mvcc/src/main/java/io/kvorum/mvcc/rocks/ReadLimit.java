@@ -30,7 +30,7 @@ public record ReadLimit(Tier tier, int rows, long bytes, int tombstonesPerRow) {
   /// Thrown when a read exceeds its limit. The read had no side effects.
   public static final class ExceededException extends RuntimeException {
     ExceededException() {
-      super("the read exceeds its limit", null, false, false);
+      super("read limit exceeded", null, false, false);
     }
   }
 }

@@ -117,7 +117,7 @@ public final class StateDb implements AutoCloseable {
   /// [#failures()]. Throws [StoreOpenException] on failure.
   public StateDb openSibling(Path directory) {
     if (!Files.exists(directory.resolve(CURRENT))) {
-      throw new StoreOpenException(Reason.UNREADABLE, "there is no database in " + directory);
+      throw new StoreOpenException(Reason.UNREADABLE, "no database found in " + directory);
     }
     return open(directory, new RocksDbConfig(config.memory().retain()), failures);
   }
@@ -185,7 +185,7 @@ public final class StateDb implements AutoCloseable {
     try {
       StateRecord.parse(state);
     } catch (StorageException e) {
-      throw new StoreOpenException(Reason.UNREADABLE, directory + " has a damaged state record", e);
+      throw new StoreOpenException(Reason.UNREADABLE, directory + " has a corrupt state record", e);
     }
   }
 

@@ -14,7 +14,7 @@ public record StateDbOptions(long nativeBudgetBytes, Path nativeLibraryDirectory
   public StateDbOptions {
     Invariant.check(
         nativeBudgetBytes >= MIN_NATIVE_BUDGET_BYTES,
-        "the native budget of %d bytes is below the minimum of %d",
+        "native memory budget of %d bytes is below the minimum of %d",
         nativeBudgetBytes,
         MIN_NATIVE_BUDGET_BYTES);
   }

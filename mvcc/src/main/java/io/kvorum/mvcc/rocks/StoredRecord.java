@@ -51,7 +51,7 @@ public final class StoredRecord {
     this.createSub = in.varint31();
     this.ordinal = in.varint();
     if (ordinal < 1) {
-      throw StorageException.corruption("record with ordinal %d", ordinal);
+      throw StorageException.corruption("invalid record ordinal: %d", ordinal);
     }
     this.version = live ? in.varint() : 0;
     this.lease = (flags & LEASE_FLAG) != 0 ? in.fixed64() : 0;
@@ -84,7 +84,7 @@ public final class StoredRecord {
     int kind = flags & KIND_MASK;
     int allowed = kind == LIVE ? KIND_MASK | LEASE_FLAG : KIND_MASK;
     if ((kind != LIVE && kind != TOMBSTONE) || (flags & ~allowed) != 0) {
-      throw StorageException.corruption("record with flags %02x", flags);
+      throw StorageException.corruption("invalid record flags: %02x", flags);
     }
     return kind == LIVE;
   }

@@ -116,7 +116,7 @@ final class AsyncHistoryReader {
       case HistorySource.Slice.Read(List<ChangeSet> changes) -> {
         Invariant.check(
             changes.getFirst().revision() == from,
-            "a read of history from %d returned %d other revisions",
+            "history read did not start at revision %d (%d revisions returned)",
             from,
             changes.size());
         yield new Slice.Read(changes.stream().map(RevisionBlock::of).toList());

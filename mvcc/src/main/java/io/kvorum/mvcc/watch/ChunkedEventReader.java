@@ -53,7 +53,7 @@ public final class ChunkedEventReader {
     return match.revision();
   }
 
-  /// The number of events.
+  /// Returns the number of events.
   public long count() {
     return match.events();
   }

@@ -130,7 +130,7 @@ final class IntervalTree {
   private static Node rotateLeft(Node node) {
     Node pivot = node.right;
     if (pivot == null) {
-      throw new IllegalStateException("nothing to rotate");
+      throw new IllegalStateException("missing pivot node");
     }
     node.right = pivot.left;
     node.refresh();
@@ -142,7 +142,7 @@ final class IntervalTree {
   private static Node rotateRight(Node node) {
     Node pivot = node.left;
     if (pivot == null) {
-      throw new IllegalStateException("nothing to rotate");
+      throw new IllegalStateException("missing pivot node");
     }
     node.left = pivot.right;
     node.refresh();

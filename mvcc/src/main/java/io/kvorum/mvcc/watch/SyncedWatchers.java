@@ -24,7 +24,10 @@ final class SyncedWatchers {
   /// Skips to `revision` without matching the intervening revisions.
   void skipTo(long revision) {
     Invariant.check(
-        revision >= position, "the synced position %d cannot skip to %d", position, revision);
+        revision >= position,
+        "synced position cannot move backward from %d to %d",
+        position,
+        revision);
     position = revision;
   }
 
@@ -40,7 +43,7 @@ final class SyncedWatchers {
   Collection<WatchEventBatch> match(RevisionBlock block) {
     Invariant.check(
         block.revision() == position,
-        "revision %d was matched at position %d",
+        "revision %d does not match the synced position %d",
         block.revision(),
         position);
     EventMatcher matcher = new EventMatcher(index, watcher -> watcher.stream().isSynced());

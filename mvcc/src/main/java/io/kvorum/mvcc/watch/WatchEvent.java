@@ -138,7 +138,7 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
     try {
       encoder.writeTo(out);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an array does no I/O", e);
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
     out.checkNoSpaceLeft();
     return UnsafeByteOperations.unsafeWrap(bytes);

@@ -40,12 +40,12 @@ public record WatchLimits(
     public Ring {
       Invariant.check(
           blockBytes > 0 && blockBytes <= bytes,
-          "blocks of %d bytes do not fit a ring of %d bytes",
+          "invalid block size of %d bytes for a ring buffer of %d bytes",
           blockBytes,
           bytes);
       Invariant.check(
           Integer.bitCount(revisions) == 1,
-          "a ring of %d revisions is not a power of two",
+          "ring buffer capacity must be a power of two: %d",
           revisions);
     }
   }
@@ -59,9 +59,9 @@ public record WatchLimits(
     public Slice {
       Invariant.check(
           events > 0 && events <= MAX_REVISIONS_PER_RESPONSE,
-          "a slice cannot have %d events",
+          "slice event limit out of range: %d",
           events);
-      Invariant.check(bytes > 0, "a slice cannot have %d bytes", bytes);
+      Invariant.check(bytes > 0, "slice byte limit must be positive: %d", bytes);
     }
   }
 

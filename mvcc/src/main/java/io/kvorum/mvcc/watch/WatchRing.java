@@ -38,7 +38,7 @@ final class WatchRing {
             : published;
     Invariant.check(
         block.revision() == next,
-        "revision %d was published instead of %d",
+        "revision published out of order: got %d, expected %d",
         block.revision(),
         next);
     long totalBytes = bytes + block.bytes();
@@ -53,7 +53,11 @@ final class WatchRing {
   /// Clears the buffer and restarts it at `revision`. Required after revisions were skipped for
   /// lack of watchers, and after a snapshot is installed.
   void restartAt(long revision) {
-    Invariant.check(revision >= next, "the ring at %d cannot restart at %d", next, revision);
+    Invariant.check(
+        revision >= next,
+        "ring buffer cannot move backward from revision %d to %d",
+        next,
+        revision);
     while (first < next) {
       evictFirst();
     }
@@ -104,7 +108,7 @@ final class WatchRing {
     int slot = slotOf(first++);
     RevisionBlock block = slots.getPlain(slot);
     slots.setRelease(slot, null);
-    Invariant.check(block != null, "revision %d is not in the ring", first - 1);
+    Invariant.check(block != null, "revision %d is missing from the ring buffer", first - 1);
     return block == null ? 0 : block.bytes();
   }
 

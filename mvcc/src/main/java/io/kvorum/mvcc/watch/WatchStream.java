@@ -120,8 +120,8 @@ public final class WatchStream {
             sink.send(new WatchMessage.Denied(OptionalLong.empty(), reason, loop.storeRevision())));
   }
 
-  /// Cancels, with [WatchMessage.Denied], each watcher for whose range `reason` returns a value.
-  /// They receive no further events.
+  /// Cancels each watcher for which `reason`, applied to its key range, returns a value. Those
+  /// watchers receive [WatchMessage.Denied] and no further events.
   public void terminate(Function<KeyRange, Optional<String>> reason) {
     loop.execute(
         this,

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A watcher's key range, options and progress.
 ///
-/// A watcher has received exactly the matching events below the greater of `next` and its group's
-/// position. Most watchers simply advance with their group. `next` is a per-watcher lower bound
-/// that matters when the watcher starts at a future revision, joins a group that is further behind,
-/// or receives events ahead of its group.
+/// A watcher has received exactly the matching events below the greater of `minRevision` and its
+/// group's position. Most watchers simply advance with their group. `minRevision` is a per-watcher
+/// lower bound that matters when the watcher starts at a future revision, joins a group that is
+/// further behind, or receives events ahead of its group.
 final class Watcher {
   private final WatchStream stream;
   private final WatchMessage.Recipient recipient;
@@ -103,7 +103,7 @@ final class Watcher {
   void onEventsSent(long revision) {
     Invariant.check(
         revision >= minRevision,
-        "watcher %d at %d got revision %d again",
+        "watcher %d at revision %d received duplicate revision %d",
         id(),
         minRevision,
         revision);

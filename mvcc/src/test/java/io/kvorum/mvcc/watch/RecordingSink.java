@@ -54,7 +54,7 @@ final class RecordingSink implements WatchSink {
       many.events().next(events -> read(many, events));
     } else {
       if (message instanceof WatchMessage.Events || message instanceof WatchMessage.Progress) {
-        Assertions.assertThat(room).as("room for %s", message).isPositive();
+        Assertions.assertThat(room).as("capacity for %s", message).isPositive();
       }
       record(message);
     }

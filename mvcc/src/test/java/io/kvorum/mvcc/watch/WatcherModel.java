@@ -32,10 +32,10 @@ final class WatcherModel {
     int told = 0;
     while (told < events.size()) {
       assertThat(cursor)
-          .as("revisions left for %s", message)
+          .as("revisions remaining for %s", message)
           .isLessThanOrEqualTo(history.currentRevision());
       for (WatchEvent expected : expectedAt(cursor)) {
-        assertThat(told).as("revision %s is whole", cursor).isLessThan(events.size());
+        assertThat(told).as("revision %s is not split", cursor).isLessThan(events.size());
         assertThat(events.get(told)).isEqualTo(expected);
         told++;
       }

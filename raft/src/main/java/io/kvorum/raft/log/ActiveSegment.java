@@ -60,7 +60,9 @@ final class ActiveSegment implements Closeable {
   /// Starts a frame with exactly `payloadBytes` of payload, which must fit in the segment.
   ByteBuffer startFrame(int payloadBytes) {
     Invariant.check(
-        hasRoomFor(FrameLayout.frameBytes(payloadBytes)), "no room for %d bytes", payloadBytes);
+        hasRoomFor(FrameLayout.frameBytes(payloadBytes)),
+        "segment has no space for a payload of %d bytes",
+        payloadBytes);
     return buffer.startFrame(payloadBytes);
   }
 
@@ -92,7 +94,7 @@ final class ActiveSegment implements Closeable {
 
   /// Makes all written frames durable.
   void force() throws IOException {
-    Invariant.check(buffer.isEmpty(), "%d bytes were not written", buffer.bytes());
+    Invariant.check(buffer.isEmpty(), "cannot sync with %d bytes still buffered", buffer.bytes());
     file.forceData();
     syncedSequence = nextSequence - 1;
   }

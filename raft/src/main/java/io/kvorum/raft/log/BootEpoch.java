@@ -55,7 +55,8 @@ final class BootEpoch {
     UUID owner = new UUID(bytes.getLong(), bytes.getLong());
     if (!owner.equals(logId)) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.FOREIGN, "the boot epoch belongs to log " + owner);
+          UnusableLogException.Reason.FOREIGN,
+          "the boot epoch file belongs to a different log: " + owner);
     }
     return bytes.getLong();
   }

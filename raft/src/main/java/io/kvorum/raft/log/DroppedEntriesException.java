@@ -6,6 +6,6 @@ import java.io.IOException;
 /// through a snapshot.
 public final class DroppedEntriesException extends IOException {
   public DroppedEntriesException(long requestedIndex, long firstIndex) {
-    super("entry " + requestedIndex + " was dropped; the log starts at " + firstIndex);
+    super("entry " + requestedIndex + " has been compacted; the log starts at " + firstIndex);
   }
 }

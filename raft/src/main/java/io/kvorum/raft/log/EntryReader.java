@@ -66,7 +66,7 @@ final class EntryReader {
     long position = offset;
     while (next < end && budgetBytes > 0) {
       if (!(reader.readFrame(position) instanceof ReadResult.Frame frame)) {
-        throw UnusableLogException.corrupt(reader.name() + " at " + position, "a batch is damaged");
+        throw UnusableLogException.corrupt(reader.name() + " at " + position, "corrupt batch");
       }
       RecordReader records = new RecordReader(frame.records(), reader.name() + " at " + position);
       while (records.hasNext() && next < end && budgetBytes > 0) {

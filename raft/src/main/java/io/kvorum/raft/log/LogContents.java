@@ -96,7 +96,7 @@ final class LogContents {
 
   @Nullable String apply(EntryId id, EntryKind kind) {
     if (id.index() > last().index() + 1) {
-      return "entry %s follows %s".formatted(id, last());
+      return "entry %s is not contiguous with the last entry %s".formatted(id, last());
     }
     if (id.index() <= last().index()) {
       if (id.index() <= hardState.commitIndex()) {
@@ -105,7 +105,7 @@ final class LogContents {
       truncateFrom(id.index());
     }
     if (id.term() < last().term()) {
-      return "entry %s has an older term than %s".formatted(id, last());
+      return "entry %s has a lower term than %s".formatted(id, last());
     }
     terms.append(id);
     last = id;
@@ -117,7 +117,7 @@ final class LogContents {
 
   @Nullable String apply(SnapshotMarker next, MarkerMode mode) {
     if (mode != modeOf(next) && !isBehind(next)) {
-      return "marker %s is %s, but the log contains (%s, %s]"
+      return "marker %s has mode %s, but the log contains (%s, %s]"
           .formatted(next.id(), mode, previous(), last());
     }
     if (mode == MarkerMode.REPLACED) {

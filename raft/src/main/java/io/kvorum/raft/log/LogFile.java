@@ -31,7 +31,11 @@ public interface LogFile extends Closeable {
     while (source.hasRemaining()) {
       int written = write(source, offset);
       if (written <= 0) {
-        throw new IOException("a write of " + source.remaining() + " bytes wrote " + written);
+        throw new IOException(
+            "write made no progress: "
+                + source.remaining()
+                + " bytes remaining, returned "
+                + written);
       }
       offset += written;
     }

@@ -60,7 +60,10 @@ final class LogRecovery {
       dropEntryAfterUnknownTerm(scan.contents());
       HardState revalidated = validate(scan.contents(), storeAppliedIndex);
       Invariant.check(
-          hardState.equals(revalidated), "%s was rewritten as %s", hardState, revalidated);
+          hardState.equals(revalidated),
+          "rewrite changed the hard state from %s to %s",
+          hardState,
+          revalidated);
     }
     if (isUnsynced(scan)) {
       rewriteCloseFrame(scan);
@@ -86,7 +89,7 @@ final class LogRecovery {
   private List<SegmentHeader> readHeaders() throws IOException {
     List<Long> numbers = segmentNumbers(files);
     if (numbers.isEmpty()) {
-      throw new UnusableLogException(Reason.MISSING, "there is no log in the log directory");
+      throw new UnusableLogException(Reason.MISSING, "no log found in the log directory");
     }
     List<SegmentHeader> headers = new ArrayList<>();
     for (int i = 0; i < numbers.size(); i++) {
@@ -116,7 +119,7 @@ final class LogRecovery {
     if (!header.identity().equals(identity)) {
       throw new UnusableLogException(
           Reason.FOREIGN,
-          "segment %s belongs to %s, but this is %s"
+          "segment %s belongs to %s, expected %s"
               .formatted(LogFileNames.segment(header.number()), header.identity(), identity));
     }
   }
@@ -187,7 +190,8 @@ final class LogRecovery {
     }
     if (stored.ballot().term() < last.term()) {
       throw UnusableLogException.corrupt(
-          "hard state", "term %d is older than entry %s".formatted(stored.ballot().term(), last));
+          "hard state",
+          "term %d is lower than the term of entry %s".formatted(stored.ballot().term(), last));
     }
     if (storeAppliedIndex < contents.firstIndex() - 1
         && !isBootstrapState(contents, storeAppliedIndex)) {

@@ -108,7 +108,9 @@ final class LogScan {
     }
     if (!header.previous().equals(contents.last())) {
       throw UnusableLogException.corrupt(
-          name, "it follows entry %s, not %s".formatted(contents.last(), header.previous()));
+          name,
+          "the preceding entry is %s, but the header expects %s"
+              .formatted(contents.last(), header.previous()));
     }
     unsynced.clear();
     syncedSequence = Math.max(syncedSequence, header.syncedSequence());
@@ -150,7 +152,7 @@ final class LogScan {
 
   private void checkTail(SegmentReader reader, long segmentEnd) throws IOException {
     if (segmentEnd != Long.MAX_VALUE) {
-      throw corrupt(reader, "a batch is damaged, and a later segment exists");
+      throw corrupt(reader, "corrupt batch in a segment that is not the last");
     }
     tornTailEnd = new TornTail(reader, end.offset(), end.sequence()).validate();
     hasTornTail = tornTailEnd > end.offset();

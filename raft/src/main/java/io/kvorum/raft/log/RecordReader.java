@@ -67,7 +67,7 @@ final class RecordReader {
     MemberId vote = new MemberId(body.getLong());
     long commitIndex = body.getLong();
     if (subtype > 1) {
-      throw unknown("hard state " + subtype);
+      throw unknown("hard state subtype " + subtype);
     }
     Optional<MemberId> votedFor = subtype == 1 ? Optional.of(vote) : Optional.empty();
     return new LogRecord.State(new HardState(new Ballot(term, votedFor), commitIndex));
@@ -87,7 +87,7 @@ final class RecordReader {
     return switch (subtype) {
       case 1 -> LogRecord.MarkerMode.KEPT;
       case 2 -> LogRecord.MarkerMode.REPLACED;
-      default -> throw unknown("marker " + subtype);
+      default -> throw unknown("marker mode " + subtype);
     };
   }
 
@@ -116,6 +116,7 @@ final class RecordReader {
 
   private UnusableLogException unknown(String description) {
     return new UnusableLogException(
-        UnusableLogException.Reason.NEWER_FORMAT, location + ": " + description + " is unknown");
+        UnusableLogException.Reason.NEWER_FORMAT,
+        location + ": " + description + " is not supported");
   }
 }

@@ -66,7 +66,7 @@ record SegmentHeader(
     if (version > FORMAT_VERSION) {
       throw new UnusableLogException(
           UnusableLogException.Reason.NEWER_FORMAT,
-          "segment %s has format %d, this version reads formats up to %d"
+          "segment %s has format %d, but this version only supports formats up to %d"
               .formatted(name, version, FORMAT_VERSION));
     }
     if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.of(bytes.duplicate().limit(CHECKSUM_OFFSET))

@@ -85,7 +85,7 @@ final class SegmentReader implements Closeable {
     if (frameHeader.getInt(FrameLayout.KIND_OFFSET) != FrameLayout.KIND_BATCH) {
       throw new UnusableLogException(
           UnusableLogException.Reason.NEWER_FORMAT,
-          "%s: frame kind %d at %d is unknown"
+          "%s: unknown frame kind %d at offset %d"
               .formatted(name(), frameHeader.getInt(FrameLayout.KIND_OFFSET), offset));
     }
     int payloadBytes = frameHeader.getInt(0);

@@ -48,7 +48,7 @@ public final class SegmentedLog implements LogStore {
   private final EntryIndex index;
   private ActiveSegment active;
 
-  /// Whether the last frame in the log is a clean-close frame.
+  /// Whether the last frame in the log is a clean-shutdown frame.
   private boolean isMarkedClosed;
 
   private @Nullable Throwable failureCause;
@@ -301,7 +301,7 @@ public final class SegmentedLog implements LogStore {
   }
 
   private static void requireValid(@Nullable String problem) {
-    Invariant.check(problem == null, "illegal storage command: %s", problem);
+    Invariant.check(problem == null, "invalid storage command: %s", problem);
   }
 
   private void write(ActiveSegment segment) throws IOException {
@@ -325,8 +325,7 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
-  /// Rolls over to a new segment, which starts with its own synced opening frame (decision 4,
-  /// *Cut*).
+  /// Rolls over to a new segment, which starts with a synced preamble frame (decision 4, *Cut*).
   private void rollSegment(long neededBytes) throws IOException {
     write(active);
     if (active.isUnsynced()) {

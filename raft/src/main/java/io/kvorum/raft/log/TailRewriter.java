@@ -66,7 +66,7 @@ final class TailRewriter {
             oldHeader.number() + 1,
             before.last(),
             from.sequence(),
-            scan.end().sequence(), // one more, for the opening frame
+            scan.end().sequence(), // one more, for the preamble frame
             new SegmentHeader.Boundary(cutOffset, from.chain()));
     try (ActiveSegment segment = begin(newHeader)) {
       OpeningFrame.put(segment, before);

@@ -82,7 +82,7 @@ final class TornTail {
   }
 
   /// raft-W10 (a): fails if a later valid frame records the missing one as synced. This includes a
-  /// clean-close frame, which is written only after everything else is synced.
+  /// clean-shutdown frame, which is written only after everything else is synced.
   private void failIfSynced(long end) throws IOException {
     for (long position = offset + FrameLayout.ALIGNMENT;
         position + FrameLayout.HEADER_BYTES <= end;
@@ -91,7 +91,7 @@ final class TornTail {
           && reader.readFrame(position) instanceof SegmentReader.ReadResult.Frame later
           && later.syncedSequence() >= missingSequence) {
         throw corruption(
-            "batch %d is damaged, but batch %d records it as synced"
+            "batch %d is corrupt, but batch %d records it as synced"
                 .formatted(missingSequence, later.sequence()));
       }
     }
@@ -107,23 +107,22 @@ final class TornTail {
     }
     boolean isFileTruncated = reader.fileBytes() < reader.header().capacity();
     if (offset + FrameLayout.HEADER_BYTES > reader.fileBytes()) {
-      failUnless(isFileTruncated, "its header does not fit");
+      failUnless(isFileTruncated, "the header extends past the end of the segment");
       return;
     }
     ByteBuffer header = reader.view(offset, FrameLayout.HEADER_BYTES);
     if (!reader.isHeader(header)) {
       long headerEnd = offset + FrameLayout.HEADER_BYTES;
-      failUnless(
-          firstSectorEnd < headerEnd && isZero(firstSectorEnd, headerEnd), "its header is damaged");
+      failUnless(firstSectorEnd < headerEnd && isZero(firstSectorEnd, headerEnd), "invalid header");
       return;
     }
     long frameEnd = offset + FrameLayout.frameBytes(header.getInt(0));
     int zeroSectors = header.getInt(FrameLayout.ZERO_SECTORS_OFFSET);
     if (frameEnd > reader.fileBytes()) {
-      failUnless(isFileTruncated, "it is longer than the segment");
+      failUnless(isFileTruncated, "it extends past the end of the segment");
       return;
     }
-    failUnless(isMissingSector(firstSectorEnd, frameEnd, zeroSectors), "no part of it is missing");
+    failUnless(isMissingSector(firstSectorEnd, frameEnd, zeroSectors), "no sectors are missing");
   }
 
   private boolean isMissingSector(long from, long frameEnd, int zeroSectors) throws IOException {
@@ -145,7 +144,7 @@ final class TornTail {
   private void failUnless(boolean isTorn, String detail) throws UnusableLogException {
     if (!isTorn) {
       throw corruption(
-          "batch %d is damaged and not just incomplete: %s".formatted(missingSequence, detail));
+          "batch %d is corrupt, not a torn write: %s".formatted(missingSequence, detail));
     }
   }
 

@@ -21,7 +21,7 @@ public final class UnusableLogException extends IOException {
   static UnusableLogException corrupt(String location, String detail) {
     return new UnusableLogException(
         Reason.CORRUPT,
-        "the log is damaged: %s: %s; remove this member and add it again"
+        "the log is corrupt: %s: %s; remove this member and add it again"
             .formatted(location, detail));
   }
 

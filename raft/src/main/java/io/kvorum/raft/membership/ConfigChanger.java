@@ -22,7 +22,7 @@ public final class ConfigChanger {
     record Illegal(Reason reason) implements Outcome {}
   }
 
-  /// Why a change is illegal.
+  /// Why a change is invalid.
   public enum Reason {
     /// The only change allowed in a joint configuration is leaving it.
     ALREADY_JOINT,

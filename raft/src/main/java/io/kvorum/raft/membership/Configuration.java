@@ -42,9 +42,9 @@ public record Configuration(
         outgoing,
         voters);
     Invariant.check(
-        !voters.isEmpty() || (outgoing.isEmpty() && learners.isEmpty()), "no voters are left");
-    Invariant.check(
-        !outgoing.isEmpty() || !autoLeave, "only a joint configuration can be left automatically");
+        !voters.isEmpty() || (outgoing.isEmpty() && learners.isEmpty()),
+        "a non-empty configuration must have at least one voter");
+    Invariant.check(!outgoing.isEmpty() || !autoLeave, "autoLeave requires a joint configuration");
   }
 
   /// Returns a non-joint configuration with the given voters and no learners.

@@ -24,7 +24,7 @@ final class AsyncLogReader implements AutoCloseable {
   private final ExecutorService executor;
   private volatile boolean isClosing;
 
-  /// @param onRead receives the result of each read, which is empty if the entries were dropped
+  /// @param onRead receives the result of each read, which is empty if the entries were compacted
   /// @param onFailure called if the log cannot be read
   AsyncLogReader(
       LogStore log, BiConsumer<LogRead, List<Entry>> onRead, Consumer<Throwable> onFailure) {

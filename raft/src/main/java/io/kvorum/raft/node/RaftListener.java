@@ -22,7 +22,7 @@ public interface RaftListener {
   /// supersedes this one.
   void onInstallSnapshot(SnapshotMarker marker);
 
-  /// Called when a follower needs entries that were dropped from the log. Respond with
+  /// Called when a follower needs entries that were compacted. Respond with
   /// [RaftNode#snapshotReady] once a snapshot is available; otherwise the request is repeated
   /// later.
   void onSnapshotRequested(SnapshotRequest request);

@@ -178,7 +178,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   }
 
   /// Reports that the state machine has durably stored every entry up to `index`. The log can then
-  /// drop those entries, except for the tail retained for slow followers.
+  /// be compacted, except for the entries retained for slow followers.
   public void reportStateDurable(long index) {
     inbox.put(new Input.StateDurable(index));
   }

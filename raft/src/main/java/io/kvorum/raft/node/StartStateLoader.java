@@ -32,7 +32,7 @@ public final class StartStateLoader {
         next = unapplied.getLast().index() + 1;
       }
     } catch (IOException e) {
-      throw new RaftRecoveryException("the log cannot be read", e);
+      throw new RaftRecoveryException("failed to read the log", e);
     }
     return new StartState(
         recovered.hardState(),

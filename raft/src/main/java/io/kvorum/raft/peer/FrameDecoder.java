@@ -81,9 +81,8 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
           context,
           new BadFrame(
               length >>> Short.SIZE == TLS_ALERT
-                  ? "the port requires TLS, so its URL must begin with https://"
-                  : "a frame of %d bytes is longer than the limit of %d"
-                      .formatted(length, maxBytes)));
+                  ? "the port requires TLS, so its URL must start with https://"
+                  : "a frame of %d bytes exceeds the limit of %d".formatted(length, maxBytes)));
       return;
     }
     frame = EMPTY;

@@ -32,7 +32,7 @@ final class HandshakeCodec {
     /// A single snapshot, sent by the dialing member.
     SNAPSHOT,
     /// A single snapshot, sent by the accepting member, which could not dial and requested this
-    /// connection instead.
+    /// reverse connection instead.
     INVITED_SNAPSHOT
   }
 
@@ -140,27 +140,26 @@ final class HandshakeCodec {
             .flip());
   }
 
-  /// Returns why this reply prevents sending to `peer`, worded for a log message, or empty if it
-  /// does not.
+  /// Returns a description of the error if this reply prevents sending to `peer`, otherwise empty.
   static Optional<String> validateReply(HandshakeReply reply, PeerIdentity self, MemberId peer) {
     if (reply.getVerdict() == HandshakeReply.Verdict.WRONG_CLUSTER
         || reply.getClusterId() != self.clusterId()) {
-      return Optional.of("it belongs to the cluster " + Long.toHexString(reply.getClusterId()));
+      return Optional.of("the peer belongs to cluster " + Long.toHexString(reply.getClusterId()));
     }
     if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED) {
       return Optional.of("this member was removed from the cluster");
     }
     if (reply.getMemberId() != peer.value()) {
-      return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " answers there");
+      return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " responded instead");
     }
     if (reply.getVerdict() != HandshakeReply.Verdict.ACCEPTED) {
       return Optional.of(
-          "it refuses this member: "
+          "the peer rejected this member: "
               + describe(reply.getVerdict())
               + adviceFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
     }
     return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
-        ? Optional.of("it speaks protocol version " + reply.getProtocolVersion())
+        ? Optional.of("unsupported protocol version " + reply.getProtocolVersion())
         : Optional.empty();
   }
 
@@ -172,14 +171,15 @@ final class HandshakeCodec {
     return switch (verdict) {
       case STORE_REPLACED ->
           Optional.of(
-              "it knows this member with another data directory, so the directory was wiped or"
+              "the peer has recorded a different data directory for this member, so the directory was wiped or"
                   + " restored while the cluster was not"
                   + remedy);
       case DIFFERENT_BACKUP ->
           Optional.of("restore all members from the same file, with the same --bump-revision");
       case OUTDATED_BOOT ->
           Optional.of(
-              "it has seen a later start of this member, so the volume was rolled back" + remedy);
+              "the peer has seen a higher boot epoch for this member, so the volume was rolled back"
+                  + remedy);
       case UNKNOWN,
           ACCEPTED,
           UNSUPPORTED_VERSION,

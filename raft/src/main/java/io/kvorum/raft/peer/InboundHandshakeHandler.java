@@ -40,7 +40,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
       switch (state) {
         case AWAITING_HANDSHAKE ->
             HandshakeCodec.decodeRequest(frame)
-                .ifPresentOrElse(this::validate, () -> reject("no handshake"));
+                .ifPresentOrElse(this::validate, () -> reject("invalid handshake"));
         case VALIDATING -> reject("data received before the handshake reply");
         case DONE -> {}
       }

@@ -117,7 +117,7 @@ public final class KnownPeers {
       long size = file.size();
       if (size < HEADER_BYTES + CRC_BYTES
           || size > HEADER_BYTES + (long) MAX_MEMBERS * MEMBER_BYTES + CRC_BYTES) {
-        throw corruption("it has " + size + " bytes");
+        throw corruption("unexpected size: " + size + " bytes");
       }
       bytes = ByteBuffer.allocate((int) size);
       file.readFully(bytes, 0);
@@ -130,17 +130,17 @@ public final class KnownPeers {
     int format = bytes.getInt();
     if (format != FORMAT_VERSION) {
       throw new UnusableKnownPeersException(
-          "%s has format %d, but this version reads format %d"
+          "%s has format %d, but this version only supports format %d"
               .formatted(FILE, format, FORMAT_VERSION));
     }
     int count = bytes.getInt();
     UUID storedOwner = getUuid(bytes);
     if (!storedOwner.equals(owner)) {
       throw new UnusableKnownPeersException(
-          "%s belongs to the store %s, not to %s".formatted(FILE, storedOwner, owner));
+          "%s belongs to the store %s, expected %s".formatted(FILE, storedOwner, owner));
     }
     if (bytes.remaining() != (long) count * MEMBER_BYTES + CRC_BYTES) {
-      throw corruption("it has " + bytes.limit() + " bytes for " + count + " members");
+      throw corruption("unexpected size: " + bytes.limit() + " bytes for " + count + " members");
     }
     for (int i = 0; i < count; i++) {
       members.put(new MemberId(bytes.getLong()), new KnownPeer(getUuid(bytes), bytes.getLong()));
@@ -149,7 +149,7 @@ public final class KnownPeers {
 
   private static UnusableKnownPeersException corruption(String detail) {
     return new UnusableKnownPeersException(
-        "%s is damaged: %s; remove this member and add it again".formatted(FILE, detail));
+        "%s is corrupt: %s; remove this member and add it again".formatted(FILE, detail));
   }
 
   private static int crcBefore(ByteBuffer bytes) {

@@ -201,7 +201,9 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private void receive(Decoded decoded) {
     if (decoded instanceof Decoded.Fragment(var totalBytes, var content)) {
       if (!reassembler.canAccept(totalBytes, content)) {
-        reject("member %s sent a part of %d bytes".formatted(peer, totalBytes));
+        reject(
+            "member %s sent an invalid fragment with a total size of %d bytes"
+                .formatted(peer, totalBytes));
         return;
       }
       byte[] reassembled = reassembler.add(totalBytes, content);

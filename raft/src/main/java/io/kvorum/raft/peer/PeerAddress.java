@@ -73,7 +73,7 @@ public record PeerAddress(SocketAddress socket, Security security) {
     return Optional.of(new PeerAddress(UnixDomainSocketAddress.of(path), security));
   }
 
-  /// Sorts addresses into dial order, encrypted ones first.
+  /// Sorts addresses into dial order, TLS addresses first.
   static List<PeerAddress> encryptedFirst(List<PeerAddress> addresses) {
     return addresses.stream()
         .sorted(Comparator.comparing(PeerAddress::security).reversed())

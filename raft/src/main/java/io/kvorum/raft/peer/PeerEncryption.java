@@ -5,10 +5,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Sets up TLS on connections to and from encrypted addresses, and verifies peer certificates. This
-/// keeps certificate handling out of the transport.
+/// Sets up TLS on connections to and from `https` and `unixs` addresses, and verifies peer
+/// certificates. This keeps certificate handling out of the transport.
 public interface PeerEncryption {
-  /// For members that neither listen on nor dial an encrypted address.
+  /// For members that neither listen on nor dial a TLS address.
   PeerEncryption NONE =
       new PeerEncryption() {
         @Override
@@ -18,7 +18,7 @@ public interface PeerEncryption {
 
         @Override
         public Consumer<Channel> dial(PeerAddress address) throws IOException {
-          throw new IOException("this member cannot encrypt connections");
+          throw new IOException("peer TLS is not configured on this member");
         }
 
         @Override
@@ -27,8 +27,8 @@ public interface PeerEncryption {
         }
       };
 
-  /// Sets up TLS on a connection accepted at an encrypted address. Called on the event loop before
-  /// any other handler is added.
+  /// Sets up TLS on a connection accepted at a TLS address. Called on the event loop before any
+  /// other handler is added.
   void accept(Channel channel);
 
   /// Returns an initializer that sets up TLS on a new connection to the unresolved `address`. The
@@ -39,8 +39,8 @@ public interface PeerEncryption {
   /// @throws IOException if the TLS credentials are unavailable
   Consumer<Channel> dial(PeerAddress address) throws IOException;
 
-  /// Returns whether the certificate on an encrypted connection is valid for a member with the
-  /// given addresses, which are empty for an unknown member. Logs the reason before returning
-  /// false. Never blocks.
+  /// Returns whether the certificate on a TLS connection is valid for a member with the given
+  /// addresses, which are empty for an unknown member. Logs the reason before returning false.
+  /// Never blocks.
   boolean verifyPeer(Channel channel, List<PeerAddress> addresses);
 }

@@ -63,7 +63,7 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
 
   private void handleRequest(ChannelHandlerContext context, HttpRequest request) {
     if (request.decoderResult().isFailure() || !request.method().equals(HttpMethod.GET)) {
-      pendingConnection.reject("a malformed HTTP request");
+      pendingConnection.reject("malformed HTTP request");
       return;
     }
     String path = request.uri().split("\\?", 2)[0];
@@ -72,7 +72,7 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
       respond(context, HttpResponseStatus.OK, body.get()).addListener(ChannelFutureListener.CLOSE);
     } else {
       respond(context, HttpResponseStatus.NOT_FOUND, "{}");
-      pendingConnection.reject("an HTTP request for an unknown path");
+      pendingConnection.reject("unknown HTTP path");
     }
   }
 

@@ -16,9 +16,9 @@ import java.time.Duration;
 /// @param inFlightBytes the maximum bytes written to a connection but not yet accepted by the
 ///   kernel, which bounds how long a heartbeat waits
 /// @param pendingHandshakes the maximum number of inbound connections without a completed
-///   handshake; above it, the oldest connection from the address with the most is closed
-/// @param handshakeTimeout the timeout for sending or replying to a handshake, and for responding
-///   to a snapshot invitation
+///   handshake; above it, the oldest connection from the busiest source address is closed
+/// @param handshakeTimeout the timeout for sending or replying to a handshake, and for opening a
+///   requested reverse snapshot connection
 /// @param initialBackoff the backoff after the first failed connection attempt; doubles up to
 ///   `maxBackoff`
 /// @param tcpUserTimeout how long sent data can remain unacknowledged (`TCP_USER_TIMEOUT`, epoll

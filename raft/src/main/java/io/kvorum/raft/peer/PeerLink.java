@@ -127,7 +127,7 @@ final class PeerLink {
     } catch (OutOfMemoryError e) {
       active.close("failed to allocate a buffer: " + e.getMessage());
     } catch (RuntimeException e) {
-      active.close("a message could not be encoded");
+      active.close("failed to encode a message");
       links.listener().onFailure(e);
     }
   }
@@ -139,7 +139,7 @@ final class PeerLink {
     }
     dialer.updateAddresses(addresses);
     if (connection != null && !dialer.allows(connection)) {
-      connection.close("its addresses have changed");
+      connection.close("peer addresses changed");
     }
   }
 
@@ -151,7 +151,7 @@ final class PeerLink {
     }
   }
 
-  /// Registers an inbound connection that the peer is actively using as a fallback for sending.
+  /// Registers an inbound connection, already in use by the peer, as a fallback for sending.
   void onInboundAvailable(MessageConnection active) {
     inbound = active;
     if (!isConnected() && dialer.hasFailed() && tryFallBackToInbound()) {
@@ -167,7 +167,7 @@ final class PeerLink {
     }
     LOG.atInfo()
         .addKeyValue("peer", peer)
-        .log("messages to peer use the connection opened by the peer");
+        .log("falling back to inbound connection to send messages to peer");
     activate(inbound);
     return true;
   }

@@ -14,13 +14,13 @@ public interface PeerListener {
   /// refused new connections. Reported once per failed connection.
   default void onPeerDown(MemberId peer) {}
 
-  /// Peer `by` rejected this member because it was permanently removed from the cluster. `voters`
-  /// holds the current voters, or is empty if `by` did not report them. Reported on every
+  /// `by` rejected this member because it was permanently removed from the cluster. `voters`
+  /// contains the current voters, or is empty if `by` did not report them. Reported on every
   /// connection attempt.
   default void onRemoved(MemberId by, Set<MemberId> voters) {}
 
-  /// Peer `by` rejected this member's data directory. `reason` describes the cause and remedy.
-  /// Reported on every connection attempt.
+  /// `by` rejected this member's data directory. `reason` describes the cause and remedy. Reported
+  /// on every connection attempt.
   default void onRejected(MemberId by, String reason) {}
 
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must

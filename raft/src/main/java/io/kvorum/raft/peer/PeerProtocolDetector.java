@@ -55,7 +55,7 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
     } else if (first >>> Short.SIZE == TLS_HANDSHAKE) {
       in.skipBytes(in.readableBytes());
       var unused = context.writeAndFlush(Unpooled.wrappedBuffer(NO_TLS_RESPONSE));
-      pendingConnection.reject("a TLS handshake, but this port speaks plain text");
+      pendingConnection.reject("received a TLS handshake on a plaintext port");
     } else {
       String reason =
           describeUnsupported(
@@ -73,9 +73,9 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
   private static String describeUnsupported(String first) {
     return switch (first) {
       case "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC" ->
-          "an HTTP request other than GET";
+          "unsupported HTTP method";
       case "PRI " -> "HTTP/2 is not supported";
-      default -> "neither a handshake nor an HTTP request";
+      default -> "unrecognized protocol";
     };
   }
 }

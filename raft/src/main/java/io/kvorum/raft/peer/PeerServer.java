@@ -213,12 +213,12 @@ public final class PeerServer implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       LOG.atError().setCause(e).log("failed to write the known-peers file");
       links.listener().onFailure(e);
-      result.completeExceptionally(new IOException("its identity could not be stored", e));
+      result.completeExceptionally(new IOException("failed to persist the peer's identity", e));
     }
   }
 
-  /// Uses a connection that a peer opened in response to a snapshot invitation. Returns false if no
-  /// snapshot can be sent on it.
+  /// Sends a snapshot over a reverse connection that the peer opened on request. Returns false if
+  /// no snapshot can be sent on it.
   boolean sendSnapshot(MemberId peer, SnapshotChannel connection) {
     return (connection.isEncrypted() || PeerAddress.allowsPlaintext(links.addressesOf(peer)))
         && snapshots.onInvitedConnection(peer, connection);
@@ -240,15 +240,15 @@ public final class PeerServer implements AutoCloseable {
     try {
       PeerIdentity identity =
           HandshakeCodec.identityOf(dialResult.reply())
-              .orElseThrow(() -> new IOException("the peer has not identified itself"));
+              .orElseThrow(() -> new IOException("handshake reply has no peer identity"));
       Verdict verdict = validate(dialResult.reply().getProtocolVersion(), identity).join();
       if (verdict == Verdict.ACCEPTED) {
         return dialResult.channel();
       }
-      throw new IOException("the peer is not accepted: " + HandshakeCodec.describe(verdict));
+      throw new IOException("the peer was rejected: " + HandshakeCodec.describe(verdict));
     } catch (IOException | CompletionException e) {
       dialResult.channel().close();
-      throw new IOException("cannot receive the snapshot of member " + peer, e);
+      throw new IOException("failed to receive snapshot from member " + peer, e);
     }
   }
 
@@ -259,7 +259,7 @@ public final class PeerServer implements AutoCloseable {
   Optional<String> receiveSnapshot(MemberId peer, SnapshotConnector source) {
     Optional<SnapshotConnectionHandler> inbox = context.snapshots();
     if (inbox.isEmpty()) {
-      return Optional.of("this member accepts no snapshots");
+      return Optional.of("this member does not accept snapshots");
     }
     if (snapshotConnections == links.sockets().limits().snapshotConnections()) {
       return Optional.of("too many snapshot connections");

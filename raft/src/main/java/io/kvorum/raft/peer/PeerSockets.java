@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Creates the transport's sockets on a single event loop, applying the channel options for epoll
-/// or NIO and setting up TLS for encrypted addresses. Thread-safe.
+/// or NIO and setting up TLS where the address requires it. Thread-safe.
 ///
 /// `TCP_USER_TIMEOUT` is available only with epoll. With NIO, a connection across a healed
 /// partition recovers only at the next TCP retransmission, which can take two minutes.
@@ -45,7 +45,7 @@ final class PeerSockets {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   private static final AttributeKey<Security> SECURITY =
-      AttributeKey.valueOf(PeerSockets.class, "traffic");
+      AttributeKey.valueOf(PeerSockets.class, "security");
 
   private final EventLoop loop;
   private final PeerLimits limits;

@@ -97,7 +97,7 @@ final class PendingConnection extends ChannelInboundHandlerAdapter {
       if (sources.size() > limit) {
         PendingConnection evicted = oldestOfLargestSource();
         evicted.release();
-        evicted.reject("too many connections without a handshake");
+        evicted.reject("too many pending handshakes");
       }
     }
 

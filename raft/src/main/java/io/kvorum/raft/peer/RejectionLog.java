@@ -22,7 +22,7 @@ final class RejectionLog {
       LOG.atWarn()
           .addKeyValue("address", channel.remoteAddress())
           .addKeyValue("reason", reason)
-          .log("refused peer connection");
+          .log("rejected peer connection");
     }
   }
 
@@ -30,7 +30,7 @@ final class RejectionLog {
     if (rejections > MAX_LINES_PER_MINUTE) {
       LOG.atWarn()
           .addKeyValue("count", rejections - MAX_LINES_PER_MINUTE)
-          .log("refused further peer connections in the last minute");
+          .log("rejected additional peer connections in the last minute");
     }
     rejections = 0;
   }

@@ -20,9 +20,9 @@ final class RoundTripProber {
   private long sentNanos;
   private boolean isAwaitingPong;
 
-  /// @param firstNumber must not collide with ping numbers from earlier boots, whose replies can
-  ///   still arrive
-  /// @param sender sends a ping with the given number
+  /// @param firstNumber must not collide with ping ids from earlier boots, whose replies can still
+  ///   arrive
+  /// @param sender sends a ping with the given id
   /// @param roundTrips receives each round-trip time in nanoseconds
   RoundTripProber(EventLoop loop, long firstNumber, LongConsumer sender, LongConsumer roundTrips) {
     this.loop = loop;

@@ -116,13 +116,13 @@ final class SnapshotCodec {
         case MESSAGE_NOT_SET -> throw new IOException("unknown message type");
       };
     } catch (InvalidProtocolBufferException e) {
-      throw new IOException("a malformed message", e);
+      throw new IOException("malformed snapshot message", e);
     }
   }
 
   private static SnapshotMessage.Begin begin(SnapshotBegin wire) throws IOException {
     if (wire.getFormatVersion() != FORMAT_VERSION) {
-      throw new IOException("cannot read a snapshot of format " + wire.getFormatVersion());
+      throw new IOException("unsupported snapshot format version " + wire.getFormatVersion());
     }
     Envelope offer = decodeOffer(wire);
     if (wire.getBootEpoch() <= 0

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Opens a dedicated connection for each snapshot. Tries the peer's addresses in order and performs
-/// the handshake, blocking the calling thread. If none is reachable, it invites the peer to dial
-/// back and waits for that connection.
+/// the handshake, blocking the calling thread. If none is reachable, it asks the peer to open a
+/// reverse connection and waits for it.
 final class SnapshotDialer implements SnapshotConnector {
   private final Supplier<PeerIdentity> self;
   private final PeerSockets sockets;
@@ -30,12 +30,12 @@ final class SnapshotDialer implements SnapshotConnector {
   private final Predicate<MemberId> invitations;
   private final PeerListener listener;
 
-  /// Outstanding invitations, at most one per peer.
+  /// Outstanding reverse connection requests, at most one per peer.
   private final Map<MemberId, CompletableFuture<SnapshotConnection>> invited =
       new ConcurrentHashMap<>();
 
   /// @param addresses returns a peer's current addresses; see [PeerLinks#addressesOf]
-  /// @param invitations sends an invitation to a peer; see [PeerLinks#invite]
+  /// @param invitations asks a peer to dial back; see [PeerLinks#invite]
   /// @param listener notified of bytes sent and received
   SnapshotDialer(
       Supplier<PeerIdentity> self,
@@ -92,8 +92,8 @@ final class SnapshotDialer implements SnapshotConnector {
     return connection.join();
   }
 
-  /// Completes an invitation with the connection that the peer opened. Returns false if none is
-  /// pending.
+  /// Completes a reverse connection request with the connection that the peer opened. Returns false
+  /// if none is pending.
   boolean onInvitedConnection(MemberId peer, SnapshotConnection connection) {
     CompletableFuture<SnapshotConnection> pending = invited.get(peer);
     return pending != null && pending.complete(connection);

@@ -209,7 +209,11 @@ public final class WireCodec {
     long index = append.previous().index();
     for (Entry entry : append.entries()) {
       index++;
-      Invariant.check(entry.index() == index, "entry %s is sent as index %d", entry.id(), index);
+      Invariant.check(
+          entry.index() == index,
+          "entry %s is not contiguous: expected index %d",
+          entry.id(),
+          index);
       wire.addEntries(
           io.kvorum.raft.proto.Entry.newBuilder()
               .setTerm(entry.term())
@@ -246,7 +250,7 @@ public final class WireCodec {
   }
 
   private static boolean isGrant(Response response) {
-    Invariant.check(response != Response.MISSING, "a missing vote cannot be sent");
+    Invariant.check(response != Response.MISSING, "cannot encode a MISSING vote response");
     return response == Response.GRANTED;
   }
 

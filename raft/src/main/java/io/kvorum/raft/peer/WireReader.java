@@ -68,7 +68,7 @@ final class WireReader {
     } catch (InvalidProtocolBufferException e) {
       return new Decoded.Malformed("not a protobuf message");
     } catch (IOException e) {
-      return new Decoded.Malformed("it cannot be read");
+      return new Decoded.Malformed("failed to parse the message");
     }
   }
 
@@ -155,7 +155,7 @@ final class WireReader {
       throws UnknownKindException, MalformedMessageException {
     EntryId previous = id(wire.getPrevious());
     if (previous.index() > Long.MAX_VALUE - wire.getEntriesCount()) {
-      throw new MalformedMessageException("entries beyond the last index");
+      throw new MalformedMessageException("entry index overflow");
     }
     List<Entry> entries = new ArrayList<>(wire.getEntriesCount());
     EntryId last = previous;
@@ -246,7 +246,7 @@ final class WireReader {
             && Collections.disjoint(learnersNext, voters)
             && (!outgoing.isEmpty() || !wire.getAutoLeave());
     if (!legal) {
-      throw new MalformedMessageException("an illegal configuration");
+      throw new MalformedMessageException("invalid configuration");
     }
     return new Configuration(voters, outgoing, learners, learnersNext, wire.getAutoLeave());
   }
@@ -270,7 +270,7 @@ final class WireReader {
   /// Validates a term, index or count. Values of 2^63 and above are never used.
   private static long requireNonNegative(long value) throws MalformedMessageException {
     if (value < 0) {
-      throw new MalformedMessageException("a number beyond 2^63");
+      throw new MalformedMessageException("value exceeds 2^63 - 1");
     }
     return value;
   }

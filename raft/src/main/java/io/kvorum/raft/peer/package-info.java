@@ -5,9 +5,9 @@
 ///
 /// A single event loop owns all connections. File writes and DNS lookups run on other threads so
 /// that a slow disk or resolver never delays a heartbeat. The `raft` thread only adds messages to
-/// bounded queues. Delivery is at most once: messages can be lost, and heartbeats can overtake
-/// other messages. The transport also carries server messages, which are opaque payloads exchanged
-/// by the layer above Raft.
+/// bounded queues. Delivery is at most once: messages can be lost, and heartbeats can be reordered
+/// ahead of other messages. The transport also carries server messages, which are opaque payloads
+/// exchanged by the layer above Raft.
 ///
 /// Each snapshot uses a dedicated connection with a blocking API (`SnapshotDialer`,
 /// `SnapshotChannel`).
@@ -18,9 +18,9 @@
 /// [io.kvorum.raft.peer.PeerEncryption].
 ///
 /// ```
-/// PeerLinks → PeerLink (one per peer) → PeerDialer ─┐
-///                                                   ├→ MessageConnection ⇢ PeerLinks of the peer
-/// PeerServer (the port) → InboundHandshakeHandler ────────┘
+/// outbound:  PeerLinks → PeerLink (one per peer) → PeerDialer ─┐
+///                                                              ├→ MessageConnection
+/// inbound:   PeerServer → InboundHandshakeHandler ─────────────┘
 /// ```
 @NullMarked
 package io.kvorum.raft.peer;

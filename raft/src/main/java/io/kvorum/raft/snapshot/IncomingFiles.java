@@ -85,12 +85,12 @@ final class IncomingFiles {
     long end = target.written + chunk.bytes().size();
     if (chunk.offset() != target.written || end > begin.files().get(chunk.file()).sizeBytes()) {
       throw new IOException(
-          "bytes %d to %d of file %d came after byte %d"
+          "unexpected chunk [%d, %d) for file %d at offset %d"
               .formatted(chunk.offset(), end, chunk.file(), target.written));
     }
     if (!chunk.isIntact()) {
       throw new IOException(
-          "the chunk at byte %d of file %d is damaged".formatted(target.written, target.number));
+          "chunk at offset %d of file %d is corrupt".formatted(target.written, target.number));
     }
     ByteBuffer bytes = chunk.bytes().asReadOnlyByteBuffer();
     target.crc.update(bytes.duplicate());
@@ -104,10 +104,11 @@ final class IncomingFiles {
   void finishFile(FileEnd end) throws IOException {
     OpenFile target = openFor(end.file());
     if (target.written != begin.files().get(end.file()).sizeBytes()) {
-      throw new IOException("file %d ends at byte %d".formatted(end.file(), target.written));
+      throw new IOException(
+          "file %d is truncated at offset %d".formatted(end.file(), target.written));
     }
     if ((int) target.crc.getValue() != end.checksum()) {
-      throw new IOException("file %d is damaged".formatted(end.file()));
+      throw new IOException("checksum mismatch in file %d".formatted(end.file()));
     }
     awaitSync();
     open = null;
@@ -148,13 +149,13 @@ final class IncomingFiles {
   private OpenFile openFor(int file) throws IOException {
     if (open == null) {
       if (file < 0 || file >= begin.files().size() || isReceived(file)) {
-        throw new IOException(
-            "file %d of %d was not expected".formatted(file, begin.files().size()));
+        throw new IOException("unexpected file %d of %d".formatted(file, begin.files().size()));
       }
       open = new OpenFile(file, directory.create(begin.files().get(file).name()));
     }
     if (open.number != file) {
-      throw new IOException("file %d began before the end of file %d".formatted(file, open.number));
+      throw new IOException(
+          "file %d started before file %d was complete".formatted(file, open.number));
     }
     return open;
   }

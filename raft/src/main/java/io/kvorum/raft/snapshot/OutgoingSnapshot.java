@@ -89,7 +89,7 @@ final class OutgoingSnapshot {
 
   void startTransfer(MemberId peer) {
     reservedUntilNanos.remove(peer);
-    Invariant.check(receivers.add(peer), "snapshot %s is being sent to %s twice", id, peer);
+    Invariant.check(receivers.add(peer), "snapshot %s is already being sent to %s", id, peer);
   }
 
   void finishTransfer(MemberId peer) {

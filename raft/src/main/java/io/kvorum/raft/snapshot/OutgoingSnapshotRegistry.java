@@ -89,7 +89,7 @@ public final class OutgoingSnapshotRegistry {
       return Optional.of(snapshot);
     } catch (IOException | RuntimeException e) {
       lastFailureNanos = Optional.of(nowNanos);
-      LOG.atWarn().addKeyValue("reason", e).log("cannot take a snapshot");
+      LOG.atWarn().addKeyValue("reason", e).log("failed to take snapshot");
       delete(directory);
       return Optional.empty();
     }

@@ -8,7 +8,7 @@ public record SnapshotFile(String name, long sizeBytes) {
 
   public SnapshotFile {
     Invariant.check(isValidName(name), "'%s' is not a valid file name", name);
-    Invariant.check(sizeBytes >= 0, "%s has %d bytes", name, sizeBytes);
+    Invariant.check(sizeBytes >= 0, "file %s has a negative size: %d", name, sizeBytes);
   }
 
   /// Whether `name` consists only of letters, digits, `-`, `_` and `.`, and does not start with

@@ -32,7 +32,7 @@ public sealed interface SnapshotMessage {
       Invariant.check(
           offer.message() instanceof RaftMessage.SnapshotOffer, "%s is not an offer", offer);
       Invariant.check(files.size() <= MAX_FILES, "too many files: %d", files.size());
-      Invariant.check(areNamesUnique(files), "two files have the same name");
+      Invariant.check(areNamesUnique(files), "duplicate file names");
     }
 
     /// Whether all file names are distinct.

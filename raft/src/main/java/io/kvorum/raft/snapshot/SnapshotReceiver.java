@@ -78,7 +78,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   public void serve(MemberId peer, SnapshotConnection connection) {
     try (connection) {
       if (!(connection.receive() instanceof Begin begin)) {
-        throw new IOException("the stream does not begin with an offer");
+        throw new IOException("the stream did not start with a snapshot offer");
       }
       Optional<String> rejection =
           validateOffer(peer, begin).or(() -> acquireSession(begin, connection));
@@ -110,7 +110,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     }
     return begin.marker().configuration().members().contains(self)
         ? Optional.empty()
-        : Optional.of("its configuration does not contain this member");
+        : Optional.of("the snapshot's configuration does not contain this member");
   }
 
   /// Waits until this connection becomes the active session, or returns the reason why it cannot.
@@ -119,7 +119,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     synchronized (lock) {
       while (current != null && !isClosed) {
         if (current.term() > next.term()) {
-          return Optional.of("a snapshot of a later term is being received");
+          return Optional.of("already receiving a snapshot from a higher term");
         }
         current.connection().close();
         try {
@@ -165,7 +165,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
         delivery = Delivery.DELIVERED;
         connection.send(new Verdict(Outcome.DELIVERED, ""));
       } else {
-        reject(peer, connection, "this member is too busy");
+        reject(peer, connection, "this member is overloaded");
       }
     } finally {
       listener.onReceiveFinished(peer, delivery, nanoClock.getAsLong() - startNanos);
@@ -221,7 +221,8 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
       incoming = Optional.empty();
       files = new IncomingFiles(directory.newIncoming(), begin, syncs);
       if (files.missingBytes() > directory.usableBytes()) {
-        throw new IOException("a snapshot of " + files.missingBytes() + " bytes does not fit");
+        throw new IOException(
+            "not enough disk space for a snapshot of " + files.missingBytes() + " bytes");
       }
       incoming = Optional.of(files);
     }

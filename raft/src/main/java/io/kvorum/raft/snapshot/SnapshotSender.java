@@ -80,9 +80,9 @@ public final class SnapshotSender implements AutoCloseable {
             snapshots::sweep, SWEEP_INTERVAL_MILLIS, SWEEP_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Prepares a snapshot for a follower that needs entries already dropped from the log. The core
-  /// is notified once a checkpoint is ready; if none can be created, it gets no response and
-  /// repeats the request. Never blocks.
+  /// Prepares a snapshot for a follower that needs entries that were already compacted. The core is
+  /// notified once a checkpoint is ready; if none can be created, it gets no response and repeats
+  /// the request. Never blocks.
   public void requestSnapshot(SnapshotRequest request) {
     if (pendingRequests.put(request.peer(), request) == null) {
       submit(() -> prepare(request.peer()), () -> pendingRequests.remove(request.peer()));
@@ -139,7 +139,7 @@ public final class SnapshotSender implements AutoCloseable {
       delivery = Delivery.DELIVERED;
       log(LOG.atInfo(), snapshot, offer).log("sent snapshot");
     } catch (IOException | RuntimeException e) {
-      log(LOG.atWarn(), snapshot, offer).addKeyValue("reason", e).log("could not send snapshot");
+      log(LOG.atWarn(), snapshot, offer).addKeyValue("reason", e).log("failed to send snapshot");
     } finally {
       listener.onSendFinished(offer.to(), delivery, nanoClock.getAsLong() - startNanos);
       onStreamFinished(snapshot, offer, delivery);

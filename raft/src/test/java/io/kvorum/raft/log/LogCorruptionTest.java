@@ -44,7 +44,7 @@ class LogCorruptionTest {
       FaultyFiles files = image.copy();
       Arrays.fill(files.contents(FIRST), cut, to, (byte) 0);
       assertThat(allEntries(open(files)))
-          .as("cut at %d of [%d, %d)", cut, from, to)
+          .as("truncated at %d of [%d, %d)", cut, from, to)
           .hasSize(cut == to ? 6 : 3)
           .startsWith(ACKNOWLEDGED.toArray(new Entry[0]));
     }

@@ -35,7 +35,7 @@ class MarkerCodecTest {
 
       RecordCodec.putMarker(bytes, marker, mode);
 
-      assertThat(bytes.hasRemaining()).as("room for %s", configuration).isFalse();
+      assertThat(bytes.hasRemaining()).as("encoded size of %s", configuration).isFalse();
       RecordReader reader = new RecordReader(bytes.flip(), "here");
       assertThat(reader.next()).isEqualTo(new LogRecord.Marker(marker, mode));
       assertThat(reader.hasNext()).isFalse();

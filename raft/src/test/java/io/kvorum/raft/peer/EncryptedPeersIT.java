@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests members with encrypted addresses, using the fake [FakePeerEncryption].
+/// Tests members with TLS addresses, using [FakePeerEncryption].
 class EncryptedPeersIT {
   @TempDir private Path directory;
   private final Deque<TransportNode> opened = new ArrayDeque<>();
@@ -100,8 +100,8 @@ class EncryptedPeersIT {
 
       liar.events.await("failed to connect 2");
       assertThatThrownBy(() -> liar.transport().snapshots().open(SECOND))
-          .hasMessageContaining("it refuses this member: wrong certificate");
-      assertThat(lines.containing("it refuses this member: wrong certificate")).hasSize(1);
+          .hasMessageContaining("the peer rejected this member: wrong certificate");
+      assertThat(lines.containing("the peer rejected this member: wrong certificate")).hasSize(1);
     }
     assertThat(second.delivered).isEmpty();
     assertThat(snapshots).hasValue(0);

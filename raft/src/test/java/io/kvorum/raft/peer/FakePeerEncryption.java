@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/// Fake encryption that flips bits. The first byte of a connection identifies the initiating
+/// A fake TLS provider that flips bits. The first byte of a connection identifies the initiating
 /// member, standing in for a certificate.
 final class FakePeerEncryption implements PeerEncryption {
   private static final int MASK = 0x5a;

@@ -187,7 +187,7 @@ class KnownPeersTest {
       assertThatThrownBy(() -> KnownPeers.open(files, OWNER))
           .as("byte %d", i)
           .isInstanceOf(UnusableKnownPeersException.class)
-          .hasMessageContaining("known-peers is damaged");
+          .hasMessageContaining("known-peers is corrupt");
     }
   }
 

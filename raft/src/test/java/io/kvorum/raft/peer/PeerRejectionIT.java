@@ -66,21 +66,21 @@ class PeerRejectionIT {
   void garbage_sent_isRejected() throws Exception {
     RawPeer raw = fixture.raw(server).write("\u00ff\u00feanything at all");
 
-    assertRejected(raw, "neither a handshake nor an HTTP request");
+    assertRejected(raw, "unrecognized protocol");
   }
 
   @Test
   void hundredMegabytes_announcedFirst_areRejected() throws Exception {
     RawPeer raw = fixture.raw(server).writeInt(100_000_000);
 
-    assertRejected(raw, "neither a handshake nor an HTTP request");
+    assertRejected(raw, "unrecognized protocol");
   }
 
   @Test
   void hundredMegabytes_announcedByAPeer_areRejected() throws Exception {
     RawPeer raw = accepted(SECOND_IDENTITY).writeInt(100_000_000);
 
-    assertRejected(raw, "a frame of 100000000 bytes is longer than the limit of 1048576");
+    assertRejected(raw, "a frame of 100000000 bytes exceeds the limit of 1048576");
     fixture.atServer.await("disconnected 2 INCOMING");
   }
 
@@ -88,7 +88,7 @@ class PeerRejectionIT {
   void negativeLength_announcedByAPeer_isRejected() throws Exception {
     RawPeer raw = accepted(SECOND_IDENTITY).writeInt(-1);
 
-    assertRejected(raw, "a frame of 4294967295 bytes is longer than the limit of 1048576");
+    assertRejected(raw, "a frame of 4294967295 bytes exceeds the limit of 1048576");
   }
 
   @Test
@@ -103,7 +103,7 @@ class PeerRejectionIT {
     RawPeer raw =
         accepted(SECOND_IDENTITY).frame(fragment(LIMITS.messageBytes() + 1, new byte[100]));
 
-    assertRejected(raw, "member 2 sent a part of 16777217 bytes");
+    assertRejected(raw, "member 2 sent an invalid fragment with a total size of 16777217 bytes");
   }
 
   @Test
@@ -149,21 +149,21 @@ class PeerRejectionIT {
   void firstFrame_isNoHandshake_isRejected() throws Exception {
     RawPeer raw = fixture.raw(server).frame(new byte[] {1, 2, 3});
 
-    assertRejected(raw, "no handshake");
+    assertRejected(raw, "invalid handshake");
   }
 
   @Test
   void tlsHandshake_sent_isRejected() throws Exception {
     RawPeer raw = fixture.raw(server).write("\u0016\u0003\u0001\u0002\u0000");
 
-    assertRejected(raw, "a TLS handshake, but this port speaks plain text");
+    assertRejected(raw, "received a TLS handshake on a plaintext port");
   }
 
   @Test
   void httpPost_sent_isRejected() throws Exception {
     RawPeer raw = fixture.raw(server).write("POST /raft HTTP/1.1\r\nHost: x\r\n\r\n");
 
-    assertRejected(raw, "an HTTP request other than GET");
+    assertRejected(raw, "unsupported HTTP method");
   }
 
   @Test
@@ -171,7 +171,7 @@ class PeerRejectionIT {
     RawPeer raw = fixture.raw(server).write("GET /raft HTTP/1.1\r\nHost: x\r\n\r\n");
 
     assertThat(raw.readToEof()).startsWith("HTTP/1.1 404");
-    assertRejected(raw, "an HTTP request for an unknown path");
+    assertRejected(raw, "unknown HTTP path");
   }
 
   @Test
@@ -182,7 +182,7 @@ class PeerRejectionIT {
         .startsWith("HTTP/1.1 200")
         .contains("content-type: application/json")
         .endsWith("{\"etcdserver\":\"3.6.0\"}");
-    assertThat(lines.containing("refused peer connection")).isEmpty();
+    assertThat(lines.containing("rejected peer connection")).isEmpty();
   }
 
   @Test
@@ -263,7 +263,7 @@ class PeerRejectionIT {
     atSecond.await("failed to connect 3");
     atSecond.await("failed to connect 3");
 
-    assertThat(lines.containing("member 1 answers there")).hasSize(1);
+    assertThat(lines.containing("member 1 responded instead")).hasSize(1);
   }
 
   @Test
@@ -286,11 +286,11 @@ class PeerRejectionIT {
     RawPeer peer = fixture.raw(small).sendHandshake(SECOND_IDENTITY);
 
     assertThat(peer.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
-    assertRejected(oldest, "too many connections without a handshake");
+    assertRejected(oldest, "too many pending handshakes");
     for (int i = 0; i < 3; i++) {
       fixture.raw(small);
     }
-    fixture.atServer.await("refused: too many connections without a handshake");
+    fixture.atServer.await("refused: too many pending handshakes");
     peer.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
   }
@@ -322,7 +322,7 @@ class PeerRejectionIT {
       }
     }
 
-    assertThat(lines.containing("refused peer connection"))
+    assertThat(lines.containing("rejected peer connection"))
         .hasSize(RejectionLog.MAX_LINES_PER_MINUTE);
   }
 
@@ -353,9 +353,11 @@ class PeerRejectionIT {
     PeerServer failing = fixture.server(disk, 0, LIMITS);
 
     assertRejected(
-        fixture.raw(failing).sendHandshake(SECOND_IDENTITY), "its identity could not be stored");
+        fixture.raw(failing).sendHandshake(SECOND_IDENTITY),
+        "failed to persist the peer's identity");
     assertRejected(
-        fixture.raw(failing).sendHandshake(SECOND_IDENTITY), "its identity could not be stored");
+        fixture.raw(failing).sendHandshake(SECOND_IDENTITY),
+        "failed to persist the peer's identity");
     assertThat(fixture.atServer.count("failed")).isEqualTo(2);
   }
 
@@ -381,10 +383,10 @@ class PeerRejectionIT {
   private void assertRejected(RawPeer raw, String reason) throws Exception {
     raw.readToEof();
     fixture.atServer.await("refused: " + reason);
-    assertThat(lines.containing("refused peer connection"))
+    assertThat(lines.containing("rejected peer connection"))
         .filteredOn(line -> line.contains(raw.localAddress()))
         .hasSize(1);
-    assertThat(lines.containing("refused peer connection"))
+    assertThat(lines.containing("rejected peer connection"))
         .anySatisfy(line -> assertThat(line).contains(raw.localAddress()).contains(reason));
     assertThirdIsServed();
   }

@@ -103,7 +103,9 @@ class SnapshotSocketIT {
     for (long cut = 0; cut < whole; cut++) {
       members.sending.advanceTo(10 + cut, STATE);
       proxy.cutAfter(cut);
-      assertThat(members.deliver()).as("cut after %d of %d", cut, whole).isEqualTo(Delivery.FAILED);
+      assertThat(members.deliver())
+          .as("disconnected after %d of %d bytes", cut, whole)
+          .isEqualTo(Delivery.FAILED);
 
       proxy.cutAfter(Long.MAX_VALUE);
       assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
@@ -184,7 +186,7 @@ class SnapshotSocketIT {
   @Test
   void otherMemberResponds_dialed_isRejected() {
     assertThatThrownBy(() -> dialer(FIRST_IDENTITY).open(FIRST))
-        .hasMessageContaining("answers there");
+        .hasMessageContaining("responded instead");
   }
 
   @Test

@@ -113,7 +113,7 @@ class UnreachablePeerIT {
       first.events.await("disconnected 2 OUTGOING");
     }
 
-    assertThat(lines.containing("messages to peer use the connection")).hasSize(3);
+    assertThat(lines.containing("falling back to inbound connection")).hasSize(3);
     assertThat(lines.containing("cannot connect to peer")).hasSize(1);
   }
 
@@ -145,7 +145,7 @@ class UnreachablePeerIT {
     second.follow(FIRST, first.addresses());
     first.events.await("round trip 2");
 
-    assertThat(lines.containing("messages to peer use the connection")).isEmpty();
+    assertThat(lines.containing("falling back to inbound connection")).isEmpty();
   }
 
   @Test

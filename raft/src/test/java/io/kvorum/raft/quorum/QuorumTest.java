@@ -113,19 +113,19 @@ class QuorumTest {
   @CsvSource({
     "+, WON",
     "-, LOST",
-    "., OPEN",
+    "., PENDING",
     "+ +, WON",
-    "+ ., OPEN",
+    "+ ., PENDING",
     "+ -, LOST",
     ". -, LOST",
     "+ + ., WON",
-    "+ - ., OPEN",
+    "+ - ., PENDING",
     "- - ., LOST",
-    "+ . ., OPEN",
+    "+ . ., PENDING",
     "+ + - -, LOST",
-    "+ + . -, OPEN",
+    "+ + . -, PENDING",
     "+ + + -, WON",
-    "+ + - - ., OPEN",
+    "+ + - - ., PENDING",
     "- - - + +, LOST",
     "+ + + - -, WON",
   })
@@ -241,7 +241,7 @@ class QuorumTest {
     return new Configuration(voters, outgoing, none, none, false);
   }
 
-  /// A configuration with as many voters as there are words.
+  /// Returns a configuration with one voter per space-separated token.
   private static Configuration voters(String words) {
     NavigableSet<MemberId> voters = new TreeSet<>();
     for (int i = words.split(" ", -1).length; i > 0; i--) {

@@ -77,7 +77,7 @@ final class InvariantChecker {
           checkVote(member, durable, term, envelope.to());
       case VoteReply _, AppendReply.Matched _, AppendReply.Conflict _ ->
           assertThat(durable.term())
-              .as("%s is sent, but durable is %s", envelope, durable)
+              .as("%s was sent, but the durable state is %s", envelope, durable)
               .isGreaterThanOrEqualTo(term);
       default -> {}
     }
@@ -86,7 +86,7 @@ final class InvariantChecker {
   private void checkVote(ScriptedMember member, Ballot durable, long term, MemberId candidate) {
     Ballot vote = new Ballot(term, Optional.of(candidate));
     assertThat(durable.term() > term || durable.equals(vote))
-        .as("%s sends its vote %s, but durable is %s", member.id, vote, durable)
+        .as("%s sent vote %s, but the durable state is %s", member.id, vote, durable)
         .isTrue();
     MemberId known = votes.putIfAbsent(new Ballot(term, Optional.of(member.id)), candidate);
     assertThat(known == null || known.equals(candidate))
@@ -128,7 +128,7 @@ final class InvariantChecker {
         committed.put(id.index(), id);
         assertThat(
                 Quorum.of(leader.configuration()).hasQuorum(each -> world.holdsDurably(each, id)))
-            .as("a quorum holds %s, which %s commits", id, leader.id)
+            .as("%s is durable on a quorum when %s commits it", id, leader.id)
             .isTrue();
       }
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Messages in flight, with a queue for each link. A message that is sent over a cut link is lost.
+/// Messages in flight, with a queue for each link. Messages sent over a cut link are dropped.
 final class Network {
   private final NavigableMap<Link, List<Envelope>> queues = new TreeMap<>();
   private final Set<Link> cut = new TreeSet<>();
@@ -45,7 +45,7 @@ final class Network {
     return cut.contains(link);
   }
 
-  /// Cuts one direction, and loses the messages in flight there.
+  /// Cuts a directed link and drops its in-flight messages.
   void cut(Link link) {
     cut.add(link);
     queue(link).clear();
@@ -59,7 +59,7 @@ final class Network {
     cut.remove(link);
   }
 
-  /// Loses all messages that are in flight to `member`.
+  /// Drops all in-flight messages to `member`.
   void dropTo(MemberId member) {
     queues.forEach(
         (link, queue) -> {

@@ -54,7 +54,7 @@ final class Campaign {
     return seeds;
   }
 
-  /// Equal for two campaigns with the same seeds, in any JVM (raft-I23).
+  /// Equal for two runs with the same seeds, in any JVM (raft-I23).
   long traceHash() {
     return traceHash;
   }

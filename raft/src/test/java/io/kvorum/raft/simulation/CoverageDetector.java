@@ -20,7 +20,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/// Detects which [CoveragePoint] coverage points a step has hit, from externally visible behavior.
+/// Detects which [CoveragePoint] values a step has hit, based on externally visible behavior.
 final class CoverageDetector {
   private final World world;
   private final Map<Long, Configuration> lastConfigurations = new HashMap<>();

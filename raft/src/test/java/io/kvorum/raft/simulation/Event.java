@@ -45,6 +45,6 @@ sealed interface Event {
 
   record InjectFault(Fault fault) implements Event {}
 
-  /// Heals partition number `cut`.
+  /// Heals the partition with this ID.
   record Heal(long cut) implements Event {}
 }

@@ -14,7 +14,7 @@ enum Fault {
   REORDERING,
   /// Old messages arrive again, much later.
   REPLAY,
-  /// One direction between two members is blocked for a while, then delivers everything.
+  /// A directed link is blocked for a while, then delivers its backlog.
   CLOG,
   /// A link accepts only a limited number of messages at a time.
   NARROW_LINK,

@@ -50,7 +50,7 @@ final class Host {
   /// Nothing is applied before this time.
   long stateBlockedUntilMicros;
 
-  /// Damaged, wiped or decommissioned. The member never starts again.
+  /// Corrupted, wiped or decommissioned. The member never starts again.
   boolean isLost;
 
   /// The member was removed and has stopped permanently because the others no longer need it.

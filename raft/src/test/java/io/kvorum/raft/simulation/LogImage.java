@@ -101,7 +101,7 @@ final class LogImage {
     return count;
   }
 
-  /// Whether the image ends like a recovered log, and has the same ballot.
+  /// Whether the image has the same last entry, term and vote as a recovered log.
   boolean isAt(EntryId recoveredLast, Ballot recoveredBallot) {
     return lastIndex() == recoveredLast.index()
         && terms[size - 1] == recoveredLast.term()

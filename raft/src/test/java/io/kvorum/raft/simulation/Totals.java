@@ -9,7 +9,7 @@ import java.time.ZoneOffset;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// Campaign totals for the console summary and the ledger.
+/// The totals of a multi-seed run, for the console summary and the results file.
 ///
 /// @param cpuSeconds CPU time of the simulation thread; less than `seconds` on a shared machine
 record Totals(Campaign campaign, double seconds, double cpuSeconds) {

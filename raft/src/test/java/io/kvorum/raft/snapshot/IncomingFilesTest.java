@@ -128,14 +128,15 @@ class IncomingFilesTest {
     Chunk good = chunk(0, 700, 1500);
 
     assertThatThrownBy(() -> files.write(new Chunk(0, 700, good.bytes(), good.checksum() + 1)))
-        .hasMessageContaining("byte 700 of file 0 is damaged");
+        .hasMessageContaining("offset 700 of file 0 is corrupt");
   }
 
   @Test
   void fileEndsEarly_withTheRightChecksum_isRejected() throws IOException {
     files.write(chunk(0, 0, 700));
 
-    assertThatThrownBy(() -> files.finishFile(end(0, 700))).hasMessage("file 0 ends at byte 700");
+    assertThatThrownBy(() -> files.finishFile(end(0, 700)))
+        .hasMessage("file 0 is truncated at offset 700");
   }
 
   @Test

@@ -166,7 +166,7 @@ public final class SnapshotFixture implements AutoCloseable {
 
   static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
     T next = queue.poll(30, TimeUnit.SECONDS);
-    assertThat(next).as("nothing came").isNotNull();
+    assertThat(next).as("timed out waiting for an element").isNotNull();
     return next;
   }
 

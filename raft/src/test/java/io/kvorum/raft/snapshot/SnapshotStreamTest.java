@@ -78,7 +78,9 @@ class SnapshotStreamTest {
     for (int broken = 0; broken < MESSAGES; broken++) {
       members.sending.advanceTo(10 + broken, STATE);
       network.breakAfter(broken);
-      assertThat(members.deliver()).as("broken after %d", broken).isEqualTo(Delivery.FAILED);
+      assertThat(members.deliver())
+          .as("disconnected after %d messages", broken)
+          .isEqualTo(Delivery.FAILED);
       assertThat(members.offered).isEmpty();
       assertThat(members.outgoing.pinnedIndex()).isEqualTo(10 + broken);
       int complete = broken < 5 ? 0 : broken < 6 ? 1 : 2;
@@ -94,7 +96,9 @@ class SnapshotStreamTest {
       }
       assertThat(network.messages()).as("after %d", broken).isEqualTo(expected);
     }
-    assertThat(members.sending.checkpoints.get()).as("each is used again").isEqualTo(MESSAGES);
+    assertThat(members.sending.checkpoints.get())
+        .as("each checkpoint is reused on retry")
+        .isEqualTo(MESSAGES);
   }
 
   private static Stream<UnaryOperator<SnapshotMessage>> corruptions() {
@@ -165,7 +169,7 @@ class SnapshotStreamTest {
     network.breakAfter(Integer.MAX_VALUE);
     assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
 
-    assertThat(network.messages()).as("its offer only").isEqualTo(1);
+    assertThat(network.messages()).as("only the offer is sent").isEqualTo(1);
     members.assertDelivered();
   }
 

@@ -96,9 +96,9 @@ public final class BatchApplier {
 
   /// Applies entries, skipping already applied ones that the log redelivers after a restart.
   ///
-  /// @param yieldHook the yield hook, called before each command and between its steps. Earlier
-  ///   commands in the batch may still be unpublished at that point, but never one that revoked a
-  ///   lease: a client must not see a lease as gone while its keys are still visible
+  /// @param yieldHook called before each command and between its steps. Earlier commands in the
+  ///   batch may still be unpublished at that point, but never one that revoked a lease: a client
+  ///   must not see a lease as revoked while its keys are still visible
   void apply(List<Entry> entries, LongSupplier clock, Runnable yieldHook) {
     long compactedBefore = store.compactedRevision();
     ApplyBatch batch = store.newBatch(yieldHook);
@@ -186,7 +186,10 @@ public final class BatchApplier {
       LongSupplier clock,
       List<Completion> completions) {
     Invariant.check(
-        entry.index() == applied.index() + 1, "entry %s follows %s", entry.id(), applied);
+        entry.index() == applied.index() + 1,
+        "entry %s does not directly follow %s",
+        entry.id(),
+        applied);
     if (decoded.isPresent()) {
       LogCommand command = decoded.get();
       ProposalId id = ProposalId.of(command);

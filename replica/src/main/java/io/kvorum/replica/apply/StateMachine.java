@@ -84,7 +84,7 @@ final class StateMachine {
           throw new IncompatibleVersionException(
               "entry "
                   + applyContext.entry()
-                  + " contains a command that this build does not know");
+                  + " contains a command that this build does not know about");
     };
   }
 }

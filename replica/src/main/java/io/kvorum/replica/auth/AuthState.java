@@ -93,7 +93,7 @@ public final class AuthState {
     AuthStatus status = stored == null ? INITIAL : parse(stored, AuthStatus.parser());
     if (status.getVersion() != FORMAT_VERSION) {
       throw new IncompatibleVersionException(
-          "the stored auth status has format " + status.getVersion());
+          "unsupported auth status format version: " + status.getVersion());
     }
     NavigableMap<String, Role> roles = new TreeMap<>(BY_NAME);
     records.forEach(
@@ -117,7 +117,7 @@ public final class AuthState {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new InvariantViolationException("a stored user or role is corrupt", e);
+      throw new InvariantViolationException("corrupt user or role record", e);
     }
   }
 

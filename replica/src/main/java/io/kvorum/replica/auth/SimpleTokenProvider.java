@@ -83,7 +83,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 
@@ -148,8 +148,8 @@ public final class SimpleTokenProvider implements TokenProvider {
     bySecretHash.put(secretHash, issuedToken);
   }
 
-  /// Returns an expired token if there is one. A linear scan keeps lookups lock-free and is far
-  /// cheaper than the password check that precedes it.
+  /// Returns the least recently used token, which is an expired one if any has expired. A linear
+  /// scan keeps lookups lock-free and is far cheaper than the password check that precedes it.
   private static IssuedToken leastRecentlyUsed(Deque<IssuedToken> tokens) {
     IssuedToken oldest = tokens.getFirst();
     for (IssuedToken token : tokens) {

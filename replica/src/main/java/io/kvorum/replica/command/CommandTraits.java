@@ -17,21 +17,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Describes each command of the log: everything that members have to know about it, except how to
-/// execute it.
+/// The static properties of a log command: everything except how to execute it.
 ///
-/// A new command needs a field in `command.proto`, a row in [#describe], a line in `StateMachine`,
-/// what it needs permission for in `RequiredAccess`, and the next [FeatureLevel]: members that do
-/// not know the command stop when they apply it (decision 13). Without one of these lines the code
-/// does not compile.
+/// Adding a command requires a field in `command.proto`, a case in each of [#describe],
+/// `StateMachine` and `RequiredAccess`, and a new [FeatureLevel], because members stop when they
+/// apply an unknown command (decision 13). The switches are exhaustive, so a missing case is a
+/// compile error.
 ///
-/// @param etcdName the name of the command in etcd's metrics; empty if etcd has no such command
-/// @param priority whether the command may use the reserve of an overloaded member
-/// @param retryPolicy what happens to the command while no leader can accept it
-/// @param blockedBy the alarms under which the state machine refuses the command
+/// @param etcdName the command's name in etcd's metrics; empty if etcd has no such command
+/// @param priority whether the command can use reserved capacity on an overloaded member
+/// @param retryPolicy what happens to the command when no leader can accept it
+/// @param blockedBy the alarms that cause the state machine to reject the command
 /// @param effect how many keys the command can change
-/// @param level the feature level from which on all members know the command. It is not proposed
-///   before the cluster has reached this level
+/// @param level the feature level that introduced the command. It is not proposed until the cluster
+///   reaches this level
 public record CommandTraits(
     Optional<String> etcdName,
     Priority priority,

@@ -158,7 +158,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       PrivateFiles.restrict(wal);
     } catch (IOException e) {
-      log.atWarn().addKeyValue("error", e).log("cannot set the mode of the log directory to 700");
+      log.atWarn().addKeyValue("error", e).log("failed to set log directory permissions to 700");
     }
   }
 
@@ -179,7 +179,7 @@ public final class DataDirectory implements AutoCloseable {
       throws IOException, DataDirectoryException {
     requireDirectories(wal, member);
     if (existing.isPresent()) {
-      log.atWarn().log("the data directory was not created completely; creating it again");
+      log.atWarn().log("data directory was only partially initialized; reinitializing it");
       return;
     }
     for (Path required : List.of(wal, database(member))) {
@@ -187,7 +187,7 @@ public final class DataDirectory implements AutoCloseable {
         throw new DataDirectoryException(
             "data directory has "
                 + required
-                + " but no identity file; it is damaged or belongs to another program");
+                + " but no identity file; it is corrupt or belongs to another application");
       }
     }
   }
@@ -199,8 +199,8 @@ public final class DataDirectory implements AutoCloseable {
         throw new DataDirectoryException(
             "data directory is incomplete: "
                 + required
-                + " is missing or empty; a member whose log or state is lost must be removed from"
-                + " the cluster and added again");
+                + " is missing or empty; a member that has lost its log or state must be removed from"
+                + " the cluster and re-added");
       }
     }
   }
@@ -215,13 +215,13 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (Files.exists(dataDirectory.resolve("proxy"))) {
       throw new DataDirectoryException(
-          "data directory " + dataDirectory + " holds a v2 proxy, which is not supported");
+          "data directory " + dataDirectory + " contains v2 proxy data, which is not supported");
     }
     if (Files.exists(dataDirectory.resolve(RestoreStagingArea.NAME)) && !Files.exists(member)) {
       throw new DataDirectoryException(
           "data directory "
               + dataDirectory
-              + " has only a part of a backup, because a restore was interrupted: run it again");
+              + " is incomplete because a restore was interrupted; rerun the restore");
     }
     try (Stream<Path> entries = Files.list(dataDirectory)) {
       entries

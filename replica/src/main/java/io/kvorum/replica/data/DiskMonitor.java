@@ -81,7 +81,7 @@ public final class DiskMonitor {
   private Optional<String> stallExceeding(Duration threshold) {
     Duration latency = raftHooks.latency().get();
     return isStalled(latency) && latency.compareTo(threshold) >= 0
-        ? Optional.of("disk is stalled: a write has waited for " + latency.toMillis() + " ms")
+        ? Optional.of("disk is stalled: a write has been pending for " + latency.toMillis() + " ms")
         : Optional.empty();
   }
 

@@ -51,8 +51,8 @@ final class ForceNewCluster {
         .addKeyValue("last-index", recovered.lastIndex())
         .log(
             "FORCING A NEW CLUSTER: all other members are permanently"
-                + " removed, and data that only they hold is lost; restart without --force-new-cluster"
-                + " from now on");
+                + " removed, and data stored only on them is lost; remove --force-new-cluster"
+                + " before the next restart");
     openedLog.log().append(List.of(entry));
   }
 
@@ -63,8 +63,8 @@ final class ForceNewCluster {
       throw new DataDirectoryException(
           "--force-new-cluster: member "
               + identity.memberId()
-              + " has joined a cluster and received none of its data: there is nothing to go on"
-              + " with");
+              + " joined a cluster but received none of its data, so there is no state to recover"
+              + " from");
     }
     long term = recovered.hardState().ballot().term() + 1;
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);

@@ -30,7 +30,7 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
     members = List.copyOf(members);
   }
 
-  /// How a member comes to its cluster.
+  /// Whether the member bootstraps a new cluster or joins an existing one.
   public enum Kind {
     /// An initial member of a new cluster. All initial members start from the same state.
     FOUNDER,
@@ -67,7 +67,8 @@ public record Foundation(long clusterId, MemberId self, List<Member> members, Ki
         .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(own))
         .map(member -> new MemberId(member.getId()))
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("the initial cluster was not checked"));
+        .orElseThrow(
+            () -> new IllegalStateException("local member not found in the initial cluster"));
   }
 
   /// Durably creates the log and the store.

@@ -43,10 +43,9 @@ public record MemberStorage(
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberStorage.class);
 
-  /// Options for opening the files.
+  /// Options for opening the storage.
   ///
-  /// @param version the API version of this member. Data of a cluster that has reached a later
-  ///   version is rejected
+  /// @param version this member's API version. Data from a cluster with a later version is rejected
   /// @param engineMemoryBytes the native memory budget of the storage engine
   /// @param forceNewCluster if present, all other members are removed from the cluster, and this
   ///   member gets these peer URLs
@@ -152,7 +151,7 @@ public record MemberStorage(
       checkNotDowngraded(state, options);
       return state;
     } catch (InvariantViolationException | IncompatibleVersionException e) {
-      throw new DataDirectoryException("the state database cannot be used", e);
+      throw new DataDirectoryException("failed to load the state database", e);
     }
   }
 
@@ -163,7 +162,7 @@ public record MemberStorage(
         state.version().flatMap(stored -> ApiVersion.of(stored.getClusterVersion()));
     if (clusterVersion.filter(version -> version.compareTo(localVersion) > 0).isPresent()) {
       throw new DataDirectoryException(
-          "cluster cannot be downgraded: it has reached version %s, this member supports %s"
+          "cluster cannot be downgraded: cluster version is %s, but this member supports %s"
               .formatted(clusterVersion.get(), localVersion));
     }
   }

@@ -42,7 +42,7 @@ public final class SnapshotFiles {
     Path received =
         snapshotDirectory
             .received(last)
-            .orElseThrow(() -> new IOException("the snapshot of " + last + " is missing"));
+            .orElseThrow(() -> new IOException("snapshot at " + last + " is missing"));
     Path database = directory.databaseAt(last.index());
     Files.move(received, database, StandardCopyOption.ATOMIC_MOVE);
     directory.syncDatabases();

@@ -31,7 +31,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   public static final String FILE_NAME = "identity";
   static final int FORMAT = 1;
 
-  private static final String CORRUPT_SUFFIX = " is damaged; remove this member and add it again";
+  private static final String CORRUPT_SUFFIX = " is corrupt; remove this member and add it again";
 
   private static final List<String> KEYS =
       List.of("format", "cluster-id", "member-id", "store-uuid", "state", "crc32c");

@@ -62,7 +62,7 @@ public final class StoreSnapshots implements SnapshotStore {
     try {
       found = markerOf(CheckpointMetadata.verify(path, directory.tempDirectory()));
     } catch (StoreOpenException | StorageException | InvariantViolationException e) {
-      throw new IOException("the snapshot cannot be used: " + e.getMessage(), e);
+      throw new IOException("invalid snapshot: " + e.getMessage(), e);
     }
     if (!found.equals(marker)) {
       throw new IOException(
@@ -98,7 +98,7 @@ public final class StoreSnapshots implements SnapshotStore {
           .log("installed snapshot");
       var unused = closed.thenRun(() -> delete(replaced));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot install the snapshot of " + snapshot.id(), e);
+      throw new UncheckedIOException("failed to install snapshot at " + snapshot.id(), e);
     }
   }
 
@@ -116,7 +116,7 @@ public final class StoreSnapshots implements SnapshotStore {
     try {
       files.snapshotDirectory().deleteReceivedUpTo(index);
     } catch (IOException e) {
-      log.atWarn().setCause(e).log("cannot delete a received snapshot");
+      log.atWarn().setCause(e).log("failed to delete a received snapshot");
     }
   }
 }

@@ -1,8 +1,8 @@
-/// The data directory of a member: its identity, the Raft log, the store and snapshots (decisions 3
-/// and 10). Start at [MemberStorage], which opens all of them. [Foundation] initializes a new
+/// A member's data directory: its identity, the Raft log, the store and snapshots (decisions 3 and
+/// 10). Start at [MemberStorage], which opens all of them. [Foundation] initializes a new
 /// directory.
 ///
-/// Only the thread that starts the member uses these classes, unless they say otherwise.
+/// Unless documented otherwise, these classes are confined to the thread that starts the member.
 @NullMarked
 package io.kvorum.replica.data;
 

@@ -11,11 +11,11 @@ import io.kvorum.replica.command.CommandTraits;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 
-/// Predicts which commands may scan or change many keys. Each of them starts a new batch, so that
-/// the responses to earlier commands do not wait for it (decision 19). A wrong prediction costs
-/// time, but never changes a response.
+/// Predicts which commands may scan or change many keys. Each such command starts a new batch, so
+/// that it does not delay the responses to earlier ones (decision 19). A misprediction affects only
+/// performance, never a response.
 ///
-/// Owned by the thread `apply`.
+/// Confined to the `apply` thread.
 public final class LargeCommands {
   /// The key count at which a command is considered large.
   private static final int LARGE_KEY_COUNT = 4_096;

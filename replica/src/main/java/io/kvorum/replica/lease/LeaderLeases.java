@@ -39,7 +39,7 @@ final class LeaderLeases {
   private final Map<LeaseId, List<PendingKeepAlive>> awaitingClear = new TreeMap<>();
   private final List<RemainingTtl> clears = new ArrayList<>(); // not yet proposed
 
-  /// @param applyExecutor runs tasks on the `applyExecutor` thread
+  /// @param applyExecutor runs tasks on the apply thread
   LeaderLeases(
       long term,
       LeaseDeadlines deadlines,

@@ -156,8 +156,8 @@ public final class LeaseCommands {
   /// Deletes the attached keys in ascending order, in a single revision.
   ///
   /// The thread serves keep-alives between the steps of a large deletion, so a command deletes all
-  /// keys before it removes any lease. Otherwise a client could see a lease as gone while its keys
-  /// still exist.
+  /// keys before it removes any lease. Otherwise a client could see a lease as revoked while its
+  /// keys still exist.
   private static long deleteKeys(LeaseId id, ApplyContext applyContext) {
     applyContext.batch().pause();
     WriteTxn txn = applyContext.batch().write();

@@ -42,7 +42,7 @@ public final class LeaseRequestHandler {
   private Optional<RaftStatus> status = Optional.empty();
   private Optional<CommitLookahead> lookahead = Optional.empty();
 
-  /// @param applyExecutor runs tasks on the `applyExecutor` thread
+  /// @param applyExecutor runs tasks on the apply thread
   public LeaseRequestHandler(
       LeaseCommands leases,
       ProposalTracker proposalTracker,

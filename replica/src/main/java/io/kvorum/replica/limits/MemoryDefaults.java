@@ -4,14 +4,14 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/// The default off-heap memory budgets of a member. They scale with the machine or container, so
-/// that a member also fits a small one. The read and network budgets are direct memory, and
-/// together with their safety margin they stay within the JVM's limit for it.
+/// A member's default off-heap memory budgets, scaled to the memory of the machine or container.
+/// The read and network budgets use direct memory; including their safety margin, they stay within
+/// the JVM's direct memory limit.
 ///
-/// @param totalBytes the memory of the machine, or the limit of the container
-/// @param directLimitBytes the JVM's limit for direct memory
+/// @param totalBytes the machine's physical memory, or the container's memory limit
+/// @param directLimitBytes the JVM's direct memory limit
 public record MemoryDefaults(long totalBytes, long directLimitBytes) {
-  /// The smallest budget with which a member works.
+  /// The minimum budget that a member needs to operate.
   public static final long MIN_BUDGET_BYTES = 16L << 20;
 
   private static final long FALLBACK_TOTAL_BYTES = 2L << 30;

@@ -152,7 +152,7 @@ public final class CorruptionChecker {
       log.atError()
           .addKeyValue("leader-compaction-hash", local)
           .addKeyValue("remote-peer-responses", describe(responses))
-          .addKeyValue("verdict", verdict)
+          .addKeyValue("result", verdict)
           .log("Detected compaction hash mismatch");
       suspects.forEach(alarm::raise);
     }

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// replication progress and can therefore validate them fully.
 ///
 /// Raft reports rejected changes but not accepted ones. A rejection is relayed to the requesting
-/// peer; if none arrives within two ticks, the peer is told that the change has not been rejected.
+/// peer; if none arrives within two ticks, the peer receives a response with no error.
 ///
 /// Thread-safe.
 public final class MemberChangeProposer {

@@ -1,6 +1,6 @@
 package io.kvorum.replica.membership;
 
-/// Whether membership changes that would cost the cluster its quorum are rejected.
+/// Whether to reject membership changes that would cause quorum loss.
 public enum ReconfigurationChecks {
   STRICT,
   OFF

@@ -2,7 +2,7 @@
 ///
 /// A change is validated by [ReconfigurationValidator], routed to the leader by [ChangeRouter],
 /// proposed by [MemberChangeProposer], and applied on the apply thread by [MembershipCommands]. The
-/// other classes are thread-safe unless they say otherwise.
+/// other classes are thread-safe unless documented otherwise.
 @NullMarked
 package io.kvorum.replica.membership;
 

@@ -39,7 +39,7 @@ public enum ClusterMetaKey {
   void checkFormat(int actual, int supported) {
     if (actual != supported) {
       throw new IncompatibleVersionException(
-          "stored " + key + " has format " + actual + ", this program knows " + supported);
+          "stored " + key + " has format " + actual + ", but this build supports " + supported);
     }
   }
 }

@@ -145,7 +145,7 @@ class BatchApplierTest {
     assertThat(bench.changes).extracting(ChangeSet::revision).containsExactly(2L, 3L, 4L);
   }
 
-  /// Keep-alive responses are sent at a pause and must not report a revoked lease too early.
+  /// Keep-alive responses are sent at a yield point and must not report a revoked lease too early.
   @Test
   void leaseRevoked_nextPause_itsKeysAreNoLongerVisible() {
     grant(7);

@@ -69,8 +69,8 @@ class DeterminismTest {
         other.log.addAll(log);
         other.applyAll(cut);
 
-        assertThat(other.hash()).as("seed %d, cut %d", seed, cut).isEqualTo(hash);
-        assertThat(other.changes).as("seed %d, cut %d", seed, cut).isEqualTo(changes);
+        assertThat(other.hash()).as("seed %d, batch size %d", seed, cut).isEqualTo(hash);
+        assertThat(other.changes).as("seed %d, batch size %d", seed, cut).isEqualTo(changes);
       }
     }
     assertThat(withRestarts(log, seed)).as("seed %d, restarts", seed).isEqualTo(hash);

@@ -60,7 +60,7 @@ class AuthStateTest {
     assertThat(checkRead(ALICE, "a", "e")).as("spans two roles").isEmpty();
     assertThat(checkRead(ALICE, "a", "f")).contains(AuthError.PERMISSION_DENIED);
     assertThat(checkRead(ALICE, "b", "\0"))
-        .as("without an end")
+        .as("open-ended range")
         .contains(AuthError.PERMISSION_DENIED);
     assertThat(checkRead(ALICE, "w", "")).as("write-only").contains(AuthError.PERMISSION_DENIED);
     assertThat(checkRead(BOB, "a", "")).contains(AuthError.PERMISSION_DENIED);
@@ -147,7 +147,7 @@ class AuthStateTest {
     assertThat(checkWrite(ALICE, allowed.clone().addCompare(compare("w", ""))))
         .contains(AuthError.PERMISSION_DENIED);
     assertThat(checkWrite(ALICE, allowed.clone().addCompare(compare("a", "\0"))))
-        .as("the range of a compare")
+        .as("compare range")
         .contains(AuthError.PERMISSION_DENIED);
     assertThat(checkWrite(ALICE, allowed.clone().addFailure(put("d"))))
         .as("the branch that is not taken")

@@ -21,7 +21,7 @@ class PasswordHasherTest {
     assertThat(passwordHasher.matches("pässword", hash, () -> false).get()).isTrue();
     assertThat(passwordHasher.matches("passwort", hash, () -> false).get()).isFalse();
     assertThat(passwordHasher.hash("pässword", () -> false).get())
-        .as("another salt")
+        .as("different salt")
         .isNotEqualTo(hash);
   }
 

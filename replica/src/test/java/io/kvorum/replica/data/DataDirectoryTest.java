@@ -134,7 +134,7 @@ class DataDirectoryTest {
 
     assertThatThrownBy(this::open)
         .isInstanceOf(DataDirectoryException.class)
-        .hasMessageContaining("is damaged");
+        .hasMessageContaining("is corrupt");
   }
 
   @Test

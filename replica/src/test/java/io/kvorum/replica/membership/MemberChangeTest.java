@@ -132,7 +132,7 @@ class MemberChangeTest {
     assertRejected(addCommand(71, "http://10.0.0.9:2380", false), MembershipError.MEMBER_EXISTS);
 
     bench.applied(forceSoleMemberCommand(70, "http://elsewhere:2380"));
-    assertThat(bench.batches.clusterState()).as("again").isEqualTo(state);
+    assertThat(bench.batches.clusterState()).as("after reapplying").isEqualTo(state);
   }
 
   @Test

@@ -140,7 +140,7 @@ class ReconfigurationValidatorTest {
     clock.advance(Duration.ofSeconds(5));
 
     assertThat(rejectionOf(removing(2))).contains(MembershipError.UNHEALTHY);
-    assertThat(rejectionOf(removing(3))).as("one that is down").isEmpty();
+    assertThat(rejectionOf(removing(3))).as("a voter that is down").isEmpty();
     assertThat(rejectionOf(removing(1))).as("this member").contains(MembershipError.UNHEALTHY);
     connect(3);
     clock.advance(Duration.ofSeconds(5));

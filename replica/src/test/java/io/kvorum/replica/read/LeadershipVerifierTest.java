@@ -29,7 +29,7 @@ class LeadershipVerifierTest {
     prove(3);
     assertThat(outcomes).isEmpty();
     reads.confirm();
-    assertThat(outcomes).as("only on its loop").isEmpty();
+    assertThat(outcomes).as("not delivered until the event loop runs").isEmpty();
     loop.runAll();
 
     assertThat(outcomes).containsExactly("proven");
@@ -60,8 +60,8 @@ class LeadershipVerifierTest {
     assertThat(outcomes).containsExactly(ReadFailure.LEADER_CHANGED);
   }
 
-  /// In a single-member cluster a read can complete before `prove` returns. The stack must not grow
-  /// while other event loops keep submitting requests.
+  /// In a single-member cluster a read can complete before the verification call returns. The stack
+  /// must not grow while other event loops keep submitting requests.
   @Test
   void requestsArriveDuringCallbacks_readsCompleteSynchronously_allComplete() {
     status.lead(3);
