@@ -51,19 +51,20 @@ public final class BackupDirectory {
   /// file does not.
   Path prepareTempFile() throws IOException {
     PrivateFiles.createDirectories(directory);
-    Path draft = directory.resolve(member + ".db.part");
-    Files.deleteIfExists(draft);
-    return draft;
+    Path tempFile = directory.resolve(member + ".db.part");
+    Files.deleteIfExists(tempFile);
+    return tempFile;
   }
 
   /// Renames a completed backup to its final name and deletes the oldest backups beyond the
   /// retention count.
-  Backup commit(Path draft, Instant writtenAt, long revision) throws IOException {
+  Backup commit(Path tempFile, Instant writtenAt, long revision) throws IOException {
     String name = "%s-%s-%d.db".formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision);
-    Path file = Files.move(draft, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    Path file = Files.move(tempFile, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     sync();
-    List<Backup> others = list(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
-    for (Backup old : allButLast(retentionCount - 1, others)) {
+    List<Backup> existing =
+        list(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
+    for (Backup old : allButLast(retentionCount - 1, existing)) {
       Files.deleteIfExists(old.file());
     }
     return new Backup(file, writtenAt, Files.size(file));
@@ -73,21 +74,21 @@ public final class BackupDirectory {
   /// enough, only those beyond the retention count are deleted.
   ///
   /// @return the deleted backups
-  List<Backup> makeRoom(long bytes, Instant now) throws IOException {
+  List<Backup> freeSpace(long bytes, Instant now) throws IOException {
     List<Backup> all = list(now);
-    List<Backup> expendable = new ArrayList<>();
+    List<Backup> deletable = new ArrayList<>();
     for (Backup old : allButLast(1, all)) {
       if (!isHardLinked(old.file())) {
-        expendable.add(old);
+        deletable.add(old);
       }
     }
     int count = 0;
     long freed = 0;
-    while (count < expendable.size() && freed < bytes) {
-      freed += expendable.get(count++).bytes();
+    while (count < deletable.size() && freed < bytes) {
+      freed += deletable.get(count++).bytes();
     }
     List<Backup> deleted =
-        freed >= bytes ? expendable.subList(0, count) : allButLast(retentionCount, all);
+        freed >= bytes ? deletable.subList(0, count) : allButLast(retentionCount, all);
     for (Backup old : deleted) {
       Files.deleteIfExists(old.file());
     }

@@ -55,20 +55,20 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// Opens a backup and starts verifying its digest according to `rule`. [#awaitDigestCheck] waits
-  /// for the result.
+  /// Opens a backup and starts verifying its digest according to `policy`. [#awaitDigestCheck]
+  /// waits for the result.
   ///
   /// @throws CorruptBackupException if the file is unusable; digest errors use etcd's messages
-  public static BackupFile open(Path path, DigestPolicy rule) throws IOException {
+  public static BackupFile open(Path path, DigestPolicy policy) throws IOException {
     FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
     CompletableFuture<Void> digest = CompletableFuture.completedFuture(null);
     try {
       boolean hasDigest = file.size() % SECTOR_BYTES == DIGEST_BYTES;
       long bytes = hasDigest ? file.size() - DIGEST_BYTES : file.size();
-      if (!hasDigest && rule == DigestPolicy.REQUIRED) {
+      if (!hasDigest && policy == DigestPolicy.REQUIRED) {
         throw new CorruptBackupException("snapshot missing hash but --skip-hash-check=false");
       }
-      if (hasDigest && rule != DigestPolicy.IGNORED) {
+      if (hasDigest && policy != DigestPolicy.IGNORED) {
         digest = checkDigest(path, bytes);
         if (digest.isDone()) {
           join(digest);
@@ -124,10 +124,10 @@ public final class BackupFile implements AutoCloseable {
     }
     readFully(file, chunk.clear().limit(DIGEST_BYTES), bytes);
     byte[] expected = Arrays.copyOf(chunk.array(), DIGEST_BYTES);
-    byte[] found = digest.digest();
-    if (!MessageDigest.isEqual(expected, found)) {
+    byte[] actual = digest.digest();
+    if (!MessageDigest.isEqual(expected, actual)) {
       throw new CorruptBackupException(
-          "expected sha256 " + formatLikeGo(expected) + ", got " + formatLikeGo(found));
+          "expected sha256 " + formatLikeGo(expected) + ", got " + formatLikeGo(actual));
     }
   }
 
@@ -153,8 +153,8 @@ public final class BackupFile implements AutoCloseable {
   /// Formats bytes the way Go does: `[7 0 255]`.
   private static String formatLikeGo(byte[] bytes) {
     List<String> numbers = new ArrayList<>();
-    for (byte each : bytes) {
-      numbers.add(Integer.toString(Byte.toUnsignedInt(each)));
+    for (byte b : bytes) {
+      numbers.add(Integer.toString(Byte.toUnsignedInt(b)));
     }
     return "[" + String.join(" ", numbers) + "]";
   }
@@ -216,16 +216,16 @@ public final class BackupFile implements AutoCloseable {
 
   /// Returns the value of the named key, or an empty array if it is absent.
   byte[] value(Bucket bucket, String name) throws CorruptBackupException {
-    byte[] wanted = name.getBytes(StandardCharsets.US_ASCII);
-    byte[][] found = {{}};
+    byte[] targetKey = name.getBytes(StandardCharsets.US_ASCII);
+    byte[][] actual = {{}};
     forEach(
         bucket,
         (key, value) -> {
-          if (Arrays.equals(key, wanted)) {
-            found[0] = value;
+          if (Arrays.equals(key, targetKey)) {
+            actual[0] = value;
           }
         });
-    return found[0];
+    return actual[0];
   }
 
   /// Parses a message that aliases `bytes`.

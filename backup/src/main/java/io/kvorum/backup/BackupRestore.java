@@ -10,9 +10,9 @@ import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.data.RestoreStagingArea;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.state.ClusterState;
@@ -36,13 +36,13 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
   /// The log position of every restored member. Members bootstrapped without a backup start empty
   /// at (1, 1); a restored leader lacks the entry after that, so it sends them a snapshot
   /// (raft-M14).
-  private static final EntryId RESTORED = new EntryId(1, 2);
+  private static final EntryId RESTORED_ENTRY_ID = new EntryId(1, 2);
 
   /// The member to create.
   ///
   /// @param bootstrap the IDs and initial members of the new cluster
   /// @param logDirectory the Raft log directory, if it is outside the data directory
-  public record Target(Foundation bootstrap, Path dataDirectory, Optional<Path> logDirectory) {}
+  public record Target(BootstrapInfo bootstrap, Path dataDirectory, Optional<Path> logDirectory) {}
 
   /// Creates the member, which is durable on return. If this fails or the process is killed, no
   /// member is created.
@@ -54,23 +54,26 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
   /// @throws DataDirectoryException if the directories are unusable
   public long run(LogOptions logOptions, LongConsumer progress)
       throws IOException, DataDirectoryException {
-    Foundation foundation = target.bootstrap();
-    Optional<Path> innerLog = logInsideMember();
-    Optional<Path> outerLog = innerLog.isPresent() ? Optional.empty() : target.logDirectory();
-    try (RestoreStagingArea staging = RestoreStagingArea.open(target.dataDirectory(), outerLog)) {
-      Optional<Path> log = innerLog.map(staging.stagedDataDirectory()::resolve).or(() -> outerLog);
+    BootstrapInfo bootstrapInfo = target.bootstrap();
+    Optional<Path> internalLogDir = relativeLogDirectory();
+    Optional<Path> externalLogDir =
+        internalLogDir.isPresent() ? Optional.empty() : target.logDirectory();
+    try (RestoreStagingArea staging =
+        RestoreStagingArea.open(target.dataDirectory(), externalLogDir)) {
+      Optional<Path> log =
+          internalLogDir.map(staging.stagedDataDirectory()::resolve).or(() -> externalLogDir);
       long revision;
-      requireSpace();
+      checkFreeSpace();
       try (BackupFile backup = BackupFile.open(file, digest);
           DataDirectory directory =
-              DataDirectory.open(staging.stagedDataDirectory(), log, () -> foundation)) {
-        staging.claimLog();
+              DataDirectory.open(staging.stagedDataDirectory(), log, () -> bootstrapInfo)) {
+        staging.markLogDirectory();
         try {
-          revision = restoreStore(directory, foundation, backup, revisionBump, progress);
+          revision = restoreStore(directory, bootstrapInfo, backup, revisionBump, progress);
         } finally {
           backup.awaitDigestCheck();
         }
-        createLog(directory, foundation, logOptions);
+        createLog(directory, bootstrapInfo, logOptions);
       }
       staging.commit();
       return revision;
@@ -81,17 +84,17 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
 
   /// Returns the log directory relative to the data directory, if it is under `member`. Such a log
   /// is staged and moved into place along with the other files.
-  private Optional<Path> logInsideMember() {
+  private Optional<Path> relativeLogDirectory() {
     Path data = target.dataDirectory().toAbsolutePath().normalize();
     return target
         .logDirectory()
         .map(log -> log.toAbsolutePath().normalize())
-        .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER)))
+        .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER_DIRECTORY)))
         .map(data::relativize);
   }
 
   /// Fails early if the disk has less free space than the size of the backup.
-  private void requireSpace() throws IOException, DataDirectoryException {
+  private void checkFreeSpace() throws IOException, DataDirectoryException {
     long needed = Files.size(file);
     long usable = Files.getFileStore(target.dataDirectory()).getUsableSpace();
     if (usable < needed) {
@@ -102,20 +105,21 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
   }
 
   /// Creates the log for a restored store, which completes the data directory.
-  static void createLog(DataDirectory directory, Foundation foundation, LogOptions logOptions)
+  static void createLog(DataDirectory directory, BootstrapInfo bootstrapInfo, LogOptions logOptions)
       throws IOException {
     SegmentedLog.create(
         DirectoryFiles.at(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
-        new SnapshotMarker(RESTORED, ClusterState.configurationOf(foundation.members())));
+        new SnapshotMarker(
+            RESTORED_ENTRY_ID, ClusterState.configurationOf(bootstrapInfo.members())));
     directory.markBootstrapped();
   }
 
   /// Creates the store from a backup and returns its current revision.
   static long restoreStore(
       DataDirectory directory,
-      Foundation foundation,
+      BootstrapInfo bootstrapInfo,
       BackupFile backup,
       long revisionBump,
       LongConsumer progress)
@@ -129,12 +133,17 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
         revisionBump == 0 ? backup.compactedRevision() : backup.latestRevision() + revisionBump;
     try (MvccStore store =
         StoreRestorer.create(
-            directory.database(), options, backup, compacted, RESTORED.index(), progress)) {
+            directory.database(),
+            options,
+            backup,
+            compacted,
+            RESTORED_ENTRY_ID.index(),
+            progress)) {
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
-      ClusterState.bootstrap(batch, foundation.members());
+      ClusterState.bootstrap(batch, bootstrapInfo.members());
       ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted));
-      batch.commit(RESTORED.index(), RESTORED.term());
+      batch.commit(RESTORED_ENTRY_ID.index(), RESTORED_ENTRY_ID.term());
       return store.currentRevision();
     }
   }

@@ -30,7 +30,7 @@ public final class BackupScheduler {
   private final BackupDirectory files;
   private final BackupSource source;
   private final Verifier verifier;
-  private final Executor background;
+  private final Executor executor;
   private final InstantSource clock;
   private final AtomicBoolean isRunning = new AtomicBoolean();
   private final AtomicLong failures = new AtomicLong();
@@ -43,13 +43,13 @@ public final class BackupScheduler {
       BackupDirectory files,
       BackupSource source,
       Verifier verifier,
-      Executor background,
+      Executor executor,
       InstantSource clock) {
     this.interval = interval;
     this.files = files;
     this.source = source;
     this.verifier = verifier;
-    this.background = background;
+    this.executor = executor;
     this.clock = clock;
   }
 
@@ -64,7 +64,7 @@ public final class BackupScheduler {
     OptionalLong due = dueNanos;
     boolean isDue = due.isEmpty() || nowNanos - due.getAsLong() >= 0;
     if (isDue && isRunning.compareAndSet(false, true)) {
-      background.execute(() -> run(nowNanos));
+      executor.execute(() -> run(nowNanos));
     }
   }
 
@@ -72,7 +72,7 @@ public final class BackupScheduler {
     Duration delay = interval;
     try {
       latest = files.latest(clock.instant());
-      Duration remaining = untilDue();
+      Duration remaining = timeUntilDue();
       if (remaining.isPositive()) {
         delay = remaining;
       } else {
@@ -91,7 +91,7 @@ public final class BackupScheduler {
   }
 
   /// Returns the time until the next backup is due.
-  private Duration untilDue() {
+  private Duration timeUntilDue() {
     return latest
         .map(backup -> Duration.between(backup.writtenAt(), clock.instant()))
         .map(interval::minus)
@@ -119,10 +119,10 @@ public final class BackupScheduler {
   private void writeWithRetry(Path tempFile, Instant now) throws IOException {
     try {
       source.writeTo(tempFile);
-    } catch (BackupDiskFullException full) {
-      List<BackupDirectory.Backup> deleted = files.makeRoom(full.missingBytes(), now);
+    } catch (BackupDiskFullException diskFull) {
+      List<BackupDirectory.Backup> deleted = files.freeSpace(diskFull.missingBytes(), now);
       if (deleted.isEmpty()) {
-        throw full;
+        throw diskFull;
       }
       log.atWarn()
           .addKeyValue("paths", deleted.stream().map(BackupDirectory.Backup::file).toList())

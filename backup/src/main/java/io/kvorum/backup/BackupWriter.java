@@ -176,8 +176,8 @@ final class BackupWriter {
         .collect(Collectors.joining(","));
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
+  private static ByteString utf8(String string) {
+    return ByteString.copyFromUtf8(string);
   }
 
   private static ByteString bigEndian(long number) {

@@ -74,14 +74,14 @@ final class BoltPage {
 
   /// Returns the key of a leaf element.
   byte[] key(int element) throws CorruptBackupException {
-    long at = elementOffset(element);
-    return copy(at + u32(at + 4), u32(at + 8));
+    long offset = elementOffset(element);
+    return copy(offset + u32(offset + 4), u32(offset + 8));
   }
 
   /// Returns the value of a leaf element, which is stored after its key.
   byte[] value(int element) throws CorruptBackupException {
-    long at = elementOffset(element);
-    return copy(at + u32(at + 4) + u32(at + 8), u32(at + 12));
+    long offset = elementOffset(element);
+    return copy(offset + u32(offset + 4) + u32(offset + 8), u32(offset + 12));
   }
 
   private byte[] copy(long from, long length) throws CorruptBackupException {
@@ -99,11 +99,11 @@ final class BoltPage {
     return copy;
   }
 
-  private long u32(long at) throws CorruptBackupException {
+  private long u32(long offset) throws CorruptBackupException {
     return Integer.toUnsignedLong(
-        at + Integer.BYTES <= buffered.limit()
-            ? buffered.getInt((int) at)
-            : readOverflow(at, Integer.BYTES).getInt());
+        offset + Integer.BYTES <= buffered.limit()
+            ? buffered.getInt((int) offset)
+            : readOverflow(offset, Integer.BYTES).getInt());
   }
 
   private ByteBuffer readOverflow(long from, int length) throws CorruptBackupException {

@@ -67,15 +67,15 @@ final class BoltWriter {
   }
 
   private void flushPage(int level) throws IOException {
-    PageBuilder draft = levels.get(level);
-    ByteString firstKey = draft.firstKey();
-    builderFor(level + 1, firstKey.size()).addChild(firstKey, write(draft));
+    PageBuilder builder = levels.get(level);
+    ByteString firstKey = builder.firstKey();
+    builderFor(level + 1, firstKey.size()).addChild(firstKey, write(builder));
   }
 
   /// Writes a page and returns its ID.
-  private long write(PageBuilder draft) throws IOException {
+  private long write(PageBuilder builder) throws IOException {
     long id = pageCount;
-    pageCount += draft.writeTo(out, id);
+    pageCount += builder.writeTo(out, id);
     return id;
   }
 

@@ -4,9 +4,9 @@ import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.data.StoreIdentity;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 public final class EtcdImporter {
   private static final Logger log = LoggerFactory.getLogger(EtcdImporter.class);
 
-  static final String IN_PROGRESS = "importing";
-  static final String ORIGINAL = "etcd-original";
+  static final String STAGING_DIR = "importing";
+  static final String ARCHIVE_DIR = "etcd-original";
 
   private static final String SNAP = "snap";
   private static final String DATABASE = SNAP + "/db";
@@ -49,8 +49,8 @@ public final class EtcdImporter {
 
   private EtcdImporter(Path dataDirectory, Optional<Path> logDirectory) {
     this.dataDirectory = dataDirectory;
-    this.member = dataDirectory.resolve(DataDirectory.MEMBER);
-    this.source = member.resolve(IN_PROGRESS);
+    this.member = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
+    this.source = member.resolve(STAGING_DIR);
     this.logDirectory = logDirectory;
   }
 
@@ -80,7 +80,7 @@ public final class EtcdImporter {
     moveLog(wal());
     try (DataDirectory directory =
         DataDirectory.open(dataDirectory, logDirectory, this::readBootstrap)) {
-      Optional<Foundation> bootstrap = directory.bootstrap();
+      Optional<BootstrapInfo> bootstrap = directory.bootstrap();
       if (bootstrap.isPresent()) {
         log.atInfo().log("importing data directory restored by etcdutl");
         try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestPolicy.IGNORED)) {
@@ -105,41 +105,41 @@ public final class EtcdImporter {
       return false;
     }
     return Files.exists(member.resolve(DATABASE))
-        || !etcdLogs(member.resolve(WAL)).isEmpty()
-        || !etcdLogs(wal()).isEmpty();
+        || !listWalFiles(member.resolve(WAL)).isEmpty()
+        || !listWalFiles(wal()).isEmpty();
   }
 
   private Path wal() {
     return logDirectory.orElse(member.resolve(WAL));
   }
 
-  private static List<Path> etcdLogs(Path directory) throws IOException {
+  private static List<Path> listWalFiles(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
     try (Stream<Path> entries = Files.list(directory)) {
       return entries
           .filter(path -> path.toString().endsWith(".wal"))
-          .filter(path -> !path.endsWith(DataDirectory.ETCD_GUARD))
+          .filter(path -> !path.endsWith(DataDirectory.ETCD_GUARD_FILE))
           .toList();
     }
   }
 
   private void validateAndStage() throws IOException, DataDirectoryException {
     Path file = wal().resolve(EtcdWalReader.FILE_NAME);
-    List<Path> logs = etcdLogs(wal());
+    List<Path> logs = listWalFiles(wal());
     if (logs.isEmpty()) {
-      throw cannotImport("no WAL found in " + wal() + " (check --wal-dir)");
+      throw importError("no WAL found in " + wal() + " (check --wal-dir)");
     }
     if (!Files.exists(member.resolve(DATABASE))) {
-      throw cannotImport(member.resolve(DATABASE) + " is missing");
+      throw importError(member.resolve(DATABASE) + " is missing");
     }
     try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
       DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd holds a lock on its WAL
       if (!logs.equals(List.of(file))
-          || hasSecondLog()
+          || hasWalInDefaultLocation()
           || EtcdWalReader.read(Channels.newInputStream(channel)).isEmpty()) {
-        throw cannotImport(
+        throw importError(
             "it has been used by etcd, so its WAL may contain writes that are not in the database");
       }
       BackupVerifier.verify(member.resolve(DATABASE), DigestPolicy.IGNORED);
@@ -153,12 +153,12 @@ public final class EtcdImporter {
 
   /// Returns whether there is an etcd WAL in the default location even though `--wal-dir` points
   /// elsewhere.
-  private boolean hasSecondLog() throws IOException {
+  private boolean hasWalInDefaultLocation() throws IOException {
     Path defaultWal = member.resolve(WAL);
-    return !etcdLogs(defaultWal).isEmpty() && !Files.isSameFile(defaultWal, wal());
+    return !listWalFiles(defaultWal).isEmpty() && !Files.isSameFile(defaultWal, wal());
   }
 
-  private DataDirectoryException cannotImport(String reason) {
+  private DataDirectoryException importError(String reason) {
     return new DataDirectoryException(
         "data directory "
             + dataDirectory
@@ -192,19 +192,19 @@ public final class EtcdImporter {
     DataDirectory.syncDirectory(directory);
   }
 
-  private Foundation readBootstrap() throws DataDirectoryException {
+  private BootstrapInfo readBootstrap() throws DataDirectoryException {
     Path file = source.resolve(WAL).resolve(EtcdWalReader.FILE_NAME);
     try (InputStream in = Files.newInputStream(file)) {
-      return EtcdWalReader.read(in).orElseThrow(() -> cannotImport(file + " has changed"));
+      return EtcdWalReader.read(in).orElseThrow(() -> importError(file + " has changed"));
     } catch (IOException e) {
       throw DataDirectory.unusable(dataDirectory, e);
     }
   }
 
   private void archiveOriginal() throws IOException {
-    Path original = member.resolve(ORIGINAL);
+    Path original = member.resolve(ARCHIVE_DIR);
     for (int number = 2; Files.exists(original); number++) {
-      original = member.resolve(ORIGINAL + "." + number);
+      original = member.resolve(ARCHIVE_DIR + "." + number);
     }
     Files.move(source, original, StandardCopyOption.ATOMIC_MOVE);
     DataDirectory.syncDirectory(member);

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.storage.Member;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class EtcdWalReader {
 
   /// Returns the IDs and members of the restored cluster, or empty if this is not a freshly
   /// restored log.
-  static Optional<Foundation> read(InputStream file) throws IOException {
+  static Optional<BootstrapInfo> read(InputStream file) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(file.readNBytes(MAX_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
     try {
       return toBootstrap(records(bytes));
@@ -78,19 +78,20 @@ final class EtcdWalReader {
       }
       UnknownFieldSet fields = UnknownFieldSet.parseFrom(ByteString.copyFrom(bytes, (int) length));
       bytes.position(bytes.position() + padding);
-      ByteString data = bytesOf(fields, 3);
+      ByteString data = bytesField(fields, 3);
       crc.update(data.asReadOnlyByteBuffer());
-      if (numberOf(fields, 2) != crc.getValue()) {
+      if (varintField(fields, 2) != crc.getValue()) {
         return List.of();
       }
-      records.add(new WalRecord(numberOf(fields, 1), data));
+      records.add(new WalRecord(varintField(fields, 1), data));
     }
     // A copied file might lack the preallocated zeros.
     return bytes.hasRemaining() || bytes.limit() == MAX_BYTES ? List.of() : records;
   }
 
-  private static Optional<Foundation> toBootstrap(List<WalRecord> records) throws IOException {
-    List<WalRecord> entries = records.stream().filter(each -> each.type() == ENTRY).toList();
+  private static Optional<BootstrapInfo> toBootstrap(List<WalRecord> records) throws IOException {
+    List<WalRecord> entries =
+        records.stream().filter(walRecord -> walRecord.type() == ENTRY).toList();
     List<Long> expected = new ArrayList<>(List.of(CRC, METADATA, SNAPSHOT));
     entries.forEach(entry -> expected.add(ENTRY));
     expected.addAll(List.of(STATE, SNAPSHOT));
@@ -100,10 +101,10 @@ final class EtcdWalReader {
     List<Member> members = new ArrayList<>();
     for (WalRecord entry : entries) {
       UnknownFieldSet fields = UnknownFieldSet.parseFrom(entry.data());
-      if (numberOf(fields, 1) != 1 || numberOf(fields, 2) != 1) {
+      if (varintField(fields, 1) != 1 || varintField(fields, 2) != 1) {
         return Optional.empty(); // not a term 1 configuration change
       }
-      ByteString json = bytesOf(UnknownFieldSet.parseFrom(bytesOf(fields, 4)), 4);
+      ByteString json = bytesField(UnknownFieldSet.parseFrom(bytesField(fields, 4)), 4);
       for (Member member : MemberListJson.read("[" + json.toStringUtf8() + "]")) {
         // Must match what Kvorum's own restore produces, so that both tools can restore one
         // cluster.
@@ -115,21 +116,21 @@ final class EtcdWalReader {
       }
     }
     UnknownFieldSet metadata = UnknownFieldSet.parseFrom(records.get(1).data());
-    long self = numberOf(metadata, 1);
+    long self = varintField(metadata, 1);
     if (members.stream().noneMatch(member -> member.getId() == self)) {
       return Optional.empty();
     }
     return Optional.of(
-        new Foundation(
-            numberOf(metadata, 2), new MemberId(self), members, Foundation.Kind.FOUNDER));
+        new BootstrapInfo(
+            varintField(metadata, 2), new MemberId(self), members, BootstrapInfo.Kind.NEW_CLUSTER));
   }
 
-  private static long numberOf(UnknownFieldSet fields, int field) {
+  private static long varintField(UnknownFieldSet fields, int field) {
     List<Long> values = fields.getField(field).getVarintList();
     return values.isEmpty() ? 0 : values.getLast();
   }
 
-  private static ByteString bytesOf(UnknownFieldSet fields, int field) {
+  private static ByteString bytesField(UnknownFieldSet fields, int field) {
     List<ByteString> values = fields.getField(field).getLengthDelimitedList();
     return values.isEmpty() ? ByteString.EMPTY : values.getLast();
   }

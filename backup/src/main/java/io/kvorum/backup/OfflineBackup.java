@@ -40,14 +40,14 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
 
   /// Directory entries that are not copied. Copying `LOCK` would release the lock when the file is
   /// closed.
-  private static final Set<String> SKIPPED =
-      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImporter.IN_PROGRESS);
+  private static final Set<String> EXCLUDED_ENTRIES =
+      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImporter.STAGING_DIR);
 
   /// Durably writes the backup, renaming it into place only when it is complete.
   ///
   /// @throws DataDirectoryException if the member is running or its files are unusable
   public void saveTo(Path file, LogOptions logOptions) throws IOException, DataDirectoryException {
-    Path member = dataDirectory.resolve(DataDirectory.MEMBER);
+    Path member = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
     if (StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME))
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER)
         .isEmpty()) {
@@ -68,8 +68,8 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
       Path lock = member.resolve("LOCK");
       try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ)) {
         DataDirectory.lockShared(channel, lock);
-        copy(member, scratch.resolve(DataDirectory.MEMBER));
-        copy(wal, scratch.resolve(DataDirectory.MEMBER).resolve("wal"));
+        copy(member, scratch.resolve(DataDirectory.MEMBER_DIRECTORY));
+        copy(wal, scratch.resolve(DataDirectory.MEMBER_DIRECTORY).resolve("wal"));
       }
       Path partial = scratch.resolve("backup");
       replayAndSave(scratch, partial, logOptions);
@@ -102,9 +102,9 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
                 logOptions)) {
       MvccStore store = opened.store();
       long lastIndex = opened.openedLog().recovered().lastIndex();
-      LogReplayer replay = new LogReplayer(store);
+      LogReplayer replayer = new LogReplayer(store);
       while (store.appliedIndex() < lastIndex) {
-        replay.apply(
+        replayer.apply(
             opened
                 .openedLog()
                 .log()
@@ -123,7 +123,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     try (Stream<Path> entries = Files.list(from)) {
       for (Path entry : entries.toList()) {
         String name = String.valueOf(entry.getFileName());
-        if (SKIPPED.contains(name) || name.startsWith(EtcdImporter.ORIGINAL)) {
+        if (EXCLUDED_ENTRIES.contains(name) || name.startsWith(EtcdImporter.ARCHIVE_DIR)) {
           continue;
         }
         if (Files.isDirectory(entry)) {
@@ -140,7 +140,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
   private static void linkOrCopy(Path from, Path to) throws IOException {
     try {
       Files.createLink(to, from);
-    } catch (FileSystemException otherFileSystem) {
+    } catch (FileSystemException e) {
       Files.copy(from, to);
     }
   }

@@ -50,7 +50,7 @@ public final class OnlineBackupSource implements BackupSource {
   /// Receives a backup. An exception from any method aborts the backup.
   public interface Target {
     /// Called periodically, including before [#begin], so that the target can abort.
-    void check() throws IOException;
+    void checkAborted() throws IOException;
 
     /// Called before the first chunk.
     ///
@@ -59,14 +59,14 @@ public final class OnlineBackupSource implements BackupSource {
     default void begin(long sizeBytes, String version) {}
 
     /// Writes the next chunk: a few hundred KiB, or one page with large values. May block.
-    void take(ByteString chunk) throws IOException;
+    void writeChunk(ByteString chunk) throws IOException;
   }
 
   @Override
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     TargetDisk disk = new TargetDisk(directory, Files.getFileStore(directory));
-    disk.requireRoom(estimateRequiredBytes());
+    disk.checkUsableSpace(estimateRequiredBytes());
     try (FileChannel channel =
         PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       try {
@@ -84,7 +84,7 @@ public final class OnlineBackupSource implements BackupSource {
   }
 
   private record TargetDisk(Path directory, FileStore disk) {
-    void requireRoom(long neededBytes) throws IOException {
+    void checkUsableSpace(long neededBytes) throws IOException {
       long usable = disk.getUsableSpace();
       if (usable < neededBytes) {
         throw new BackupDiskFullException(
@@ -97,12 +97,12 @@ public final class OnlineBackupSource implements BackupSource {
 
   private record FileTarget(OutputStream out, TargetDisk disk) implements Target {
     @Override
-    public void check() throws IOException {
-      disk.requireRoom(RESERVED_BYTES);
+    public void checkAborted() throws IOException {
+      disk.checkUsableSpace(RESERVED_BYTES);
     }
 
     @Override
-    public void take(ByteString chunk) throws IOException {
+    public void writeChunk(ByteString chunk) throws IOException {
       chunk.writeTo(out);
     }
   }
@@ -110,10 +110,10 @@ public final class OnlineBackupSource implements BackupSource {
   /// Streams a backup of the latest applied state to `target` and returns its SHA-256.
   public ByteString sendTo(Target target) throws IOException {
     try (Permit permit = new Permit()) {
-      target.check();
+      target.checkAborted();
       requireFreeSpace(Files.getFileStore(tempDirectory), estimateRequiredBytes());
       Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
-      try (CheckpointReader checkpoint = checkpointIn(workDirectory)) {
+      try (CheckpointReader checkpoint = createCheckpoint(workDirectory)) {
         BoltWriter sizingWriter = new BoltWriter(chunkedStream(target, bytes -> {}));
         BoltWriter.Header header = new BackupWriter(checkpoint, sizingWriter).write();
         permit.release(); // the second pass runs at the target's pace
@@ -122,12 +122,12 @@ public final class OnlineBackupSource implements BackupSource {
         SnapshotDirectory.deleteTree(workDirectory);
       }
     } catch (StorageException | StoreOpenException e) {
-      store.checkpointFailed(e);
+      store.onCheckpointFailure(e);
       throw new IOException(e.getMessage(), e);
     }
   }
 
-  private CheckpointReader checkpointIn(Path workDirectory) {
+  private CheckpointReader createCheckpoint(Path workDirectory) {
     Path directory = workDirectory.resolve("checkpoint");
     store.checkpoint(directory);
     return CheckpointReader.open(directory, workDirectory);
@@ -168,12 +168,12 @@ public final class OnlineBackupSource implements BackupSource {
             target,
             chunk -> {
               sha256.update(chunk.duplicate());
-              target.take(ByteString.copyFrom(chunk));
+              target.writeChunk(ByteString.copyFrom(chunk));
             });
-    BackupWriter content = new BackupWriter(checkpoint, new BoltWriter(out));
-    target.begin(header.fileBytes(), content.version());
+    BackupWriter writer = new BackupWriter(checkpoint, new BoltWriter(out));
+    target.begin(header.fileBytes(), writer.version());
     header.metaPages().writeTo(out);
-    if (!content.write().equals(header)) {
+    if (!writer.write().equals(header)) {
       throw new IOException("the checkpoint changed during the backup");
     }
     return ByteString.copyFrom(sha256.digest());
@@ -196,7 +196,7 @@ public final class OnlineBackupSource implements BackupSource {
             if (Thread.currentThread().isInterrupted()) {
               throw new InterruptedIOException("interrupted while writing a backup");
             }
-            target.check();
+            target.checkAborted();
             requireFreeSpace(
                 disk, RESERVED_BYTES); // the checkpoint pins files that the store has deleted
             ioConsumer.accept(ByteBuffer.wrap(bytes, from, length));

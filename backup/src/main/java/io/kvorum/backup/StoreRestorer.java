@@ -30,8 +30,8 @@ import java.util.function.LongConsumer;
 /// Changes go through the same code as changes from the log, so the store hashes the same as one
 /// that applied the same history. Not thread-safe.
 public final class StoreRestorer {
-  private static final int PAGE_STEP = 64;
-  private static final int KEY_STEP = 8;
+  private static final int PAGE_SAMPLE_INTERVAL = 64;
+  private static final int KEY_SAMPLE_INTERVAL = 8;
   private static final byte[] ENABLED = {1};
   private static final Parser<UnknownFieldSet> ANY_MESSAGE =
       UnknownFieldSet.getDefaultInstance().getParserForType();
@@ -63,9 +63,9 @@ public final class StoreRestorer {
       LongConsumer progress)
       throws CorruptBackupException {
     MvccStore store;
-    try (BulkLoader load = new BulkLoader(directory, options, compacted, sampleKeys(file))) {
-      restoreKeys(file, load, compacted, progress);
-      store = load.finish();
+    try (BulkLoader loader = new BulkLoader(directory, options, compacted, sampleKeys(file))) {
+      restoreKeys(file, loader, compacted, progress);
+      store = loader.finish();
     }
     try {
       StoreRestorer restorer = new StoreRestorer(file, store);
@@ -83,14 +83,14 @@ public final class StoreRestorer {
   /// few keys from each.
   private static NavigableSet<byte[]> sampleKeys(BackupFile file) throws CorruptBackupException {
     NavigableSet<byte[]> candidates = new TreeSet<>(Arrays::compareUnsigned);
-    BoltCursor rows = file.sampleChanges(PAGE_STEP);
+    BoltCursor rows = file.sampleChanges(PAGE_SAMPLE_INTERVAL);
     while (rows.next()) {
       candidates.add(StoredChange.of(rows.key(), rows.value()).kv().key().toByteArray());
     }
     NavigableSet<byte[]> samples = new TreeSet<>(Arrays::compareUnsigned);
     int position = 0;
     for (byte[] key : candidates) {
-      if (++position % KEY_STEP == 0) {
+      if (++position % KEY_SAMPLE_INTERVAL == 0) {
         samples.add(key);
       }
     }
@@ -98,18 +98,18 @@ public final class StoreRestorer {
   }
 
   private static void restoreKeys(
-      BackupFile file, BulkLoader load, long compacted, LongConsumer progress)
+      BackupFile file, BulkLoader loader, long compacted, LongConsumer progress)
       throws CorruptBackupException {
     long bytes = 0;
     try (ChangeStream changes = new ChangeStream(file)) {
       for (List<StoredChange> next = changes.next(); !next.isEmpty(); next = changes.next()) {
         for (StoredChange change : next) {
           if (change.revision().main() > compacted) {
-            replay(change, load);
+            replay(change, loader);
           } else if (change.isDelete()) {
-            load.restoreDelete(change.kv().key(), change.revision().main());
+            loader.restoreDelete(change.kv().key(), change.revision().main());
           } else if (!change.isRevisionBump()) {
-            load.restore(change.kv());
+            loader.restore(change.kv());
           }
           bytes += change.kv().key().size() + change.kv().value().size();
         }
@@ -119,17 +119,17 @@ public final class StoreRestorer {
   }
 
   /// Replays a change and verifies that it produces the recorded result.
-  private static void replay(StoredChange change, BulkLoader load) throws CorruptBackupException {
+  private static void replay(StoredChange change, BulkLoader loader) throws CorruptBackupException {
     KeyValue kv = change.kv();
     long revision = change.revision().main();
     if (change.isDelete()) {
-      if (!load.delete(change.revision(), kv.key())) {
+      if (!loader.delete(change.revision(), kv.key())) {
         throw new CorruptBackupException(
             "revision " + revision + " deletes a key that does not exist");
       }
       return;
     }
-    KeyValue result = load.put(change.revision(), kv.key(), kv.value(), kv.lease());
+    KeyValue result = loader.put(change.revision(), kv.key(), kv.value(), kv.lease());
     if (result.version() != kv.version() || result.createRevision() != kv.createRevision()) {
       throw new CorruptBackupException(
           "key mismatch at revision %d: found version %d and create revision %d, expected %d and %d"
@@ -166,9 +166,10 @@ public final class StoreRestorer {
             throw new CorruptBackupException(
                 "invalid lease %x with TTL %d s".formatted(id, ttlSeconds));
           }
-          boolean isReduced = remainingSeconds > 0 && remainingSeconds < ttlSeconds;
+          boolean hasRemainingTtl = remainingSeconds > 0 && remainingSeconds < ttlSeconds;
           batch.putLease(
-              new LeaseRecord(id, ttlSeconds, isReduced ? 1000 * remainingSeconds : 0, grantIndex));
+              new LeaseRecord(
+                  id, ttlSeconds, hasRemainingTtl ? 1000 * remainingSeconds : 0, grantIndex));
           commitIfLarge();
         });
   }

@@ -18,9 +18,9 @@ import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.state.ClusterState;
@@ -49,7 +49,7 @@ class BackupRestoreIT {
   private Path log;
 
   @BeforeEach
-  void name() {
+  void setUpPaths() {
     file = directory.resolve("backup");
     data = directory.resolve("data");
     log = directory.resolve("log");
@@ -62,7 +62,7 @@ class BackupRestoreIT {
             digest,
             revisionBump,
             new BackupRestore.Target(
-                Foundation.ofFounder(name, CLUSTER, "token"), targetDir, Optional.empty()))
+                BootstrapInfo.forNewCluster(name, CLUSTER, "token"), targetDir, Optional.empty()))
         .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
@@ -76,7 +76,7 @@ class BackupRestoreIT {
             DigestPolicy.REQUIRED,
             0,
             new BackupRestore.Target(
-                Foundation.ofFounder("n1", CLUSTER, "token"), data, Optional.of(log)))
+                BootstrapInfo.forNewCluster("n1", CLUSTER, "token"), data, Optional.of(log)))
         .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 
@@ -121,7 +121,7 @@ class BackupRestoreIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"member/./wal", "member/log"})
-  void logDirectoryInsideMember_restored_hasTheLog(String path) throws Exception {
+  void walDirectoryInsideMemberDirectory_restored_containsWal(String path) throws Exception {
     var _ = new RandomHistory(1, 5).backup().writeTo(file);
     log = data.resolve(path);
 
@@ -211,7 +211,7 @@ class BackupRestoreIT {
     DataDirectory.open(
             directory.resolve("new"),
             Optional.of(log),
-            () -> Foundation.ofFounder("n1", CLUSTER, "token"))
+            () -> BootstrapInfo.forNewCluster("n1", CLUSTER, "token"))
         .close();
     var _ = new RandomHistory(3, 100).backup().writeTo(file);
 
@@ -222,7 +222,7 @@ class BackupRestoreIT {
   }
 
   @Test
-  void directoriesInUse_restored_areRejectedAndKept() throws Exception {
+  void directoriesInUse_restored_areRejectedAndUnchanged() throws Exception {
     var _ = new TestBackup(4096).writeTo(file);
     Files.createDirectories(data.resolve("member"));
     assertThatThrownBy(this::restore)
@@ -240,10 +240,10 @@ class BackupRestoreIT {
   }
 
   @Test
-  void restoreThatWasKilled_member_doesNotStartAndTheNextRestoreCleansUp() throws Exception {
+  void killedRestore_memberStarted_failsAndNextRestoreCleansUp() throws Exception {
     var _ = new RandomHistory(3, 100).backup().writeTo(file);
-    Path left = Files.createDirectories(data.resolve("restoring/new/member/db"));
-    Files.writeString(left.resolve("000007.sst"), "half");
+    Path leftover = Files.createDirectories(data.resolve("restoring/new/member/db"));
+    Files.writeString(leftover.resolve("000007.sst"), "half");
     Files.writeString(data.resolve("restoring/mark"), "17");
     Files.createDirectories(log);
     Files.writeString(log.resolve("restoring"), "17");
@@ -252,7 +252,9 @@ class BackupRestoreIT {
     assertThatThrownBy(
             () ->
                 DataDirectory.open(
-                    data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token")))
+                    data,
+                    Optional.of(log),
+                    () -> BootstrapInfo.forNewCluster("n1", CLUSTER, "token")))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("a restore was interrupted");
 
@@ -261,17 +263,17 @@ class BackupRestoreIT {
     assertThat(log).isDirectoryNotContaining("glob:**/restoring");
     try (DataDirectory opened =
         DataDirectory.open(
-            data, Optional.of(log), () -> Foundation.ofFounder("n1", CLUSTER, "token"))) {
+            data, Optional.of(log), () -> BootstrapInfo.forNewCluster("n1", CLUSTER, "token"))) {
       assertThat(opened.bootstrap()).isEmpty();
     }
   }
 
   @Test
   void corruptFile_restored_isRejectedAndLeavesNothing() throws Exception {
-    byte[] whole = new RandomHistory(4, 1000).backup().bytes();
+    byte[] intact = new RandomHistory(4, 1000).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 33));
     for (int i = 0; i < 1000; i++) {
-      Files.write(file, FileCorruptor.corrupt(whole, random));
+      Files.write(file, FileCorruptor.corrupt(intact, random));
 
       assertThatThrownBy(this::restore)
           .as("corruption %d", i)
@@ -284,10 +286,10 @@ class BackupRestoreIT {
   /// produce a consistent store.
   @Test
   void corruptFile_restoredWithoutItsDigest_isRejectedOrConsistent() throws Exception {
-    byte[] whole = new RandomHistory(5, 400).backup().bytes();
+    byte[] intact = new RandomHistory(5, 400).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 34));
     for (int i = 0; i < Integer.getInteger("kvorum.damages", 30); i++) {
-      Files.write(file, FileCorruptor.corrupt(whole, random));
+      Files.write(file, FileCorruptor.corrupt(intact, random));
       Path targetDir = directory.resolve("damage-" + i);
       try {
         var _ = restore("n1", targetDir, DigestPolicy.IGNORED, 0);

@@ -24,10 +24,10 @@ class BackupSchedulerTest {
   private final Queue<Runnable> background = new ArrayDeque<>();
   private Instant now = Instant.parse("2026-12-22T01:19:35Z");
   private long revision = 4711;
-  private String problem = "";
+  private String injectedError = "";
   private long diskBytes = Long.MAX_VALUE;
 
-  private BackupScheduler schedule(Path backupDirectory) {
+  private BackupScheduler newScheduler(Path backupDirectory) {
     return new BackupScheduler(
         HOUR,
         new BackupDirectory(backupDirectory, "n1", 3),
@@ -46,14 +46,14 @@ class BackupSchedulerTest {
       throw new BackupDiskFullException("the disk is full", neededBytes - diskBytes);
     }
     Files.writeString(file, "revision " + revision);
-    if (problem.equals("No space left on device")) {
-      throw new IOException(problem);
+    if (injectedError.equals("No space left on device")) {
+      throw new IOException(injectedError);
     }
   }
 
   private BackupSummary check(Path file) throws IOException {
-    if (problem.equals("damaged")) {
-      throw new IOException(problem);
+    if (injectedError.equals("damaged")) {
+      throw new IOException(injectedError);
     }
     return new BackupSummary(revision, 1, Files.size(file), 0, "3.7.0");
   }
@@ -74,7 +74,7 @@ class BackupSchedulerTest {
 
   @Test
   void firstTick_withoutFiles_writesABackupAndThenOnePerHour() throws IOException {
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
     tick(backups, Duration.ZERO);
     tick(backups, Duration.ofMinutes(59));
@@ -89,23 +89,23 @@ class BackupSchedulerTest {
 
   @Test
   void firstTick_withRecentFileFromEarlierProcess_waitsUntilItIsAnHourOld() throws IOException {
-    tick(schedule(directory), Duration.ZERO);
-    BackupScheduler next = schedule(directory);
+    tick(newScheduler(directory), Duration.ZERO);
+    BackupScheduler next = newScheduler(directory);
 
     tick(next, Duration.ofMinutes(20));
-    int atFirst = names().size();
+    int initially = names().size();
     tick(next, Duration.ofMinutes(39));
     int beforeTheHour = names().size();
     tick(next, Duration.ofMinutes(1));
 
-    assertThat(List.of(atFirst, beforeTheHour, names().size())).containsExactly(1, 1, 2);
+    assertThat(List.of(initially, beforeTheHour, names().size())).containsExactly(1, 1, 2);
   }
 
   @Test
   void futureDatedFile_afterClockCorrection_isIgnored() throws IOException {
     Files.createFile(directory.resolve("n1-20361222T000000Z-1.db"));
 
-    tick(schedule(directory), Duration.ZERO);
+    tick(newScheduler(directory), Duration.ZERO);
 
     assertThat(names()).contains("n1-20261222T011935Z-4711.db");
   }
@@ -117,7 +117,7 @@ class BackupSchedulerTest {
     for (String name : foreign) {
       Files.createFile(directory.resolve(name));
     }
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
     for (int i = 0; i < 5; i++) {
       tick(backups, HOUR);
@@ -129,14 +129,14 @@ class BackupSchedulerTest {
 
   @Test
   void fullDiskOrCorruptFile_isCleanedUpCountedAndRetriedSoon() throws IOException {
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
-    problem = "No space left on device";
+    injectedError = "No space left on device";
     tick(backups, Duration.ZERO);
-    problem = "damaged";
+    injectedError = "damaged";
     tick(backups, Duration.ofMinutes(5));
     List<String> afterFailures = names();
-    problem = "";
+    injectedError = "";
     tick(backups, Duration.ofMinutes(5));
 
     assertThat(afterFailures).isEmpty();
@@ -145,8 +145,8 @@ class BackupSchedulerTest {
   }
 
   @Test
-  void directoryThatIsAFile_isAFailure() throws IOException {
-    BackupScheduler backups = schedule(Files.createFile(directory.resolve("file")));
+  void backupDirectoryIsRegularFile_backupFails() throws IOException {
+    BackupScheduler backups = newScheduler(Files.createFile(directory.resolve("file")));
 
     tick(backups, Duration.ZERO);
 
@@ -155,7 +155,7 @@ class BackupSchedulerTest {
 
   @Test
   void slowBackup_nextIsDue_doesNotOverlap() {
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
     backups.tick(clock.advance(HOUR));
     backups.tick(clock.advance(HOUR));
@@ -169,7 +169,7 @@ class BackupSchedulerTest {
     int bytes = 8 << 20;
     Path old = Files.write(directory.resolve("n1-20261221T000000Z-1.db"), new byte[bytes]);
     Path copy = Files.createLink(archive.resolve("weekly.db"), old);
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
     for (int i = 0; i < 20; i++) {
       tick(backups, HOUR);
@@ -180,11 +180,11 @@ class BackupSchedulerTest {
   }
 
   @Test
-  void retentionFilledWithFutureDates_backupsWritten_theyReplaceThoseFiles() throws IOException {
+  void retentionFilledByFutureDatedFiles_backupsWritten_replaceThoseFiles() throws IOException {
     for (int year = 2036; year < 2039; year++) {
       Files.createFile(directory.resolve("n1-" + year + "1222T000000Z-1.db"));
     }
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
     tick(backups, Duration.ZERO);
     tick(backups, HOUR);
@@ -198,9 +198,9 @@ class BackupSchedulerTest {
   }
 
   @Test
-  void diskWithRoomForTwoBackups_thirdIsDue_theOldestMakesRoom() throws IOException {
+  void diskWithRoomForTwoBackups_thirdIsDue_deletesOldest() throws IOException {
     diskBytes = 2L * "revision 4711".length();
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
 
     for (int i = 0; i < 3; i++) {
       tick(backups, HOUR);
@@ -212,10 +212,9 @@ class BackupSchedulerTest {
   }
 
   @Test
-  void oldestBackupIsHardLinked_diskIsFull_itIsNotDeletedForSpace(@TempDir Path archive)
-      throws IOException {
+  void hardLinkedOldestBackup_diskFull_isNotDeleted(@TempDir Path archive) throws IOException {
     diskBytes = 2L * "revision 4711".length();
-    BackupScheduler backups = schedule(directory);
+    BackupScheduler backups = newScheduler(directory);
     tick(backups, HOUR);
     Path oldest = directory.resolve(names().getFirst());
     Files.createLink(archive.resolve("weekly.db"), oldest);
@@ -227,8 +226,8 @@ class BackupSchedulerTest {
   }
 
   @Test
-  void deletingAllBackupsWouldBeNeeded_backupIsDue_deletesNothing() throws IOException {
-    BackupScheduler backups = schedule(directory);
+  void spaceRequiresDeletingAllBackups_backupIsDue_deletesNothing() throws IOException {
+    BackupScheduler backups = newScheduler(directory);
     tick(backups, HOUR);
     tick(backups, HOUR);
     diskBytes = "revision 4711".length();

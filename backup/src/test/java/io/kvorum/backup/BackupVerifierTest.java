@@ -28,19 +28,19 @@ class BackupVerifierTest {
   }
 
   /// Returns a backup with several page levels and a value larger than a page.
-  private static TestBackup large(int pageBytes) {
+  private static TestBackup largeBackup(int pageBytes) {
     TestBackup backup = new TestBackup(pageBytes);
     for (int main = 2; main <= 300; main++) {
-      backup.created(main, "key-" + main, "v".repeat(main == 150 ? 40_000 : main % 50));
+      backup.putNewKey(main, "key-" + main, "v".repeat(main == 150 ? 40_000 : main % 50));
     }
     return backup;
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1024, 4096, 16384, 65536})
-  void backupOfManyPages_checked_hasAllRows(int pageBytes) throws Exception {
+  void multiPageBackup_verified_hasAllRows(int pageBytes) throws Exception {
     Path file = directory.resolve("backup");
-    large(pageBytes).put("meta", "storageVersion", ascii("3.7.0")).writeTo(file);
+    largeBackup(pageBytes).put("meta", "storageVersion", ascii("3.7.0")).writeTo(file);
 
     BackupSummary summary = BackupVerifier.verify(file, DigestPolicy.REQUIRED);
 
@@ -55,12 +55,12 @@ class BackupVerifierTest {
   }
 
   @Test
-  void deletesAndNewVersions_checked_countOnlyLiveKeys() throws Exception {
+  void deletesAndUpdates_verified_countOnlyLiveKeys() throws Exception {
     TestBackup backup =
-        new TestBackup(4096).compacted(5).created(4, "old", "1").created(6, "new", "1");
-    KeyValue.Builder gone = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("gone"));
-    backup.change(5, 0, true, gone.build());
-    backup.change(7, 0, true, gone.setKey(ByteString.copyFromUtf8("old")).build());
+        new TestBackup(4096).compacted(5).putNewKey(4, "old", "1").putNewKey(6, "new", "1");
+    KeyValue.Builder deleted = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("gone"));
+    backup.change(5, 0, true, deleted.build());
+    backup.change(7, 0, true, deleted.setKey(ByteString.copyFromUtf8("old")).build());
 
     BackupSummary summary =
         BackupVerifier.verify(backup.writeTo(directory.resolve("backup")), DigestPolicy.REQUIRED);
@@ -70,10 +70,10 @@ class BackupVerifierTest {
   }
 
   @Test
-  void valuesInOverflowPages_checked_areAllRead() throws Exception {
+  void valuesInOverflowPages_verified_areAllRead() throws Exception {
     TestBackup backup = new TestBackup(4096);
     for (int main = 2; main < 2 + 5; main++) {
-      backup.created(main, "key-" + main, "v".repeat(600_000));
+      backup.putNewKey(main, "key-" + main, "v".repeat(600_000));
     }
 
     BackupSummary summary =
@@ -83,8 +83,8 @@ class BackupVerifierTest {
   }
 
   @Test
-  void missingChange_checked_isRejectedWithItsPosition() throws Exception {
-    TestBackup backup = new TestBackup(4096).created(2, "a", "").created(4, "b", "");
+  void missingChange_verified_isRejectedWithItsPosition() throws Exception {
+    TestBackup backup = new TestBackup(4096).putNewKey(2, "a", "").putNewKey(4, "b", "");
 
     assertThatThrownBy(
             () ->
@@ -95,20 +95,20 @@ class BackupVerifierTest {
   }
 
   @Test
-  void oneValidMetaPage_checked_isEnough() throws Exception {
-    byte[] database = large(4096).database();
+  void onlyOneValidMetaPage_verified_isAccepted() throws Exception {
+    byte[] database = largeBackup(4096).database();
     for (int meta = 0; meta < 2; meta++) {
-      byte[] damaged = database.clone();
-      damaged[4096 * meta + 40]++;
+      byte[] corrupted = database.clone();
+      corrupted[4096 * meta + 40]++;
 
-      assertThat(BackupVerifier.verify(write(damaged), DigestPolicy.IGNORED).revision())
+      assertThat(BackupVerifier.verify(write(corrupted), DigestPolicy.IGNORED).revision())
           .isEqualTo(300);
     }
   }
 
   @Test
-  void fileWithoutDigest_checked_isRejectedUnlessDigestIsOptional() throws Exception {
-    Path file = write(large(4096).database());
+  void fileWithoutDigest_verified_isRejectedUnlessDigestIsOptional() throws Exception {
+    Path file = write(largeBackup(4096).database());
 
     assertThatThrownBy(() -> BackupVerifier.verify(file, DigestPolicy.REQUIRED))
         .hasMessage("snapshot missing hash but --skip-hash-check=false");
@@ -117,8 +117,8 @@ class BackupVerifierTest {
   }
 
   @Test
-  void treeWithCycle_checked_terminates() throws Exception {
-    byte[] database = large(4096).database();
+  void treeWithCycle_verified_terminates() throws Exception {
+    byte[] database = largeBackup(4096).database();
     for (int page = 2; page < database.length / 4096; page++) {
       ByteBuffer bytes = ByteBuffer.wrap(database).order(ByteOrder.LITTLE_ENDIAN);
       if (bytes.getLong(4096 * page) == page && bytes.getShort(4096 * page + 8) == 1) {
@@ -134,13 +134,13 @@ class BackupVerifierTest {
   /// With a digest, every corrupt file is rejected. Without one, a file must be either read
   /// completely or rejected.
   @Test
-  void fileCorruptedAnywhere_checked_isRejected() throws Exception {
-    byte[] whole = large(1024).compacted(20).bytes();
+  void fileCorruptedAnywhere_verified_isRejected() throws Exception {
+    byte[] intact = largeBackup(1024).compacted(20).bytes();
     long seed = Long.getLong("kvorum.seed", 21);
     SplittableRandom random = new SplittableRandom(seed);
     int accepted = 0;
     for (int i = 0; i < 1000; i++) {
-      Path file = write(FileCorruptor.corrupt(whole, random));
+      Path file = write(FileCorruptor.corrupt(intact, random));
       assertThatThrownBy(() -> BackupVerifier.verify(file, DigestPolicy.REQUIRED))
           .as("corruption %d with seed %d", i, seed)
           .isInstanceOf(CorruptBackupException.class);

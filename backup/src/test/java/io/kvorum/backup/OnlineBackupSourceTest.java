@@ -40,17 +40,17 @@ class OnlineBackupSourceTest {
   private static final int DIGEST_BYTES = 32;
 
   @TempDir private Path directory;
-  private Path temporary;
+  private Path tempDir;
   private MvccStore store;
   private OnlineBackupSource backups;
 
   @BeforeEach
   void open() throws IOException {
-    temporary = Files.createDirectory(directory.resolve("tmp"));
+    tempDir = Files.createDirectory(directory.resolve("tmp"));
     store =
         MvccStore.open(
             directory.resolve("db"), StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
-    backups = new OnlineBackupSource(store, temporary);
+    backups = new OnlineBackupSource(store, tempDir);
     apply(
         batch -> {
           ClusterState.bootstrap(
@@ -76,7 +76,7 @@ class OnlineBackupSourceTest {
   @AfterEach
   void close() {
     store.close();
-    assertThat(temporary).as("leftovers").isEmptyDirectory();
+    assertThat(tempDir).as("leftovers").isEmptyDirectory();
   }
 
   private void apply(Consumer<ApplyBatch> entry) {
@@ -195,7 +195,7 @@ class OnlineBackupSourceTest {
   }
 
   @Test
-  void file_written_endsWithTheDigestOfTheRest() throws Exception {
+  void file_written_endsWithDigestOfItsContent() throws Exception {
     write(txn -> txn.put(bytes("a"), ByteString.copyFrom(new byte[1_000_000]), 0));
     Path file = directory.resolve("backup");
 
@@ -217,12 +217,12 @@ class OnlineBackupSourceTest {
     }
 
     @Override
-    public void check() throws IOException {
+    public void checkAborted() throws IOException {
       onCheck.accept(chunks.size());
     }
 
     @Override
-    public void take(ByteString chunk) throws IOException {
+    public void writeChunk(ByteString chunk) throws IOException {
       chunk.writeTo(chunks);
     }
   }
@@ -237,12 +237,12 @@ class OnlineBackupSourceTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 500_000})
-  void target_aborts_stopsBackupAndCleansUp(int enoughBytes) {
+  void target_aborts_stopsBackupAndCleansUp(int abortAfterBytes) {
     putLargeKeys();
     Collector target =
         new Collector(
             bytes -> {
-              if (bytes >= enoughBytes) {
+              if (bytes >= abortAfterBytes) {
                 throw new IOException("enough");
               }
             });
@@ -255,7 +255,7 @@ class OnlineBackupSourceTest {
   @Test
   void store_changesDuringBackup_isSavedAsOfStart() throws Exception {
     putLargeKeys();
-    ByteString undisturbed = backups.sendTo(new Collector(_ -> {}));
+    ByteString baseline = backups.sendTo(new Collector(_ -> {}));
 
     ByteString digest =
         backups.sendTo(
@@ -266,7 +266,7 @@ class OnlineBackupSourceTest {
                   }
                 }));
 
-    assertThat(digest).isEqualTo(undisturbed);
+    assertThat(digest).isEqualTo(baseline);
   }
 
   @Test

@@ -62,7 +62,7 @@ public final class TestBackup {
   }
 
   /// Adds a put of a new key.
-  public TestBackup created(long main, String key, String value) {
+  public TestBackup putNewKey(long main, String key, String value) {
     return change(
         main,
         0,
@@ -155,12 +155,12 @@ public final class TestBackup {
   private long tree(NavigableMap<byte[], byte[]> rows) {
     List<Child> level = leaves(rows, 0);
     while (level.size() > 1) {
-      List<Child> above = new ArrayList<>();
+      List<Child> parents = new ArrayList<>();
       for (int from = 0; from < level.size(); from += 5) {
         List<Child> children = level.subList(from, Math.min(from + 5, level.size()));
-        above.add(new Child(children.getFirst().first(), branch(children)));
+        parents.add(new Child(children.getFirst().first(), branch(children)));
       }
-      level = above;
+      level = parents;
     }
     return level.getFirst().page();
   }
@@ -168,14 +168,14 @@ public final class TestBackup {
   private List<Child> leaves(NavigableMap<byte[], byte[]> rows, int flags) {
     List<Child> leaves = new ArrayList<>();
     List<byte[]> keys = new ArrayList<>(rows.keySet());
-    int most = flags == 1 ? keys.size() : 7;
-    for (int from = 0; from == 0 || from < keys.size(); from += most) {
-      List<byte[]> some = keys.subList(from, Math.min(from + most, keys.size()));
-      int size = some.stream().mapToInt(key -> 16 + key.length + rows.get(key).length).sum();
-      ByteBuffer page = page(2, some.size(), size);
-      int at = HEADER_BYTES + 16 * some.size();
-      for (int i = 0; i < some.size(); i++) {
-        byte[] key = some.get(i);
+    int maxKeysPerPage = flags == 1 ? keys.size() : 7;
+    for (int from = 0; from == 0 || from < keys.size(); from += maxKeysPerPage) {
+      List<byte[]> pageKeys = keys.subList(from, Math.min(from + maxKeysPerPage, keys.size()));
+      int size = pageKeys.stream().mapToInt(key -> 16 + key.length + rows.get(key).length).sum();
+      ByteBuffer page = page(2, pageKeys.size(), size);
+      int at = HEADER_BYTES + 16 * pageKeys.size();
+      for (int i = 0; i < pageKeys.size(); i++) {
+        byte[] key = pageKeys.get(i);
         byte[] value = rows.get(key);
         int element = HEADER_BYTES + 16 * i;
         page.putInt(element, flags).putInt(element + 4, at - element);
@@ -183,7 +183,8 @@ public final class TestBackup {
         page.put(at, key).put(at + key.length, value);
         at += key.length + value.length;
       }
-      leaves.add(new Child(some.isEmpty() ? new byte[0] : some.getFirst(), page.getLong(0)));
+      leaves.add(
+          new Child(pageKeys.isEmpty() ? new byte[0] : pageKeys.getFirst(), page.getLong(0)));
     }
     return leaves;
   }
@@ -204,12 +205,12 @@ public final class TestBackup {
 
   /// Adds a page with its header and as many overflow pages as its content needs.
   private ByteBuffer page(int flags, int count, int contentBytes) {
-    int further = (HEADER_BYTES + contentBytes - 1) / pageBytes;
-    ByteBuffer page = littleEndian((1 + further) * pageBytes);
+    int overflowPages = (HEADER_BYTES + contentBytes - 1) / pageBytes;
+    ByteBuffer page = littleEndian((1 + overflowPages) * pageBytes);
     page.putLong(0, pageCount).putShort(8, (short) flags).putShort(10, (short) count);
-    page.putInt(12, further);
+    page.putInt(12, overflowPages);
     pages.add(page.array());
-    pageCount += 1 + further;
+    pageCount += 1 + overflowPages;
     return page;
   }
 }

@@ -1,15 +1,15 @@
 package io.kvorum.benchmarks;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.HardState;
+import io.kvorum.raft.InitialState;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.Ready;
-import io.kvorum.raft.StartState;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.ArrayDeque;
@@ -27,24 +27,25 @@ final class InMemoryRaftGroup {
   private final RaftCore[] cores;
   private final Deque<Envelope> network = new ArrayDeque<>();
   private long steps;
-  private long tokens;
-  private long entriesSinceTrim;
+  private long lastToken;
+  private long entriesSinceCompaction;
 
   InMemoryRaftGroup(int members) {
     List<MemberId> ids = LongStream.rangeClosed(1, members).mapToObj(MemberId::new).toList();
     Configuration configuration = Configuration.ofVoters(ids);
     cores = new RaftCore[members];
     for (int i = 0; i < members; i++) {
-      StartState start =
-          new StartState(
-              new HardState(new Ballot(1, Optional.empty()), 1),
+      InitialState start =
+          new InitialState(
+              new HardState(new TermAndVote(1, Optional.empty()), 1),
               BASE,
               List.of(),
               BASE,
               BASE,
               List.of(),
               configuration);
-      RaftOptions options = RaftOptions.defaults().withTail(new RaftOptions.Tail(100, 1 << 20));
+      RaftOptions options =
+          RaftOptions.defaults().withRetention(new RaftOptions.Retention(100, 1 << 20));
       cores[i] = new RaftCore(ids.get(i), options, start, new SplittableRandom(i));
     }
     for (int i = 0; i < 40 && cores[0].currentRole().leader().isEmpty(); i++) {
@@ -56,12 +57,12 @@ final class InMemoryRaftGroup {
   /// Proposes a batch of commands and commits them on every member.
   void commit(int commands, ByteString payload) {
     for (int i = 0; i < commands; i++) {
-      step(0, new Input.Propose(++tokens, payload));
+      step(0, new Input.Propose(++lastToken, payload));
     }
     runUntilIdle();
-    entriesSinceTrim += commands;
-    if (entriesSinceTrim >= 1000) {
-      entriesSinceTrim = 0;
+    entriesSinceCompaction += commands;
+    if (entriesSinceCompaction >= 1000) {
+      entriesSinceCompaction = 0;
       for (int i = 0; i < cores.length; i++) {
         step(i, new Input.StateDurable(cores[i].appliedIndex()));
       }
@@ -71,7 +72,7 @@ final class InMemoryRaftGroup {
 
   /// Performs one linearizable read on the leader.
   void read() {
-    step(0, new Input.ReadIndex(++tokens));
+    step(0, new Input.ReadIndex(++lastToken));
     runUntilIdle();
   }
 

@@ -1,13 +1,13 @@
 package io.kvorum.benchmarks;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogIdentity;
 import io.kvorum.raft.log.LogOptions;
@@ -32,10 +32,10 @@ import java.util.UUID;
 ///
 /// Takes one argument: a directory on the disk under test.
 public final class LogVsRawWriteBenchmark {
-  private static final int[] BATCHES = {1, 8, 64, 512};
+  private static final int[] BATCH_SIZES = {1, 8, 64, 512};
   private static final int PAYLOAD_BYTES = 256;
   private static final int ROUNDS = 400;
-  private static final int WARM_UP = 100;
+  private static final int WARMUP_ROUNDS = 100;
   private static final long RAW_BYTES = 64L << 20;
 
   private LogVsRawWriteBenchmark() {}
@@ -46,7 +46,7 @@ public final class LogVsRawWriteBenchmark {
     System.out.println(
         "| batch | log, median us | log, p99 us | raw, median us | raw, p99 us | log entries/s | raw/log |");
     System.out.println("|---|---|---|---|---|---|---|");
-    for (int batch : BATCHES) {
+    for (int batch : BATCH_SIZES) {
       compare(batch, Files.createDirectory(directory.resolve("batch-" + batch)));
     }
   }
@@ -69,7 +69,7 @@ public final class LogVsRawWriteBenchmark {
         FileChannel raw = preallocated(directory.resolve("raw"))) {
       long next = 2;
       long position = 0;
-      for (int round = -WARM_UP; round < ROUNDS; round++) {
+      for (int round = -WARMUP_ROUNDS; round < ROUNDS; round++) {
         Persist command = command(next, batch);
         next += batch;
         ByteBuffer bytes = ByteBuffer.allocateDirect(batch * (PAYLOAD_BYTES + 24) + 64);
@@ -99,7 +99,7 @@ public final class LogVsRawWriteBenchmark {
       payload[0] = (byte) index;
       entries.add(new Entry(new EntryId(1, index), EntryKind.NORMAL, ByteString.copyFrom(payload)));
     }
-    HardState state = new HardState(new Ballot(1, Optional.empty()), first - 1);
+    HardState state = new HardState(new TermAndVote(1, Optional.empty()), first - 1);
     return new Persist(first, Optional.of(state), entries, Optional.empty());
   }
 
@@ -116,9 +116,9 @@ public final class LogVsRawWriteBenchmark {
 
   private static void write(FileChannel channel, ByteBuffer bytes, long position)
       throws IOException {
-    long at = position;
+    long offset = position;
     while (bytes.hasRemaining()) {
-      at += channel.write(bytes, at);
+      offset += channel.write(bytes, offset);
     }
   }
 

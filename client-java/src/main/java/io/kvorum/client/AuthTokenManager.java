@@ -33,7 +33,7 @@ final class AuthTokenManager {
 
   private final Identity identity;
   private final Supplier<Channel> endpoint;
-  private final AtomicReference<TokenCredentials> session =
+  private final AtomicReference<TokenCredentials> current =
       new AtomicReference<>(new TokenCredentials());
 
   /// The user's credentials.
@@ -63,15 +63,15 @@ final class AuthTokenManager {
 
   /// Returns the credentials to attach to a new call.
   CallCredentials credentials() {
-    return session.get();
+    return current.get();
   }
 
   /// Invalidates credentials that a server rejected, so that the next call re-authenticates.
   ///
   /// @return whether re-authentication is possible
   boolean invalidate(@Nullable CallCredentials rejected) {
-    if (rejected instanceof TokenCredentials old) {
-      session.compareAndSet(old, new TokenCredentials());
+    if (rejected instanceof TokenCredentials stale) {
+      current.compareAndSet(stale, new TokenCredentials());
     }
     return identity instanceof Identity.Password;
   }

@@ -44,38 +44,38 @@ final class CallExecutor {
     WRITE_THEN_READ
   }
 
-  <Q, R> CompletableFuture<R> read(MethodDescriptor<Q, R> method, Q request) {
+  <ReqT, R> CompletableFuture<R> read(MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.READ).start();
   }
 
-  <Q, R> CompletableFuture<R> readLocally(MethodDescriptor<Q, R> method, Q request) {
+  <ReqT, R> CompletableFuture<R> readLocally(MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.LOCAL_READ).start();
   }
 
-  <Q, R> CompletableFuture<R> write(MethodDescriptor<Q, R> method, Q request) {
+  <ReqT, R> CompletableFuture<R> write(MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.WRITE).start();
   }
 
-  <Q, R> CompletableFuture<R> writeThenRead(MethodDescriptor<Q, R> method, Q request) {
+  <ReqT, R> CompletableFuture<R> writeThenRead(MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.WRITE_THEN_READ).start();
   }
 
   /// Executes a server-streaming read and collects all messages.
-  <Q, R> CompletableFuture<List<R>> readStream(MethodDescriptor<Q, R> method, Q request) {
+  <ReqT, R> CompletableFuture<List<R>> readStream(MethodDescriptor<ReqT, R> method, ReqT request) {
     List<R> messages = new ArrayList<>();
     return new StreamingCall<>(method, request, Kind.READ, messages::add)
         .start()
         .thenApply(last -> messages);
   }
 
-  /// Executes a server-streaming read and passes each message to `receiver`. The next message is
-  /// requested only after `receiver` returns. If it throws, the call fails with that exception as
+  /// Executes a server-streaming read and passes each message to `consumer`. The next message is
+  /// requested only after `consumer` returns. If it throws, the call fails with that exception as
   /// the cause.
   ///
   /// @return the last message
-  <Q, R> CompletableFuture<R> readStreamLocally(
-      MethodDescriptor<Q, R> method, Q request, Consumer<R> receiver) {
-    return new StreamingCall<>(method, request, Kind.LOCAL_READ, receiver).start();
+  <ReqT, R> CompletableFuture<R> readStreamLocally(
+      MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
+    return new StreamingCall<>(method, request, Kind.LOCAL_READ, consumer).start();
   }
 
   private static Channel channel(Channel endpoint, Kind kind) {
@@ -83,18 +83,18 @@ final class CallExecutor {
   }
 
   /// A server-streaming call. It is not retried, except once to re-authenticate.
-  private final class StreamingCall<Q, R> {
-    private final MethodDescriptor<Q, R> method;
-    private final Q request;
+  private final class StreamingCall<ReqT, R> {
+    private final MethodDescriptor<ReqT, R> method;
+    private final ReqT request;
     private final Kind kind;
-    private final Consumer<R> receiver;
+    private final Consumer<R> consumer;
     private final CompletableFuture<R> result = new CompletableFuture<>();
 
-    StreamingCall(MethodDescriptor<Q, R> method, Q request, Kind kind, Consumer<R> receiver) {
+    StreamingCall(MethodDescriptor<ReqT, R> method, ReqT request, Kind kind, Consumer<R> consumer) {
       this.method = method;
       this.request = request;
       this.kind = kind;
-      this.receiver = receiver;
+      this.consumer = consumer;
     }
 
     CompletableFuture<R> start() {
@@ -115,7 +115,7 @@ final class CallExecutor {
             @Override
             public void onNext(R message) {
               last = message;
-              receiver.accept(message);
+              consumer.accept(message);
             }
 
             @Override
@@ -129,7 +129,7 @@ final class CallExecutor {
                   && last == null) {
                 attempt(false);
               } else {
-                result.completeExceptionally(new ClientException(Outcome.NOT_DONE, status));
+                result.completeExceptionally(new ClientException(Outcome.NOT_APPLIED, status));
               }
             }
 
@@ -142,17 +142,17 @@ final class CallExecutor {
   }
 
   /// A unary call and its retries. Attempts never overlap.
-  private final class UnaryCall<Q, R> {
-    private final MethodDescriptor<Q, R> method;
-    private final Q request;
+  private final class UnaryCall<ReqT, R> {
+    private final MethodDescriptor<ReqT, R> method;
+    private final ReqT request;
     private final Kind kind;
     private final long deadlineNanos = System.nanoTime() + timeout.toNanos();
     private final CompletableFuture<R> result = new CompletableFuture<>();
-    private volatile @Nullable ClientCall<Q, R> currentAttempt;
+    private volatile @Nullable ClientCall<ReqT, R> currentAttempt;
     private int tlsFailures; // consecutive
     private int reauthentications;
 
-    UnaryCall(MethodDescriptor<Q, R> method, Q request, Kind kind) {
+    UnaryCall(MethodDescriptor<ReqT, R> method, ReqT request, Kind kind) {
       this.method = method;
       this.request = request;
       this.kind = kind;
@@ -172,7 +172,7 @@ final class CallExecutor {
               .callOptions()
               .withDeadlineAfter(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
               .withStreamTracerFactory(tracer);
-      ClientCall<Q, R> call = channel(endpoint, kind).newCall(method, options);
+      ClientCall<ReqT, R> call = channel(endpoint, kind).newCall(method, options);
       ClientCalls.asyncUnaryCall(
           call,
           request,
@@ -194,7 +194,7 @@ final class CallExecutor {
                   && ++reauthentications <= MAX_REAUTHENTICATIONS) {
                 attempt(failures);
               } else {
-                onAttemptFailed(endpoint, status, tracer.mayHaveArrived(status), failures + 1);
+                onAttemptFailed(endpoint, status, tracer.mayHaveBeenSent(status), failures + 1);
               }
             }
 
@@ -209,21 +209,21 @@ final class CallExecutor {
     }
 
     private void propagateCancellation() {
-      ClientCall<Q, R> call = currentAttempt;
+      ClientCall<ReqT, R> call = currentAttempt;
       if (result.isCancelled() && call != null) {
         call.cancel("canceled by the caller", null);
       }
     }
 
     private void onAttemptFailed(
-        Channel endpoint, Status status, boolean mayHaveArrived, int failures) {
+        Channel endpoint, Status status, boolean mayHaveBeenSent, int failures) {
       if (StatusClassifier.isMemberFailure(status)) {
         clientContext.endpointPool().failOver(endpoint);
       }
       tlsFailures = StatusClassifier.isTlsFailure(status) ? tlsFailures + 1 : 0;
-      Outcome outcome = mayHaveArrived ? outcomeIfSent(status) : Outcome.NOT_DONE;
+      Outcome outcome = mayHaveBeenSent ? outcomeIfSent(status) : Outcome.NOT_APPLIED;
       long delayNanos = clientContext.backoffNanos(failures);
-      if (outcome == Outcome.NOT_DONE
+      if (outcome == Outcome.NOT_APPLIED
           && StatusClassifier.isTransient(status)
           && !clientContext.endpointPool().shouldFailFast(tlsFailures)
           && !result.isDone()
@@ -243,7 +243,7 @@ final class CallExecutor {
 
     private Outcome outcomeIfSent(Status status) {
       return switch (kind) {
-        case READ, LOCAL_READ -> Outcome.NOT_DONE;
+        case READ, LOCAL_READ -> Outcome.NOT_APPLIED;
         case WRITE -> StatusClassifier.writeOutcome(status);
         case WRITE_THEN_READ -> StatusClassifier.writeThenReadOutcome(status);
       };
@@ -260,7 +260,7 @@ final class CallExecutor {
     /// If the connection closes before gRPC starts sending the call, the call fails with
     /// UNAVAILABLE. Any other code is inconclusive: a canceled call can lose its stream before it
     /// is notified that its headers were sent.
-    boolean mayHaveArrived(Status failure) {
+    boolean mayHaveBeenSent(Status failure) {
       return messageQueued && (headersSent || failure.getCode() != Status.Code.UNAVAILABLE);
     }
 

@@ -203,7 +203,7 @@ public final class Client implements AutoCloseable {
     private @Nullable Path certificate;
     private @Nullable Path key;
     private @Nullable String serverName;
-    private boolean skipVerification;
+    private boolean insecureSkipVerify;
     private AuthTokenManager.@Nullable Identity identity;
     private boolean allowsPlaintextCredentials;
 
@@ -279,7 +279,7 @@ public final class Client implements AutoCloseable {
     /// Disables server certificate verification. This allows man-in-the-middle attacks, so use it
     /// only in tests.
     public Builder insecureSkipVerify() {
-      skipVerification = true;
+      insecureSkipVerify = true;
       return this;
     }
 
@@ -315,7 +315,7 @@ public final class Client implements AutoCloseable {
           Optional.ofNullable(certificate),
           Optional.ofNullable(key),
           Optional.ofNullable(serverName),
-          skipVerification);
+          insecureSkipVerify);
     }
 
     /// Builds the client. It connects on the first call.

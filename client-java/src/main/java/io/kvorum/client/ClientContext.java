@@ -22,16 +22,17 @@ record ClientContext(
     RetryPolicy retryPolicy,
     ScheduledExecutorService scheduler,
     Executor executor) {
-  private static final Metadata HAS_LEADER = new Metadata();
+  private static final Metadata REQUIRE_LEADER_HEADERS = new Metadata();
 
   static {
-    HAS_LEADER.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    REQUIRE_LEADER_HEADERS.put(
+        Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
   }
 
   /// Wraps a channel so that calls fail fast if the member has no leader.
   static Channel withRequireLeader(Channel channel) {
     return ClientInterceptors.intercept(
-        channel, MetadataUtils.newAttachHeadersInterceptor(HAS_LEADER));
+        channel, MetadataUtils.newAttachHeadersInterceptor(REQUIRE_LEADER_HEADERS));
   }
 
   /// Returns the options for a new call.

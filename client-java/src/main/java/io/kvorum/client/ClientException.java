@@ -12,10 +12,10 @@ public class ClientException extends RuntimeException {
   /// Whether a failed call took effect.
   public enum Outcome {
     /// The call took effect, but its response was lost.
-    DONE,
+    APPLIED,
     /// The call did not and will not take effect, so it is safe to retry. Failed reads always have
     /// this outcome.
-    NOT_DONE,
+    NOT_APPLIED,
     /// The call might have taken effect, or still might. Retry it only if it is idempotent.
     UNKNOWN
   }

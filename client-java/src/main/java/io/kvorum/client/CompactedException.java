@@ -14,7 +14,7 @@ public final class CompactedException extends ClientException {
 
   CompactedException(WatchResponse response) {
     super(
-        Outcome.NOT_DONE,
+        Outcome.NOT_APPLIED,
         Status.OUT_OF_RANGE.withDescription(
             "etcdserver: mvcc: required revision has been compacted"));
     this.compactedRevision = response.getCompactRevision();

@@ -24,7 +24,7 @@ public record Delete(DeleteRangeRequest request) implements Op {
   }
 
   @Override
-  public RequestOp asOp() {
+  public RequestOp toRequestOp() {
     return RequestOp.newBuilder().setRequestDeleteRange(request).build();
   }
 }

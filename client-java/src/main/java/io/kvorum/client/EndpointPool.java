@@ -104,20 +104,21 @@ final class EndpointPool implements AutoCloseable {
     return channel;
   }
 
-  /// Fails over to the next endpoint, unless another call has already moved on from `failed`.
-  void failOver(Channel failed) {
-    int index = channels.indexOf(failed);
+  /// Fails over to the next endpoint, unless another call has already moved on from
+  /// `failedChannel`.
+  void failOver(Channel failedChannel) {
+    int index = channels.indexOf(failedChannel);
     current.compareAndSet(index, (index + 1) % channels.size());
   }
 
   /// Translates the status of a call that failed on this endpoint. For a TLS failure, the result
   /// has a readable description and a [TlsMismatchException] as its cause.
-  Status translateStatus(Channel failed, Status status) {
+  Status translateStatus(Channel failedChannel, Status status) {
     Optional<TlsMismatchException> tlsFailure = TlsMismatchException.fromStatus(status);
     if (tlsFailure.isEmpty()) {
       return status;
     }
-    int index = channels.indexOf(failed);
+    int index = channels.indexOf(failedChannel);
     ManagedChannel channel = channels.get(index);
     if (channel.getState(false) != ConnectivityState.READY) {
       // Otherwise the next call would fail with the same status before reconnecting. The state can

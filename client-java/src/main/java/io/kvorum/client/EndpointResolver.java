@@ -64,13 +64,13 @@ final class EndpointResolver extends NameResolver {
       Objects.requireNonNull(args.getOffloadExecutor())
           .execute(
               () -> {
-                StatusOr<List<EquivalentAddressGroup>> addresses = lookUp();
+                StatusOr<List<EquivalentAddressGroup>> addresses = resolve();
                 args.getSynchronizationContext().execute(() -> publish(addresses));
               });
     }
   }
 
-  private StatusOr<List<EquivalentAddressGroup>> lookUp() {
+  private StatusOr<List<EquivalentAddressGroup>> resolve() {
     try {
       ProxiedSocketAddress proxied = args.getProxyDetector().proxyFor(unresolved);
       if (proxied != null) {

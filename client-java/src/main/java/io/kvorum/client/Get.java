@@ -68,7 +68,7 @@ public record Get(RangeRequest request) implements Op {
   }
 
   @Override
-  public RequestOp asOp() {
+  public RequestOp toRequestOp() {
     return RequestOp.newBuilder().setRequestRange(request).build();
   }
 }

@@ -106,14 +106,14 @@ public final class KeepAlive implements AutoCloseable {
   void markLost(Status status) {
     stop();
     deadlineNanos = System.nanoTime();
-    ClientException reason = new ClientException(Outcome.NOT_DONE, status);
+    ClientException reason = new ClientException(Outcome.NOT_APPLIED, status);
     lease.dispatch(() -> lost.complete(reason));
   }
 
   private void scheduleTimer(long dueNanos, long nowNanos) {
     cancelTimer();
-    long wakeNanos = dueNanos - deadlineNanos < 0 ? dueNanos : deadlineNanos;
-    timer = lease.schedule(this::onTimer, wakeNanos - nowNanos);
+    long timerNanos = dueNanos - deadlineNanos < 0 ? dueNanos : deadlineNanos;
+    timer = lease.schedule(this::onTimer, timerNanos - nowNanos);
   }
 
   private void cancelTimer() {

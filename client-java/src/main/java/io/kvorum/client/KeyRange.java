@@ -24,14 +24,14 @@ public record KeyRange(ByteString key, ByteString end) {
     return prefix(ByteString.copyFromUtf8(prefix));
   }
 
-  /// All keys greater than or equal to `first`.
-  public static KeyRange from(ByteString first) {
-    return new KeyRange(first, ZERO);
+  /// All keys greater than or equal to `start`.
+  public static KeyRange from(ByteString start) {
+    return new KeyRange(start, ZERO);
   }
 
   /// All keys in `[first, end)`.
-  public static KeyRange between(ByteString first, ByteString end) {
-    return new KeyRange(first, end);
+  public static KeyRange between(ByteString start, ByteString end) {
+    return new KeyRange(start, end);
   }
 
   public static KeyRange all() {

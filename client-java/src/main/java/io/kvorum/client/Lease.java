@@ -178,7 +178,7 @@ public final class Lease {
     }
 
     @Override
-    public void received(LeaseKeepAliveResponse response) {
+    public void onMessage(LeaseKeepAliveResponse response) {
       KeepAlive keepAlive = keepAlives.get(response.getID());
       if (keepAlive != null) {
         keepAlive.onResponse(response.getTTL(), System.nanoTime());

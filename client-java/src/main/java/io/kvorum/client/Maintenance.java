@@ -52,12 +52,12 @@ public final class Maintenance {
   /// Streams a backup of the member's entire store in etcd's file format. The call timeout applies
   /// to the whole transfer.
   ///
-  /// @param receiver appends the `blob` of each message to the file. Blocking applies backpressure
+  /// @param consumer appends the `blob` of each message to the file. Blocking applies backpressure
   ///   to the member. If it throws, the call fails with that exception as the cause
   /// @return the last message, which contains the SHA-256 of all preceding bytes
-  public CompletableFuture<SnapshotResponse> snapshot(Consumer<SnapshotResponse> receiver) {
+  public CompletableFuture<SnapshotResponse> snapshot(Consumer<SnapshotResponse> consumer) {
     return callExecutor.readStreamLocally(
-        MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), receiver);
+        MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), consumer);
   }
 
   /// Transfers leadership to member `id`. Must be sent to the leader.

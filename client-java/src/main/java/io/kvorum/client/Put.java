@@ -36,7 +36,7 @@ public record Put(PutRequest request) implements Op {
   }
 
   @Override
-  public RequestOp asOp() {
+  public RequestOp toRequestOp() {
     return RequestOp.newBuilder().setRequestPut(request).build();
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// All methods of this class and its listener run serially in `syncContext`. The next response is
 /// requested only after the previous one is handled, so a slow listener applies backpressure to the
 /// server.
-final class ReconnectingStream<Q, R> {
+final class ReconnectingStream<ReqT, R> {
   /// Receives the stream's events.
   interface Listener<R> {
     boolean needsStream();
@@ -26,7 +26,7 @@ final class ReconnectingStream<Q, R> {
     /// Called when a stream opens. Requests sent on the previous stream must be resent.
     void onOpen();
 
-    void received(R response);
+    void onMessage(R response);
 
     /// Called when the stream fails. It is reopened after a backoff.
     void onDisconnect();
@@ -36,7 +36,7 @@ final class ReconnectingStream<Q, R> {
   }
 
   private final ClientContext clientContext;
-  private final MethodDescriptor<Q, R> method;
+  private final MethodDescriptor<ReqT, R> method;
   private final Listener<R> listener;
   private final SynchronizationContext syncContext;
 
@@ -48,7 +48,7 @@ final class ReconnectingStream<Q, R> {
 
   ReconnectingStream(
       ClientContext clientContext,
-      MethodDescriptor<Q, R> method,
+      MethodDescriptor<ReqT, R> method,
       Listener<R> listener,
       SynchronizationContext syncContext) {
     this.clientContext = clientContext;
@@ -74,7 +74,7 @@ final class ReconnectingStream<Q, R> {
   }
 
   /// Sends a request, or drops it if no stream is open.
-  void send(Q request) {
+  void send(ReqT request) {
     StreamAttempt current = activeAttempt;
     if (current != null) {
       current.requests().onNext(request);
@@ -130,7 +130,7 @@ final class ReconnectingStream<Q, R> {
     }
     failures = 0;
     clientContext.endpointPool().recordSuccess();
-    listener.received(response);
+    listener.onMessage(response);
     if (activeAttempt == from) {
       from.requests().request(1);
     }
@@ -145,7 +145,7 @@ final class ReconnectingStream<Q, R> {
     if (!clientContext.invalidateIfStaleToken(attempt.options, status)) {
       if (StatusClassifier.isFatalForStream(status)
           || clientContext.endpointPool().shouldFailFast(tlsFailures)) {
-        listener.onFatalError(new ClientException(Outcome.NOT_DONE, status));
+        listener.onFatalError(new ClientException(Outcome.NOT_APPLIED, status));
         return;
       }
       clientContext.endpointPool().failOver(attempt.endpoint);
@@ -163,17 +163,17 @@ final class ReconnectingStream<Q, R> {
     listener.onDisconnect();
   }
 
-  private final class StreamAttempt implements ClientResponseObserver<Q, R> {
+  private final class StreamAttempt implements ClientResponseObserver<ReqT, R> {
     private final Channel endpoint;
     private final CallOptions options;
-    private @Nullable ClientCallStreamObserver<Q> requests;
+    private @Nullable ClientCallStreamObserver<ReqT> requests;
 
     StreamAttempt(Channel endpoint, CallOptions options) {
       this.endpoint = endpoint;
       this.options = options;
     }
 
-    ClientCallStreamObserver<Q> requests() {
+    ClientCallStreamObserver<ReqT> requests() {
       if (requests == null) {
         throw new IllegalStateException("stream not started");
       }
@@ -181,7 +181,7 @@ final class ReconnectingStream<Q, R> {
     }
 
     @Override
-    public void beforeStart(ClientCallStreamObserver<Q> stream) {
+    public void beforeStart(ClientCallStreamObserver<ReqT> stream) {
       requests = stream;
       stream.disableAutoRequestWithInitial(1);
     }

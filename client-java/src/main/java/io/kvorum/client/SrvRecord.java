@@ -15,14 +15,14 @@ import javax.naming.directory.InitialDirContext;
 /// servers are used.
 public record SrvRecord(String host, int port) implements Comparable<SrvRecord> {
   private static final String TYPE = "SRV";
-  private static final int FIELDS = 4;
+  private static final int FIELD_COUNT = 4;
   private static final int MAX_PORT = 65_535;
 
   /// Timeout of the first attempt. It doubles on each retry, so an unresponsive name server takes 7
   /// s in total.
   private static final String INITIAL_TIMEOUT_MILLIS = "1000";
 
-  private static final String ATTEMPTS = "3";
+  private static final String MAX_ATTEMPTS = "3";
 
   /// Looks up the SRV records for a name such as `_etcd-client._tcp.example.com`. Returns a sorted
   /// set, which is empty if the name exists but has no SRV records. Queries the system's name
@@ -30,11 +30,11 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
   ///
   /// @throws NamingException if the name does not exist or no name server responds
   @SuppressWarnings("BanJNDI") // this factory only queries DNS, which cannot return objects
-  public static NavigableSet<SrvRecord> lookUp(String name) throws NamingException {
+  public static NavigableSet<SrvRecord> lookup(String name) throws NamingException {
     Properties settings = new Properties();
     settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
     settings.setProperty("com.sun.jndi.dns.timeout.initial", INITIAL_TIMEOUT_MILLIS);
-    settings.setProperty("com.sun.jndi.dns.timeout.retries", ATTEMPTS);
+    settings.setProperty("com.sun.jndi.dns.timeout.retries", MAX_ATTEMPTS);
     DirContext dns = new InitialDirContext(settings);
     try {
       NavigableSet<SrvRecord> records = new TreeSet<>();
@@ -55,7 +55,7 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
   /// is `.`, which means that the service is unavailable.
   public static Optional<SrvRecord> parse(String value) {
     String[] fields = value.strip().split("\\s+", -1);
-    if (fields.length != FIELDS || !fields[2].matches("[0-9]{1,5}")) {
+    if (fields.length != FIELD_COUNT || !fields[2].matches("[0-9]{1,5}")) {
       return Optional.empty();
     }
     String target = fields[3];

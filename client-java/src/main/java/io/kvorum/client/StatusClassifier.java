@@ -22,7 +22,7 @@ final class StatusClassifier {
   /// Returns the outcome of a write that failed after its request was sent.
   static Outcome writeOutcome(Status status) {
     if (isTlsFailure(status)) {
-      return Outcome.NOT_DONE;
+      return Outcome.NOT_APPLIED;
     }
     String description = description(status);
     return switch (status.getCode()) {
@@ -34,9 +34,9 @@ final class StatusClassifier {
           FAILED_PRECONDITION,
           OUT_OF_RANGE,
           UNIMPLEMENTED ->
-          Outcome.NOT_DONE;
+          Outcome.NOT_APPLIED;
       case DATA_LOSS ->
-          description.equals("etcdserver: corrupt cluster") ? Outcome.NOT_DONE : Outcome.UNKNOWN;
+          description.equals("etcdserver: corrupt cluster") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
       case UNAVAILABLE -> unavailableOutcome(description);
       case RESOURCE_EXHAUSTED -> resourceExhaustedOutcome(description);
       case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL -> Outcome.UNKNOWN;
@@ -45,10 +45,10 @@ final class StatusClassifier {
 
   private static Outcome unavailableOutcome(String description) {
     if (description.equals(NO_LEADER)) {
-      return Outcome.NOT_DONE;
+      return Outcome.NOT_APPLIED;
     }
     return description.startsWith("kvorum: the request took effect")
-        ? Outcome.DONE
+        ? Outcome.APPLIED
         : Outcome.UNKNOWN;
   }
 
@@ -61,12 +61,12 @@ final class StatusClassifier {
   private static Outcome resourceExhaustedOutcome(String description) {
     if (description.startsWith("etcdserver: ")
         || description.startsWith("grpc: received message larger")) {
-      return Outcome.NOT_DONE; // rejected before the write
+      return Outcome.NOT_APPLIED; // rejected before the write
     }
     if (description.startsWith("gRPC message exceeds maximum size")
         || description.contains("trying to send message larger")
         || description.startsWith("kvorum: response of ")) {
-      return Outcome.DONE; // applied, but the response is too large to send or receive
+      return Outcome.APPLIED; // applied, but the response is too large to send or receive
     }
     return Outcome.UNKNOWN;
   }

@@ -22,7 +22,7 @@ public record Txn(TxnRequest request) implements Op {
   public Txn then(Op... operations) {
     TxnRequest.Builder txn = request.toBuilder();
     for (Op operation : operations) {
-      txn.addSuccess(operation.asOp());
+      txn.addSuccess(operation.toRequestOp());
     }
     return new Txn(txn.build());
   }
@@ -31,7 +31,7 @@ public record Txn(TxnRequest request) implements Op {
   public Txn otherwise(Op... operations) {
     TxnRequest.Builder txn = request.toBuilder();
     for (Op operation : operations) {
-      txn.addFailure(operation.asOp());
+      txn.addFailure(operation.toRequestOp());
     }
     return new Txn(txn.build());
   }
@@ -43,7 +43,7 @@ public record Txn(TxnRequest request) implements Op {
   }
 
   @Override
-  public RequestOp asOp() {
+  public RequestOp toRequestOp() {
     return RequestOp.newBuilder().setRequestTxn(request).build();
   }
 }

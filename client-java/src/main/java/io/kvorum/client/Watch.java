@@ -132,7 +132,7 @@ public final class Watch {
     }
 
     @Override
-    public void received(WatchResponse response) {
+    public void onMessage(WatchResponse response) {
       if (response.getCreated()) {
         handleCreated(response);
       } else if (response.getWatchId() == -1) {
@@ -180,7 +180,7 @@ public final class Watch {
     private void onFatalError(Watcher watcher, WatchResponse response) {
       Status reason = Status.CANCELLED.withDescription(response.getCancelReason());
       if (!stream.abandonIfStaleToken(reason)) {
-        watcher.fail(new ClientException(Outcome.NOT_DONE, reason));
+        watcher.fail(new ClientException(Outcome.NOT_APPLIED, reason));
       }
     }
 

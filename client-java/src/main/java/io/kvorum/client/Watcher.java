@@ -194,7 +194,7 @@ public final class Watcher implements AutoCloseable {
     } catch (RuntimeException e) {
       ClientException reason =
           new ClientException(
-              Outcome.NOT_DONE,
+              Outcome.NOT_APPLIED,
               Status.CANCELLED.withDescription("watch listener threw an exception").withCause(e));
       watch.runInSyncContext(() -> onListenerFailure(reason));
     }

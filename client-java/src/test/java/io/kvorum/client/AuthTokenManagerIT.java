@@ -108,7 +108,7 @@ class AuthTokenManagerIT {
       ClientException reason = (ClientException) Objects.requireNonNull(failure.getCause());
       assertThat(reason.code()).isEqualTo(Status.Code.UNAUTHENTICATED);
       assertThat(reason).hasMessageContaining("authentication failed");
-      assertThat(reason.outcome()).isEqualTo(Outcome.NOT_DONE);
+      assertThat(reason.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
   }
 
@@ -188,8 +188,8 @@ class AuthTokenManagerIT {
 
     private static final class TokenInterceptor implements ServerInterceptor {
       @Override
-      public <Q, R> ServerCall.Listener<Q> interceptCall(
-          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      public <ReqT, R> ServerCall.Listener<ReqT> interceptCall(
+          ServerCall<ReqT, R> call, Metadata headers, ServerCallHandler<ReqT, R> next) {
         String token = headers.get(TOKEN);
         return Contexts.interceptCall(
             Context.current().withValue(REQUEST_TOKEN, token == null ? "none" : token),

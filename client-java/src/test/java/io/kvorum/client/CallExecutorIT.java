@@ -59,7 +59,7 @@ class CallExecutorIT {
     return Client.of(first.endpoint(), "http://" + second.endpoint() + "/");
   }
 
-  private static ClientException failure(CompletableFuture<?> call) throws Exception {
+  private static ClientException awaitFailure(CompletableFuture<?> call) throws Exception {
     try {
       call.get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
@@ -71,14 +71,14 @@ class CallExecutorIT {
     throw new AssertionError("the call succeeded");
   }
 
-  private static <T> T success(CompletableFuture<T> call) throws Exception {
+  private static <T> T awaitSuccess(CompletableFuture<T> call) throws Exception {
     return call.get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Test
   void write_connectionRefused_failsOverToNextEndpoint() throws Exception {
     try (Client client = Client.of(ScriptedServer.deadEndpoint(), second.endpoint())) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
 
     assertThat(second.received).containsExactly(Put.of("k", "v").request());
@@ -108,7 +108,7 @@ class CallExecutorIT {
         stopping.shutdownGracefully();
         received.addAll(stopping.received);
         first = second;
-        second = ScriptedServer.at(port);
+        second = ScriptedServer.startOnPort(port);
       }
       finished.set(true);
       int written = 0;
@@ -135,7 +135,7 @@ class CallExecutorIT {
       }
       for (CompletableFuture<?> call : burst) {
         try {
-          success(call);
+          awaitSuccess(call);
         } catch (ExecutionException e) {
           assertThat(e.getCause())
               .isInstanceOfSatisfying(
@@ -151,9 +151,9 @@ class CallExecutorIT {
   void write_noReachableEndpoint_isNotApplied() throws Exception {
     try (Client client =
         Client.builder(ScriptedServer.deadEndpoint()).callTimeout(Duration.ofMillis(500)).build()) {
-      ClientException failure = failure(client.kv().put("k", "v"));
+      ClientException failure = awaitFailure(client.kv().put("k", "v"));
 
-      assertThat(failure.outcome()).isEqualTo(Outcome.NOT_DONE);
+      assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
       assertThat(failure.code()).isEqualTo(Status.Code.UNAVAILABLE);
     }
   }
@@ -162,8 +162,8 @@ class CallExecutorIT {
   void write_memberWithoutLeader_failsOverToNextEndpoint() throws Exception {
     first.failures.add(NO_LEADER);
     try (Client client = client()) {
-      success(client.kv().put("k", "v"));
-      success(client.kv().put("l", "w"));
+      awaitSuccess(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("l", "w"));
     }
 
     assertThat(first.received).hasSize(1);
@@ -178,7 +178,7 @@ class CallExecutorIT {
       second.failures.add(NO_LEADER);
     }
     try (Client client = client()) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
 
     assertThat(first.received).hasSize(4);
@@ -189,9 +189,9 @@ class CallExecutorIT {
   void write_serverTimeout_isUnknownAndNotRetried() throws Exception {
     first.failures.add(TIMED_OUT);
     try (Client client = client()) {
-      assertThat(failure(client.kv().put("k", "v")).outcome()).isEqualTo(Outcome.UNKNOWN);
+      assertThat(awaitFailure(client.kv().put("k", "v")).outcome()).isEqualTo(Outcome.UNKNOWN);
 
-      success(client.kv().put("l", "w"));
+      awaitSuccess(client.kv().put("l", "w"));
     }
 
     assertThat(first.received).hasSize(1);
@@ -202,9 +202,9 @@ class CallExecutorIT {
 
   @Test
   void write_connectionLostAfterSending_isUnknownAndNotRetried() throws Exception {
-    first.hangsUp = true;
+    first.dropsConnections = true;
     try (Client client = client()) {
-      assertThat(failure(client.kv().put("k", "v")).outcome()).isEqualTo(Outcome.UNKNOWN);
+      assertThat(awaitFailure(client.kv().put("k", "v")).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
     assertThat(first.received).hasSize(1);
     assertThat(second.received).isEmpty();
@@ -212,10 +212,10 @@ class CallExecutorIT {
 
   @Test
   void write_serverNeverResponds_isUnknownAtDeadline() throws Exception {
-    first.isSilent = true;
+    first.isUnresponsive = true;
     try (Client client =
         Client.builder(first.endpoint()).callTimeout(Duration.ofMillis(500)).build()) {
-      ClientException failure = failure(client.kv().put("k", "v"));
+      ClientException failure = awaitFailure(client.kv().put("k", "v"));
 
       assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
       assertThat(failure.code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
@@ -227,7 +227,7 @@ class CallExecutorIT {
   void read_serverTimeout_isRetriedOnNextEndpoint() throws Exception {
     first.failures.add(TIMED_OUT);
     try (Client client = client()) {
-      assertThat(success(client.kv().get("k")).getCount()).isEqualTo(7);
+      assertThat(awaitSuccess(client.kv().get("k")).getCount()).isEqualTo(7);
     }
     assertThat(second.received).hasSize(1);
   }
@@ -238,9 +238,9 @@ class CallExecutorIT {
         Status.OUT_OF_RANGE.withDescription(
             "etcdserver: mvcc: required revision is a future revision"));
     try (Client client = client()) {
-      ClientException failure = failure(client.kv().get(Get.of("k").revision(99)));
+      ClientException failure = awaitFailure(client.kv().get(Get.of("k").revision(99)));
 
-      assertThat(failure.outcome()).isEqualTo(Outcome.NOT_DONE);
+      assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
       assertThat(failure).hasMessage("etcdserver: mvcc: required revision is a future revision");
     }
     assertThat(second.received).isEmpty();
@@ -249,7 +249,7 @@ class CallExecutorIT {
   @Test
   void serializableRead_doesNotRequireLeader() throws Exception {
     try (Client client = client()) {
-      success(client.kv().get(Get.of("k").serializable()));
+      awaitSuccess(client.kv().get(Get.of("k").serializable()));
     }
     assertThat(first.hasLeader).containsExactly("none");
   }
@@ -258,7 +258,7 @@ class CallExecutorIT {
   void readOnlyTxn_timedOut_isRetried() throws Exception {
     first.failures.add(TIMED_OUT);
     try (Client client = client()) {
-      success(client.kv().txn(Txn.when().then(Get.of("k"))));
+      awaitSuccess(client.kv().txn(Txn.when().then(Get.of("k"))));
     }
     assertThat(second.received).hasSize(1);
   }
@@ -267,7 +267,8 @@ class CallExecutorIT {
   void writeTxn_timedOut_isUnknownAndNotRetried() throws Exception {
     first.failures.add(TIMED_OUT);
     try (Client client = client()) {
-      assertThat(failure(client.kv().txn(READ_AND_WRITE)).outcome()).isEqualTo(Outcome.UNKNOWN);
+      assertThat(awaitFailure(client.kv().txn(READ_AND_WRITE)).outcome())
+          .isEqualTo(Outcome.UNKNOWN);
     }
     assertThat(second.received).isEmpty();
   }
@@ -277,11 +278,12 @@ class CallExecutorIT {
     first.failures.add(BUSY);
     first.failures.add(BUSY);
     try (Client client = Client.of(first.endpoint())) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
       assertThat(first.received).hasSize(3);
 
       first.failures.add(BUSY);
-      assertThat(failure(client.kv().txn(READ_AND_WRITE)).outcome()).isEqualTo(Outcome.UNKNOWN);
+      assertThat(awaitFailure(client.kv().txn(READ_AND_WRITE)).outcome())
+          .isEqualTo(Outcome.UNKNOWN);
     }
     assertThat(first.received).hasSize(4);
   }
@@ -289,7 +291,8 @@ class CallExecutorIT {
   @Test
   void write_responseExceedsClientLimit_isReportedAsApplied() throws Exception {
     try (Client client = Client.builder(first.endpoint()).maxResponseBytes(1).build()) {
-      assertThat(failure(client.kv().txn(READ_AND_WRITE)).outcome()).isEqualTo(Outcome.DONE);
+      assertThat(awaitFailure(client.kv().txn(READ_AND_WRITE)).outcome())
+          .isEqualTo(Outcome.APPLIED);
     }
     assertThat(first.received).hasSize(1);
   }
@@ -299,36 +302,39 @@ class CallExecutorIT {
     Client client = client();
     client.close();
 
-    assertThat(failure(client.kv().put("k", "v")).outcome()).isEqualTo(Outcome.NOT_DONE);
+    assertThat(awaitFailure(client.kv().put("k", "v")).outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(first.received).isEmpty();
   }
 
-  static Stream<Arguments> verdicts() {
+  static Stream<Arguments> expectedOutcomes() {
     return Stream.of(
-        Arguments.of(Status.INVALID_ARGUMENT, "etcdserver: key is not provided", Outcome.NOT_DONE),
-        Arguments.of(Status.NOT_FOUND, "etcdserver: requested lease not found", Outcome.NOT_DONE),
-        Arguments.of(Status.PERMISSION_DENIED, "etcdserver: permission denied", Outcome.NOT_DONE),
+        Arguments.of(
+            Status.INVALID_ARGUMENT, "etcdserver: key is not provided", Outcome.NOT_APPLIED),
+        Arguments.of(
+            Status.NOT_FOUND, "etcdserver: requested lease not found", Outcome.NOT_APPLIED),
+        Arguments.of(
+            Status.PERMISSION_DENIED, "etcdserver: permission denied", Outcome.NOT_APPLIED),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
             "etcdserver: mvcc: database space exceeded",
-            Outcome.NOT_DONE),
+            Outcome.NOT_APPLIED),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
             "grpc: received message larger than max (9 vs. 8)",
-            Outcome.NOT_DONE),
-        Arguments.of(Status.DATA_LOSS, "etcdserver: corrupt cluster", Outcome.NOT_DONE),
+            Outcome.NOT_APPLIED),
+        Arguments.of(Status.DATA_LOSS, "etcdserver: corrupt cluster", Outcome.NOT_APPLIED),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
             "trying to send message larger than max (9 vs. 8)",
-            Outcome.DONE),
+            Outcome.APPLIED),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
             "kvorum: response of 9 bytes exceeds the read budget of 8 bytes; use limit or RangeStream",
-            Outcome.DONE),
+            Outcome.APPLIED),
         Arguments.of(
             Status.UNAVAILABLE,
             "kvorum: the request took effect, but its response failed: etcdserver: too many requests",
-            Outcome.DONE),
+            Outcome.APPLIED),
         Arguments.of(Status.UNAVAILABLE, "etcdserver: leader changed", Outcome.UNKNOWN),
         Arguments.of(Status.UNAVAILABLE, "etcdserver: server stopped", Outcome.UNKNOWN),
         Arguments.of(Status.DEADLINE_EXCEEDED, "context deadline exceeded", Outcome.UNKNOWN),
@@ -338,13 +344,13 @@ class CallExecutorIT {
   }
 
   @ParameterizedTest
-  @MethodSource("verdicts")
+  @MethodSource("expectedOutcomes")
   void failedWrite_byStatusAndMessage_reportsOutcomeAndIsNotRetried(
       Status code, String text, Outcome outcome) throws Exception {
     first.failures.add(code.withDescription(text));
     try (Client client = client()) {
       ClientException failure =
-          failure(client.kv().put(Put.of(ByteString.EMPTY, ByteString.EMPTY)));
+          awaitFailure(client.kv().put(Put.of(ByteString.EMPTY, ByteString.EMPTY)));
 
       assertThat(failure.outcome()).isEqualTo(outcome);
       assertThat(failure.code()).isEqualTo(code.getCode());

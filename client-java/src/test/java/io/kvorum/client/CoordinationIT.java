@@ -47,10 +47,10 @@ class CoordinationIT {
     server.close();
   }
 
-  private static RangeResponse queue(KeyValue own) {
+  private static RangeResponse queue(KeyValue ownKey) {
     return RangeResponse.newBuilder()
         .setHeader(ResponseHeader.newBuilder().setRevision(CREATED))
-        .addKvs(own)
+        .addKvs(ownKey)
         .build();
   }
 
@@ -59,16 +59,16 @@ class CoordinationIT {
   }
 
   /// Scripts the server to respond that the key was created and is queued behind these keys.
-  private void enqueueBehind(KeyValue... older) {
-    RangeResponse own = queue(keyValue(KEY, CREATED));
+  private void enqueueBehind(KeyValue... predecessors) {
+    RangeResponse ownKey = queue(keyValue(KEY, CREATED));
     server.txnResponse =
         TxnResponse.newBuilder()
             .setSucceeded(true)
-            .setHeader(own.getHeader())
+            .setHeader(ownKey.getHeader())
             .addResponses(ResponseOp.getDefaultInstance())
-            .addResponses(ResponseOp.newBuilder().setResponseRange(own))
+            .addResponses(ResponseOp.newBuilder().setResponseRange(ownKey))
             .build();
-    server.rangeResponse = own.toBuilder().addAllKvs(List.of(older)).build();
+    server.rangeResponse = ownKey.toBuilder().addAllKvs(List.of(predecessors)).build();
   }
 
   private static <T> T result(CompletableFuture<T> future) throws Exception {
@@ -123,11 +123,11 @@ class CoordinationIT {
   void historyCompacted_beforeWatchStarts_rereadsQueue() throws Exception {
     Session session = result(Session.open(client, Duration.ofMinutes(10)));
     enqueueBehind(keyValue(ByteString.copyFromUtf8("n/1"), 4));
-    CompletableFuture<LockHandle> turn = session.lock(NAME);
+    CompletableFuture<LockHandle> acquisition = session.lock(NAME);
     var watches = take(server.watches);
     assertThat(created(watches, 0).getKey()).isEqualTo(KEY);
     assertThat(created(watches, 1).getKey().toStringUtf8()).isEqualTo("n/1");
-    assertThat(turn).isNotDone();
+    assertThat(acquisition).isNotDone();
     server.rangeResponse = queue(keyValue(KEY, CREATED));
 
     watches
@@ -139,7 +139,7 @@ class CoordinationIT {
                 .setCompactRevision(50)
                 .build());
 
-    assertThat(result(turn).isHeld()).isTrue();
+    assertThat(result(acquisition).isHeld()).isTrue();
   }
 
   @Test

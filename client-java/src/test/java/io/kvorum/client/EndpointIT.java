@@ -42,8 +42,9 @@ class EndpointIT {
     "unix://localhost:1, unix://localhost:1, unixs://localhost:1",
     "unixs:///run/a.sock, unixs:///run/a.sock, unixs:///run/a.sock"
   })
-  void parse_withAndWithoutTlsByDefault_followsTheScheme(String text, String plain, String tls) {
-    assertThat(Endpoint.parse(text, false)).hasToString(plain);
+  void parse_withAndWithoutTlsByDefault_followsTheScheme(
+      String text, String plaintext, String tls) {
+    assertThat(Endpoint.parse(text, false)).hasToString(plaintext);
     assertThat(Endpoint.parse(text, true)).hasToString(tls);
     assertThat(Endpoint.parse(Endpoint.withTlsScheme(text), false)).hasToString(tls);
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests keep-alives against servers that stop, do not respond, or report an unknown lease.
 class LeaseIT {
-  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final Duration LONG_TTL = Duration.ofMinutes(10);
 
   private ScriptedServer first;
   private ScriptedServer second;
@@ -45,14 +45,14 @@ class LeaseIT {
     return stream.next().getID();
   }
 
-  private static ClientException lost(KeepAlive keepAlive) throws Exception {
+  private static ClientException awaitLost(KeepAlive keepAlive) throws Exception {
     return keepAlive.lost().get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Test
   void severalLeases_areRenewedRepeatedlyOnOneStream() throws Exception {
-    KeepAlive one = client.lease().keepAlive(1, LONG);
-    KeepAlive two = client.lease().keepAlive(2, LONG);
+    KeepAlive one = client.lease().keepAlive(1, LONG_TTL);
+    KeepAlive two = client.lease().keepAlive(2, LONG_TTL);
     var stream = take(first.keepAlives);
 
     assertThat(requestedId(stream)).isEqualTo(1);
@@ -70,7 +70,7 @@ class LeaseIT {
 
   @Test
   void memberStopped_keepAliveFailsOverToNextEndpoint() throws Exception {
-    KeepAlive keepAlive = client.lease().keepAlive(1, LONG);
+    KeepAlive keepAlive = client.lease().keepAlive(1, LONG_TTL);
     var before = take(first.keepAlives);
     assertThat(requestedId(before)).isEqualTo(1);
     before.responses().onNext(renewed(1, 600));
@@ -100,24 +100,27 @@ class LeaseIT {
     first.failures.add(Status.UNAVAILABLE.withDescription("etcdserver: no leader"));
     try (Client alone = slowRetries.build()) {
       KeepAlive keepAlive =
-          alone.lease().grantAndKeepAlive(LONG).get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
+          alone
+              .lease()
+              .grantAndKeepAlive(LONG_TTL)
+              .get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
       Duration remaining = keepAlive.remaining();
 
       assertThat(keepAlive.id()).isEqualTo(ScriptedServer.LEASE);
       assertThat(remaining)
-          .isLessThanOrEqualTo(LONG.multipliedBy(19).dividedBy(20).minus(pause.dividedBy(2)))
+          .isLessThanOrEqualTo(LONG_TTL.multipliedBy(19).dividedBy(20).minus(pause.dividedBy(2)))
           .isPositive();
     }
   }
 
   @Test
   void unknownLease_isLost() throws Exception {
-    KeepAlive keepAlive = client.lease().keepAlive(1, LONG);
+    KeepAlive keepAlive = client.lease().keepAlive(1, LONG_TTL);
     var stream = take(first.keepAlives);
     requestedId(stream);
     stream.responses().onNext(renewed(1, 0));
 
-    assertThat(lost(keepAlive))
+    assertThat(awaitLost(keepAlive))
         .hasMessage("etcdserver: requested lease not found")
         .extracting(ClientException::code)
         .isEqualTo(Status.Code.NOT_FOUND);
@@ -127,7 +130,7 @@ class LeaseIT {
   void noResponseWithinTtl_leaseIsLost() throws Exception {
     KeepAlive keepAlive = client.lease().keepAlive(1, Duration.ofSeconds(1));
 
-    assertThat(lost(keepAlive).code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+    assertThat(awaitLost(keepAlive).code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
   }
 
   @Test
@@ -135,24 +138,24 @@ class LeaseIT {
     try (Client alone = Client.of(ScriptedServer.deadEndpoint())) {
       KeepAlive keepAlive = alone.lease().keepAlive(1, Duration.ofSeconds(1));
 
-      assertThat(lost(keepAlive).code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+      assertThat(awaitLost(keepAlive).code()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
     }
   }
 
   @Test
   void streamRejectedPermanently_leaseIsLost() throws Exception {
-    KeepAlive keepAlive = client.lease().keepAlive(1, LONG);
+    KeepAlive keepAlive = client.lease().keepAlive(1, LONG_TTL);
     take(first.keepAlives)
         .responses()
         .onError(Status.PERMISSION_DENIED.withDescription("no").asRuntimeException());
 
-    assertThat(lost(keepAlive).code()).isEqualTo(Status.Code.PERMISSION_DENIED);
+    assertThat(awaitLost(keepAlive).code()).isEqualTo(Status.Code.PERMISSION_DENIED);
   }
 
   @Test
   void closedKeepAlive_othersContinue() throws Exception {
-    KeepAlive closed = client.lease().keepAlive(1, LONG);
-    client.lease().keepAlive(2, LONG);
+    KeepAlive closed = client.lease().keepAlive(1, LONG_TTL);
+    client.lease().keepAlive(2, LONG_TTL);
     var stream = take(first.keepAlives);
     requestedId(stream);
     requestedId(stream);

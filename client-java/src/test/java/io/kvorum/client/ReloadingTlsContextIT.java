@@ -80,9 +80,10 @@ class ReloadingTlsContextIT {
 
   /// Returns whether a new connection trusts a server certificate issued by this CA.
   private boolean accepts(ClientTestCa ca) throws Exception {
-    ServerTls side = ServerTls.of(ca.issue(), ca);
+    ServerTls serverTls = ServerTls.of(ca.issue(), ca);
     try (ScriptedServer server =
-        new ScriptedServer(ScriptedServer.listeningAt(0, side.credentials(ClientAuth.NONE)))) {
+        new ScriptedServer(
+            ScriptedServer.builderForPort(0, serverTls.credentials(ClientAuth.NONE)))) {
       ManagedChannel channel =
           NettyChannelBuilder.forTarget("dns:///" + server.endpoint())
               .sslContext(reloadingTlsContext.context())

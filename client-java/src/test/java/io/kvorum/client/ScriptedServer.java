@@ -74,10 +74,10 @@ final class ScriptedServer implements AutoCloseable {
   volatile TxnResponse txnResponse = TxnResponse.newBuilder().setSucceeded(true).build();
 
   /// If set, unary calls get no response.
-  volatile boolean isSilent;
+  volatile boolean isUnresponsive;
 
   /// If set, the server closes its connections on receiving a unary call.
-  volatile boolean hangsUp;
+  volatile boolean dropsConnections;
 
   private final Server server;
 
@@ -86,7 +86,7 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   ScriptedServer(int port) throws IOException {
-    this(listeningAt(port, InsecureServerCredentials.create()));
+    this(builderForPort(port, InsecureServerCredentials.create()));
   }
 
   ScriptedServer(NettyServerBuilder settings) throws IOException {
@@ -100,22 +100,22 @@ final class ScriptedServer implements AutoCloseable {
             .start();
   }
 
-  static NettyServerBuilder listeningAt(int port, ServerCredentials credentials) {
+  static NettyServerBuilder builderForPort(int port, ServerCredentials credentials) {
     return NettyServerBuilder.forAddress(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), credentials);
   }
 
   /// Starts a server on a port just released by another. The port can take a moment to become free.
-  static ScriptedServer at(int port) throws IOException, InterruptedException {
-    return at(port, InsecureServerCredentials.create());
+  static ScriptedServer startOnPort(int port) throws IOException, InterruptedException {
+    return startOnPort(port, InsecureServerCredentials.create());
   }
 
-  static ScriptedServer at(int port, ServerCredentials credentials)
+  static ScriptedServer startOnPort(int port, ServerCredentials credentials)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
     while (true) {
       try {
-        return new ScriptedServer(listeningAt(port, credentials));
+        return new ScriptedServer(builderForPort(port, credentials));
       } catch (IOException e) {
         if (System.nanoTime() > deadline) {
           throw e;
@@ -126,8 +126,8 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   /// The server side of a stream.
-  record Stream<Q, R>(BlockingQueue<Q> requests, StreamObserver<R> responses) {
-    Q next() throws InterruptedException {
+  record Stream<ReqT, R>(BlockingQueue<ReqT> requests, StreamObserver<R> responses) {
+    ReqT next() throws InterruptedException {
       return take(requests);
     }
   }
@@ -173,10 +173,10 @@ final class ScriptedServer implements AutoCloseable {
 
   private <R> void respond(Object request, R response, StreamObserver<R> observer) {
     received.add(request);
-    if (hangsUp) {
+    if (dropsConnections) {
       server.shutdownNow();
     }
-    if (hangsUp || isSilent) {
+    if (dropsConnections || isUnresponsive) {
       return;
     }
     Status failure = failures.poll();
@@ -190,8 +190,8 @@ final class ScriptedServer implements AutoCloseable {
 
   private final class HeaderInterceptor implements ServerInterceptor {
     @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    public <ReqT, R> ServerCall.Listener<ReqT> interceptCall(
+        ServerCall<ReqT, R> call, Metadata headers, ServerCallHandler<ReqT, R> next) {
       String value = headers.get(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER));
       hasLeader.add(value == null ? "none" : value);
       SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
@@ -262,13 +262,13 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  private static <Q, R> StreamObserver<Q> openStream(
-      BlockingQueue<Stream<Q, R>> streams, StreamObserver<R> responses) {
-    Stream<Q, R> stream = new Stream<>(new LinkedBlockingQueue<>(), responses);
+  private static <ReqT, R> StreamObserver<ReqT> openStream(
+      BlockingQueue<Stream<ReqT, R>> streams, StreamObserver<R> responses) {
+    Stream<ReqT, R> stream = new Stream<>(new LinkedBlockingQueue<>(), responses);
     streams.add(stream);
     return new StreamObserver<>() {
       @Override
-      public void onNext(Q request) {
+      public void onNext(ReqT request) {
         stream.requests().add(request);
       }
 

@@ -35,7 +35,7 @@ class TlsIT {
   /// Longer than any test waits, so a call that fails during a test has not run into its deadline.
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);
 
-  private static final WatchListener IGNORED =
+  private static final WatchListener NOOP_LISTENER =
       new WatchListener() {
         @Override
         public void onEvents(List<Event> events) {}
@@ -72,7 +72,7 @@ class TlsIT {
   }
 
   private ScriptedServer startServer(ClientAuth clientAuth) throws IOException {
-    return new ScriptedServer(ScriptedServer.listeningAt(0, serverTls.credentials(clientAuth)));
+    return new ScriptedServer(ScriptedServer.builderForPort(0, serverTls.credentials(clientAuth)));
   }
 
   private void restartWith(X509Bundle presented) throws Exception {
@@ -97,7 +97,7 @@ class TlsIT {
         .certificate(certificate, key);
   }
 
-  private static <T> T success(CompletableFuture<T> call) throws Exception {
+  private static <T> T awaitSuccess(CompletableFuture<T> call) throws Exception {
     return call.get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
@@ -105,13 +105,14 @@ class TlsIT {
   private void assertRejected(Client.Builder settings, String reason) throws Exception {
     try (Client client = settings.build()) {
       assertFails(client.kv().put("k", "v"), reason);
-      assertFails(client.watch().watch(WatchSpec.of(KeyRange.key("k")), IGNORED).created(), reason);
+      assertFails(
+          client.watch().watch(WatchSpec.of(KeyRange.key("k")), NOOP_LISTENER).created(), reason);
     }
     assertThat(server.received).isEmpty();
   }
 
   private static void assertFails(CompletableFuture<?> call, String reason) {
-    assertThatThrownBy(() -> success(call))
+    assertThatThrownBy(() -> awaitSuccess(call))
         .isInstanceOf(ExecutionException.class)
         .cause()
         .isInstanceOfSatisfying(
@@ -121,14 +122,14 @@ class TlsIT {
                   .hasMessageContaining(reason)
                   .hasCauseInstanceOf(SSLException.class);
               assertThat(failure.code()).isEqualTo(Status.Code.UNAVAILABLE);
-              assertThat(failure.outcome()).isEqualTo(Outcome.NOT_DONE);
+              assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
             });
   }
 
   @Test
   void mutualTls_call_succeedsAndIdentifiesClient() throws Exception {
     try (Client client = builder(url()).build()) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
     assertThat(server.clientCertificates).containsExactly(serverIdentity.getCertificate());
   }
@@ -136,7 +137,7 @@ class TlsIT {
   @Test
   void endpointWithoutScheme_tlsConfigured_usesTls() throws Exception {
     try (Client client = builder(server.endpoint()).build()) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
   }
 
@@ -162,7 +163,7 @@ class TlsIT {
 
     assertRejected(builder(url()), "the server's certificate was rejected: No subject alternative");
     try (Client client = builder(url()).serverName(name).build()) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
   }
 
@@ -191,7 +192,7 @@ class TlsIT {
   @Test
   void tlsServer_plaintextClient_failsWithReason() throws Exception {
     try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      Thread responder = new Thread(() -> respondInHttp1(port));
+      Thread responder = new Thread(() -> respondWithHttp1(port));
       responder.start();
 
       assertRejected(
@@ -200,7 +201,7 @@ class TlsIT {
     }
   }
 
-  private static void respondInHttp1(ServerSocket port) {
+  private static void respondWithHttp1(ServerSocket port) {
     while (true) {
       try (Socket client = port.accept()) {
         client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
@@ -234,7 +235,7 @@ class TlsIT {
     restartWith(new ClientTestCa("other").issue(new CertificateBuilder().addSanDnsName("x")));
 
     try (Client client = Client.builder(url()).insecureSkipVerify().build()) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
   }
 
@@ -257,15 +258,15 @@ class TlsIT {
   void serverTogglesTls_clientHasBothUrls_noCallFails() throws Exception {
     int port = server.port();
     try (Client client = builder("http://" + server.endpoint(), url()).build()) {
-      success(client.kv().get("with TLS"));
+      awaitSuccess(client.kv().get("with TLS"));
       server.close();
       CompletableFuture<?> waiting = client.kv().get("without");
-      server = ScriptedServer.at(port);
-      success(waiting);
+      server = ScriptedServer.startOnPort(port);
+      awaitSuccess(waiting);
       server.close();
       waiting = client.kv().get("with TLS again");
-      server = ScriptedServer.at(port, serverTls.credentials(ClientAuth.REQUIRE));
-      success(waiting);
+      server = ScriptedServer.startOnPort(port, serverTls.credentials(ClientAuth.REQUIRE));
+      awaitSuccess(waiting);
     }
   }
 
@@ -276,12 +277,12 @@ class TlsIT {
     server.close();
     server =
         new ScriptedServer(
-            ScriptedServer.listeningAt(0, serverTls.credentials(ClientAuth.REQUIRE))
+            ScriptedServer.builderForPort(0, serverTls.credentials(ClientAuth.REQUIRE))
                 .maxConnectionAge(1, TimeUnit.SECONDS));
     ClientTestCa next = new ClientTestCa("next");
     X509Bundle renewed = next.issue();
     try (Client client = builder(url()).build()) {
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
 
       serverTls.update(next.issue(), next);
       next.writeTo(caFile);
@@ -298,7 +299,7 @@ class TlsIT {
           .as("timed out waiting for the new certificate to be used")
           .isLessThan(deadline);
       server.clientCertificates.clear();
-      success(client.kv().put("k", "v"));
+      awaitSuccess(client.kv().put("k", "v"));
     }
   }
 }

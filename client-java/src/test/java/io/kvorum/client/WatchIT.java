@@ -191,7 +191,7 @@ class WatchIT {
   }
 
   @Test
-  void fragments_areDeliveredInWholeRevisions() throws Exception {
+  void fragments_areReassembledIntoCompleteRevisions() throws Exception {
     RecordingListener recordingListener = new RecordingListener();
     client.watch().watch(WatchSpec.of("k").from(1), recordingListener);
     var stream = stream(first);

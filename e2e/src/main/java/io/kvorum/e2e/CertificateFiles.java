@@ -26,12 +26,12 @@ public final class CertificateFiles {
   private static final String CURRENT = "..data";
 
   private final Path directory;
-  private final Replacement replacement;
+  private final RotationMode rotationMode;
   private final Map<String, byte[]> contents = new TreeMap<>();
   private int generation;
 
   /// How the files are rotated.
-  public enum Replacement {
+  public enum RotationMode {
     /// Each file is written to a temporary name and then renamed.
     PER_FILE,
     /// All files change together, as in a Kubernetes secret volume: they resolve through one
@@ -42,12 +42,12 @@ public final class CertificateFiles {
   /// Writes the files, with an empty CRL.
   public CertificateFiles(
       Path directory,
-      Replacement replacement,
+      RotationMode rotationMode,
       X509Bundle identity,
       TestCertificateAuthority trusted)
       throws IOException {
     this.directory = Files.createDirectories(directory);
-    this.replacement = replacement;
+    this.rotationMode = rotationMode;
     contents.putAll(contentsOf(identity));
     contents.put(TRUSTED_CAS, trusted.certificate().getBytes(US_ASCII));
     contents.put(CRL, trusted.revoke());
@@ -85,7 +85,7 @@ public final class CertificateFiles {
 
   private void replace(Map<String, byte[]> changed) throws IOException {
     contents.putAll(changed);
-    switch (replacement) {
+    switch (rotationMode) {
       case PER_FILE -> {
         for (Map.Entry<String, byte[]> file : changed.entrySet()) {
           Path written = Files.write(directory.resolve("new"), file.getValue());
@@ -139,12 +139,12 @@ public final class CertificateFiles {
   public List<String> flags() {
     return Stream.of("", "peer-")
         .flatMap(
-            side ->
+            prefix ->
                 Stream.of(
-                    "--%scert-file=%s".formatted(side, certificate()),
-                    "--%skey-file=%s".formatted(side, key()),
-                    "--%strusted-ca-file=%s".formatted(side, trustedCas()),
-                    "--%sclient-cert-auth".formatted(side)))
+                    "--%scert-file=%s".formatted(prefix, certificate()),
+                    "--%skey-file=%s".formatted(prefix, key()),
+                    "--%strusted-ca-file=%s".formatted(prefix, trustedCas()),
+                    "--%sclient-cert-auth".formatted(prefix)))
         .toList();
   }
 

@@ -18,22 +18,22 @@ import java.util.concurrent.ThreadLocalRandom;
 /// is a one-byte lock, at the offset of the port number, on a file shared by all of the user's
 /// processes.
 public final class Ports {
-  private static final int FIRST = 10_000;
-  private static final int END = 32_768;
+  private static final int MIN_PORT = 10_000;
+  private static final int MAX_PORT_EXCLUSIVE = 32_768;
 
-  private static final FileChannel LOCKS = locks();
-  private static final BitSet RESERVED = new BitSet(END);
+  private static final FileChannel LOCK_FILE = openLockFile();
+  private static final BitSet RESERVED = new BitSet(MAX_PORT_EXCLUSIVE);
 
   /// Advances round-robin, so that a port is not reused for a long time.
-  private static int next = ThreadLocalRandom.current().nextInt(END - FIRST);
+  private static int next = ThreadLocalRandom.current().nextInt(MAX_PORT_EXCLUSIVE - MIN_PORT);
 
   private Ports() {}
 
   /// Returns a port that is neither in use nor reserved by another process.
-  public static synchronized int free() throws IOException {
-    for (int i = FIRST; i < END; i++) {
-      int port = FIRST + next;
-      next = (next + 1) % (END - FIRST);
+  public static synchronized int allocate() throws IOException {
+    for (int i = MIN_PORT; i < MAX_PORT_EXCLUSIVE; i++) {
+      int port = MIN_PORT + next;
+      next = (next + 1) % (MAX_PORT_EXCLUSIVE - MIN_PORT);
       if (tryReserve(port) && isFree(port)) {
         return port;
       }
@@ -44,7 +44,7 @@ public final class Ports {
   /// Reserves the port if possible, and returns whether this process holds the reservation.
   static synchronized boolean tryReserve(int port) throws IOException {
     if (!RESERVED.get(port)) {
-      RESERVED.set(port, LOCKS.tryLock(port, 1, false) != null);
+      RESERVED.set(port, LOCK_FILE.tryLock(port, 1, false) != null);
     }
     return RESERVED.get(port);
   }
@@ -58,7 +58,7 @@ public final class Ports {
     }
   }
 
-  private static FileChannel locks() {
+  private static FileChannel openLockFile() {
     Path file =
         Path.of(
             System.getProperty("java.io.tmpdir"),

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /// journaling file system in ordered mode. Each overwritten sector either survives or is lost. A
 /// lost sector reads as zeros, because the server preallocates its files with zeros.
 public final class PowerFailure {
-  private static final int SECTOR = 512;
+  private static final int SECTOR_BYTES = 512;
 
   private final Path library;
   private final Path journal;
@@ -37,10 +37,13 @@ public final class PowerFailure {
     this.root = root;
   }
 
-  /// Sets up the simulation for the files under `root`, compiling the library into `work`.
-  public static PowerFailure prepare(Path compiler, Path work, Path root) throws IOException {
+  /// Sets up the simulation for the files under `root`, compiling the library into `workDirectory`.
+  public static PowerFailure prepare(Path compiler, Path workDirectory, Path root)
+      throws IOException {
     return new PowerFailure(
-        CLibrary.compile(compiler, "syncjournal", work), work.resolve("sync.journal"), root);
+        CLibrary.compile(compiler, "syncjournal", workDirectory),
+        workDirectory.resolve("sync.journal"),
+        root);
   }
 
   /// Returns the environment to start the process with. Also resets the journal, so everything that
@@ -56,12 +59,12 @@ public final class PowerFailure {
 
   /// Discards a random subset of the unsynced data, and returns how much was lost.
   public Loss simulate(RandomGenerator random) throws IOException {
-    Map<String, Unsynced> files = unsynced();
+    Map<String, FileState> files = replayJournal();
     long sectors = 0;
     long truncated = 0;
     try (Stream<Path> paths = Files.walk(root)) {
       for (Path path : paths.filter(Files::isRegularFile).sorted().toList()) {
-        Unsynced file = files.get(name(path));
+        FileState file = files.get(fileId(path));
         if (file != null) {
           Loss loss = simulate(path, file, random);
           sectors += loss.sectors();
@@ -78,24 +81,28 @@ public final class PowerFailure {
   /// @param truncatedBytes the total number of bytes cut from the ends of files
   public record Loss(long sectors, long truncatedBytes) {}
 
-  private static Loss simulate(Path path, Unsynced file, RandomGenerator random)
+  private static Loss simulate(Path path, FileState file, RandomGenerator random)
       throws IOException {
     long sectors = 0;
     long truncated = 0;
-    boolean losesAll = random.nextBoolean();
+    boolean loseAll = random.nextBoolean();
     try (RandomAccessFile content = new RandomAccessFile(path.toFile(), "rw")) {
       long size = content.length();
       if (size > file.syncedSize) {
-        long kept = losesAll ? file.syncedSize : random.nextLong(file.syncedSize, size + 1);
-        truncated = size - kept;
-        content.setLength(kept);
+        long newSize = loseAll ? file.syncedSize : random.nextLong(file.syncedSize, size + 1);
+        truncated = size - newSize;
+        content.setLength(newSize);
       }
       for (Range range : file.ranges) {
         long end = Math.min(range.end(), Math.min(file.syncedSize, content.length()));
-        for (long at = range.start(); at < end; at = (at / SECTOR + 1) * SECTOR) {
-          if (losesAll || random.nextBoolean()) {
-            content.seek(at);
-            content.write(new byte[(int) (Math.min((at / SECTOR + 1) * SECTOR, end) - at)]);
+        for (long offset = range.start();
+            offset < end;
+            offset = (offset / SECTOR_BYTES + 1) * SECTOR_BYTES) {
+          if (loseAll || random.nextBoolean()) {
+            content.seek(offset);
+            content.write(
+                new byte
+                    [(int) (Math.min((offset / SECTOR_BYTES + 1) * SECTOR_BYTES, end) - offset)]);
             sectors++;
           }
         }
@@ -104,26 +111,26 @@ public final class PowerFailure {
     return new Loss(sectors, truncated);
   }
 
-  private static final class Unsynced {
+  private static final class FileState {
     private final List<Range> ranges = new ArrayList<>();
     private long syncedSize;
 
-    Unsynced(long syncedSize) {
+    FileState(long syncedSize) {
       this.syncedSize = syncedSize;
     }
   }
 
   private record Range(long start, long end) {}
 
-  private Map<String, Unsynced> unsynced() throws IOException {
-    Map<String, Unsynced> files = new TreeMap<>();
+  private Map<String, FileState> replayJournal() throws IOException {
+    Map<String, FileState> files = new TreeMap<>();
     try (Stream<String> lines = Files.lines(journal)) {
       lines.forEach(
           line -> {
             String[] fields = line.split(" ", -1);
-            Unsynced file =
+            FileState file =
                 files.computeIfAbsent(
-                    fields[1], name -> new Unsynced(sizesAtStart.getOrDefault(name, 0L)));
+                    fields[1], name -> new FileState(sizesAtStart.getOrDefault(name, 0L)));
             long number = Long.parseLong(fields[2]);
             switch (fields[0]) {
               case "W" -> file.ranges.add(new Range(number, number + Long.parseLong(fields[3])));
@@ -143,15 +150,16 @@ public final class PowerFailure {
     Map<String, Long> sizes = new HashMap<>();
     try (Stream<Path> paths = Files.walk(root)) {
       for (Path path : paths.filter(Files::isRegularFile).toList()) {
-        sizes.put(name(path), Files.size(path));
+        sizes.put(fileId(path), Files.size(path));
       }
     }
     return sizes;
   }
 
-  private static String name(Path path) throws IOException {
+  private static String fileId(Path path) throws IOException {
     long inode = ((Number) Files.getAttribute(path, "unix:ino")).longValue();
-    long birth = ((FileTime) Files.getAttribute(path, "creationTime")).to(TimeUnit.NANOSECONDS);
-    return inode + "-" + birth;
+    long creationNanos =
+        ((FileTime) Files.getAttribute(path, "creationTime")).to(TimeUnit.NANOSECONDS);
+    return inode + "-" + creationNanos;
   }
 }

@@ -15,7 +15,7 @@ public enum ServerKind {
   /// The etcd that [EtcdBinaries] locates.
   ETCD;
 
-  private static final String PATCH = System.getProperty("kvorum.server.patch", "");
+  private static final String PATCH_DIRECTORY = System.getProperty("kvorum.server.patch", "");
 
   /// Returns the command that starts the server, without flags.
   ///
@@ -35,7 +35,7 @@ public enum ServerKind {
   }
 
   /// Returns the command that restores a Kvorum backup, without arguments.
-  public static List<String> restore() throws IOException {
+  public static List<String> restoreCommand() throws IOException {
     List<String> command = new ArrayList<>(KVORUM.command());
     String server = command.removeLast();
     command.add(server.equals("server") ? "snapshot" : "io.kvorum.cli.snapshot.SnapshotCommand");
@@ -46,32 +46,33 @@ public enum ServerKind {
   /// Returns the command that starts Kvorum with the classes in `patch` overriding those in the
   /// jar.
   public static List<String> patchedKvorum(Path patch) {
-    return server(
-        javaWithNativeCode(), patch + File.pathSeparator + libraries().resolve("kvorum.jar"));
+    return serverCommand(
+        javaWithNativeLibraries(),
+        patch + File.pathSeparator + libDirectory().resolve("kvorum.jar"));
   }
 
   private static List<String> packagedKvorum() throws IOException {
-    if (!PATCH.isEmpty()) {
-      return patchedKvorum(Path.of(PATCH));
+    if (!PATCH_DIRECTORY.isEmpty()) {
+      return patchedKvorum(Path.of(PATCH_DIRECTORY));
     }
-    String jar = libraries().resolve("kvorum.jar").toString();
-    List<String> command = javaWithNativeCode();
+    String jar = libDirectory().resolve("kvorum.jar").toString();
+    List<String> command = javaWithNativeLibraries();
     command.add("-XX:SharedArchiveFile=" + ClassArchive.of(List.copyOf(command), jar));
-    return server(command, jar);
+    return serverCommand(command, jar);
   }
 
-  private static Path libraries() {
+  private static Path libDirectory() {
     return Path.of(System.getProperty("kvorum.root", "."), "cli", "target", "dist", "lib")
         .toAbsolutePath();
   }
 
-  private static List<String> javaWithNativeCode() {
+  private static List<String> javaWithNativeLibraries() {
     List<String> command = java();
-    command.add("-Djava.library.path=" + libraries().resolve("native"));
+    command.add("-Djava.library.path=" + libDirectory().resolve("native"));
     return command;
   }
 
-  private static List<String> server(List<String> java, String classPath) {
+  private static List<String> serverCommand(List<String> java, String classPath) {
     List<String> command = new ArrayList<>(java);
     command.addAll(List.of("-cp", classPath, "io.kvorum.cli.server.ServerCommand"));
     return command;

@@ -65,7 +65,8 @@ public final class ServerProcess implements AutoCloseable {
   public static ServerProcess start(
       List<String> command, Path directory, Map<String, String> environment, String... flags)
       throws IOException {
-    return start(command, directory, environment, List.of("http" + LOOPBACK + Ports.free()), flags);
+    return start(
+        command, directory, environment, List.of("http" + LOOPBACK + Ports.allocate()), flags);
   }
 
   /// Like [#kvorum(Path, String...)], but requires mutual TLS from clients and peers.
@@ -86,13 +87,13 @@ public final class ServerProcess implements AutoCloseable {
       List<String> extraUrls,
       String... flags)
       throws IOException {
-    List<String> urls = new ArrayList<>(List.of("https" + LOOPBACK + Ports.free()));
+    List<String> urls = new ArrayList<>(List.of("https" + LOOPBACK + Ports.allocate()));
     urls.addAll(extraUrls);
-    List<String> all = new ArrayList<>(files.flags());
-    all.add(METRICS_FLAG + "http" + LOOPBACK + Ports.free());
-    all.addAll(List.of(flags));
+    List<String> allFlags = new ArrayList<>(files.flags());
+    allFlags.add(METRICS_FLAG + "http" + LOOPBACK + Ports.allocate());
+    allFlags.addAll(List.of(flags));
     return start(
-        ServerKind.KVORUM.command(), directory, environment, urls, all.toArray(String[]::new));
+        ServerKind.KVORUM.command(), directory, environment, urls, allFlags.toArray(String[]::new));
   }
 
   /// @param clientUrls the first is advertised, and also determines the scheme of the peer URL
@@ -104,8 +105,8 @@ public final class ServerProcess implements AutoCloseable {
       String... flags)
       throws IOException {
     URI client = URI.create(clientUrls.getFirst());
-    String peer = client.getScheme() + LOOPBACK + Ports.free();
-    List<String> all =
+    String peer = client.getScheme() + LOOPBACK + Ports.allocate();
+    List<String> allFlags =
         new ArrayList<>(
             List.of(
                 "--name=default",
@@ -115,8 +116,8 @@ public final class ServerProcess implements AutoCloseable {
                 "--listen-peer-urls=" + peer,
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=default=" + peer));
-    all.addAll(List.of(flags));
-    ServerProcess server = spawn(command, directory, environment, client.getPort(), all);
+    allFlags.addAll(List.of(flags));
+    ServerProcess server = spawn(command, directory, environment, client.getPort(), allFlags);
     server.awaitHealthy();
     return server;
   }

@@ -44,9 +44,9 @@ public final class StalledHandshakes implements AutoCloseable {
       engine.setUseClientMode(true);
       ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
       var _ = engine.wrap(ByteBuffer.allocate(0), hello);
-      byte[] sent = new byte[hello.position()];
-      hello.flip().get(sent);
-      return sent;
+      byte[] bytes = new byte[hello.position()];
+      hello.flip().get(bytes);
+      return bytes;
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("this JDK does not support TLS", e);
     }

@@ -55,7 +55,7 @@ public final class TestCertificateAuthority {
   public CertificateFiles issueTo(Path directory, String commonName, String... hosts)
       throws IOException {
     return new CertificateFiles(
-        directory, CertificateFiles.Replacement.PER_FILE, issue(commonName, hosts), this);
+        directory, CertificateFiles.RotationMode.PER_FILE, issue(commonName, hosts), this);
   }
 
   private X509Bundle issue(String commonName, Instant expiry, String... hosts) {
@@ -69,8 +69,8 @@ public final class TestCertificateAuthority {
               ? certificate.addSanIpAddress(host)
               : certificate.addSanDnsName(host);
     }
-    CertificateBuilder complete = certificate;
-    return unchecked(() -> complete.buildIssuedBy(root));
+    CertificateBuilder configured = certificate;
+    return unchecked(() -> configured.buildIssuedBy(root));
   }
 
   private static CertificateBuilder template(String commonName, Instant expiry) {

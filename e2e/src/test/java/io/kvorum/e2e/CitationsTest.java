@@ -64,7 +64,7 @@ class CitationsTest {
 
   @Test
   void everyCitedRuleAndSection_exists() throws IOException {
-    List<String> wrong = new ArrayList<>();
+    List<String> unresolved = new ArrayList<>();
     Files.walkFileTree(
         ROOT,
         new SimpleFileVisitor<>() {
@@ -79,18 +79,18 @@ class CitationsTest {
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
             if (SOURCE.matcher(file.getFileName().toString()).matches()) {
-              for (String citation : unknown(Files.readString(file))) {
-                wrong.add(ROOT.relativize(file) + ": " + citation);
+              for (String citation : unresolvedCitations(Files.readString(file))) {
+                unresolved.add(ROOT.relativize(file) + ": " + citation);
               }
             }
             return FileVisitResult.CONTINUE;
           }
         });
 
-    assertThat(wrong).isEmpty();
+    assertThat(unresolved).isEmpty();
   }
 
-  private List<String> unknown(String text) {
+  private List<String> unresolvedCitations(String text) {
     List<String> cited = new ArrayList<>();
     RULE.matcher(text).results().forEach(rule -> cited.add(rule.group()));
     Matcher group = SECTIONS.matcher(LINE_END.matcher(text).replaceAll(" "));

@@ -228,7 +228,7 @@ class LauncherIT {
           --warning-unary-request-duration=1µs --listen-peer-urls=http://127.0.0.1:%d \\
           --listen-client-urls=http://127.0.0.1:%d --advertise-client-urls=http://127.0.0.1:1
         """
-            .formatted(Ports.free(), Ports.free()));
+            .formatted(Ports.allocate(), Ports.allocate()));
 
     List<String> lines = new ArrayList<>();
     BufferedReader output =

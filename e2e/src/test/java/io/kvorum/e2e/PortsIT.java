@@ -17,7 +17,7 @@ class PortsIT {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
                 System.getProperty("java.class.path"),
-                Other.class.getName())
+                PortHolder.class.getName())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     int port;
@@ -32,11 +32,11 @@ class PortsIT {
   }
 
   /// A process that reserves a port, prints its number, and runs until killed.
-  static final class Other {
-    private Other() {}
+  static final class PortHolder {
+    private PortHolder() {}
 
     static void main() throws IOException {
-      IO.println(Ports.free());
+      IO.println(Ports.allocate());
       System.in.read();
     }
   }

@@ -20,12 +20,12 @@ public final class ErrorMessages {
   public static String of(Throwable error) {
     Throwable cause = error.getCause();
     if (cause == null) {
-      return ownMessage(error);
+      return describe(error);
     }
     if (error instanceof CompletionException || error instanceof ExecutionException) {
       return of(cause);
     }
-    String message = ownMessage(error);
+    String message = describe(error);
     String reason = of(cause);
     if (reason.startsWith(message)) {
       return reason;
@@ -35,7 +35,7 @@ public final class ErrorMessages {
 
   /// Describes an exception without its causes. Adds the reason for JDK exceptions whose message is
   /// only a file or host name.
-  private static String ownMessage(Throwable error) {
+  private static String describe(Throwable error) {
     String message = error.getMessage();
     String type = error.getClass().getSimpleName();
     if (message == null || message.isEmpty()) {

@@ -8,12 +8,13 @@ import org.jspecify.annotations.Nullable;
 /// and handed off to another once.
 @SuppressWarnings("ReferenceEquality") // threads are compared by identity
 public final class OwnerThread {
-  private final String state;
+  private final String description;
   private volatile @Nullable Thread owner;
 
-  /// Creates a checker. `state` names the guarded state in error messages, for example `RaftCore`.
-  public OwnerThread(String state) {
-    this.state = state;
+  /// Creates a checker. `description` names the guarded state in error messages, for example
+  /// `RaftCore`.
+  public OwnerThread(String description) {
+    this.description = description;
   }
 
   /// Fails if the calling thread is not the owner.
@@ -31,7 +32,7 @@ public final class OwnerThread {
       owner = current;
     } else if (existing != current) {
       throw new InvariantViolationException(
-          state
+          description
               + " is owned by thread "
               + existing.getName()
               + " but was accessed by "

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ErrorMessagesTest {
   @Test
-  void messageIsOnlyAName_formatted_saysWhatWentWrong() {
+  void messageIsOnlyAName_formatted_describesError() {
     assertThat(ErrorMessages.of(new NoSuchFileException("/x"))).isEqualTo("no such file: /x");
     assertThat(ErrorMessages.of(new UnknownHostException("n1"))).isEqualTo("unknown host: n1");
     assertThat(ErrorMessages.of(new FileSystemException("/x", null, "Read-only file system")))

@@ -31,7 +31,7 @@ final class ApiServer implements AutoCloseable {
   private final MemberThreads threads;
   private final ClientApi api;
   private Optional<Tls> tls = Optional.empty();
-  private Optional<TracingInterceptor> traces = Optional.empty();
+  private Optional<TracingInterceptor> tracing = Optional.empty();
   private @Nullable ClientPort port; // null until the port is open
 
   ApiServer(
@@ -58,7 +58,7 @@ final class ApiServer implements AutoCloseable {
     }
     if (config.listeners().hasClientTls()) {
       try {
-        tls = Optional.of(Tls.startPreferringHttp1(config.encryption().clients()));
+        tls = Optional.of(Tls.startPreferringHttp1(config.tls().clients()));
       } catch (IOException e) {
         throw new StartupException(e);
       }
@@ -77,7 +77,7 @@ final class ApiServer implements AutoCloseable {
               tls,
               ListenerSpec.of(config.listeners(), ListenerSpec.GrpcServices.none(), http, http)
                   .stream()
-                  .map(point -> new ListenerSpec(point.url(), point.calls(), http))
+                  .map(listener -> new ListenerSpec(listener.url(), listener.grpc(), http))
                   .toList());
     } catch (IOException e) {
       throw new StartupException(e);
@@ -90,7 +90,7 @@ final class ApiServer implements AutoCloseable {
   void serve(WatchHub watches) throws StartupException {
     metrics.register(
         new ServerMetrics.Sources(
-            replica.files().store(),
+            replica.storage().store(),
             replica.raft()::status,
             watches.stats(),
             replica.proposals()::pendingCount,
@@ -105,16 +105,17 @@ final class ApiServer implements AutoCloseable {
       tls.ifPresent(Tls::close);
     }
     tls = startTls();
-    traces = config.observability().traces().map(TracingInterceptor::create);
-    ListenerSpec.GrpcServices calls = api.bind(watches, defragmentTask(), traces);
-    HttpEndpoints http = httpEndpoints(calls);
+    tracing = config.observability().traces().map(TracingInterceptor::create);
+    ListenerSpec.GrpcServices services = api.bind(watches, defragmentTask(), tracing);
+    HttpEndpoints http = httpEndpoints(services);
     try {
       port =
           ClientPort.open(
               PortLimits.of(config),
               threads.loops(),
               tls,
-              ListenerSpec.of(config.listeners(), calls, http, HttpEndpoints.forMetricsUrl(http)));
+              ListenerSpec.of(
+                  config.listeners(), services, http, HttpEndpoints.forMetricsUrl(http)));
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -126,7 +127,7 @@ final class ApiServer implements AutoCloseable {
           .addKeyValue("traffic", servedUrl.traffic())
           .addKeyValue("address", servedUrl.url().address())
           .log(
-              servedUrl.url().scheme().isEncrypted()
+              servedUrl.url().scheme().usesTls()
                   ? "serving client traffic securely"
                   : "serving client traffic insecurely; this is strongly discouraged!");
     }
@@ -137,7 +138,7 @@ final class ApiServer implements AutoCloseable {
       return Optional.empty();
     }
     try {
-      Tls started = Tls.start(Tls.Side.CLIENT, config.encryption().clients());
+      Tls started = Tls.start(Tls.EndpointType.CLIENT, config.tls().clients());
       metrics.register(started);
       return Optional.of(started);
     } catch (IOException e) {
@@ -145,15 +146,15 @@ final class ApiServer implements AutoCloseable {
     }
   }
 
-  private HttpEndpoints httpEndpoints(ListenerSpec.GrpcServices calls) {
+  private HttpEndpoints httpEndpoints(ListenerSpec.GrpcServices services) {
     Optional<Gateway> gateway =
         config.listeners().http().isGatewayEnabled()
-            ? Optional.of(new Gateway(calls, this::isCertificateAuthEnabled))
+            ? Optional.of(new Gateway(services, this::isCertificateAuthEnabled))
             : Optional.empty();
     return new HttpEndpoints(
         config.listeners().http(),
         new MemberProbes(
-            replica.files().store(),
+            replica.storage().store(),
             replica,
             () -> replica.clusterState().alarms(),
             replica.reads(),
@@ -169,13 +170,13 @@ final class ApiServer implements AutoCloseable {
 
   private boolean isCertificateAuthEnabled() {
     return config.requests().auth().clientCertAuth()
-        && replica.files().store().auth(AuthState::of).isEnabled();
+        && replica.storage().store().auth(AuthState::of).isEnabled();
   }
 
   /// Returns the defragmentation task. The member keeps serving while it runs, but steers clients
   /// to other members if etcd's `StopGRPCServiceOnDefrag` feature gate is enabled.
   private Runnable defragmentTask() {
-    Runnable task = metrics.timedDefragmentation(replica.files().store()::defragment);
+    Runnable task = metrics.timedDefragmentation(replica.storage().store()::defragment);
     return config.gates().isEnabled("StopGRPCServiceOnDefrag") ? whileNotServing(task) : task;
   }
 
@@ -219,6 +220,6 @@ final class ApiServer implements AutoCloseable {
       port.close();
     }
     tls.ifPresent(Tls::close);
-    traces.ifPresent(TracingInterceptor::close);
+    tracing.ifPresent(TracingInterceptor::close);
   }
 }

@@ -34,7 +34,7 @@ final class AttributePublisher {
   private final ProposalTracker proposalTracker;
   private final Supplier<ClusterState> cluster;
   private final Timer timer;
-  private final CompletableFuture<Void> done = new CompletableFuture<>();
+  private final CompletableFuture<Void> published = new CompletableFuture<>();
   private Duration backoff =
       INITIAL_BACKOFF; // written only by the callback of the single in-flight attempt
 
@@ -71,16 +71,16 @@ final class AttributePublisher {
                     .setMemberId(memberId)
                     .setName(config.identity().name())
                     .addAllClientUrls(
-                        MemberIds.sortedUrls(config.identity().advertised().clientUrls()))),
+                        MemberIds.sortedUrls(config.identity().advertisedUrls().clientUrls()))),
         this::proposeVersionIfAbsent);
-    return done;
+    return published;
   }
 
   /// Proposes a cluster version, with this binary's feature level, if the cluster has none yet.
   /// After an upgrade, the leader raises both.
   private void proposeVersionIfAbsent() {
     if (cluster.get().version().isPresent()) {
-      done.complete(null);
+      published.complete(null);
       return;
     }
     submit(
@@ -89,7 +89,7 @@ final class AttributePublisher {
                 ClusterVersion.newBuilder()
                     .setVersion(config.reportedMinorVersion())
                     .setFeatureLevel(FeatureLevel.latest())),
-        () -> done.complete(null));
+        () -> published.complete(null));
   }
 
   private void submit(LogCommand.Builder command, Runnable onApplied) {
@@ -105,10 +105,10 @@ final class AttributePublisher {
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             if (failure instanceof ProposalFailure.StoppedBeforePropose
                 || failure instanceof ProposalFailure.StoppedAfterPropose) {
-              done.completeExceptionally(
+              published.completeExceptionally(
                   new StartupException("the member stopped before joining the cluster"));
               return;
             }
@@ -129,7 +129,7 @@ final class AttributePublisher {
     try {
       timer.schedule(() -> submit(original.toBuilder(), onApplied), delay);
     } catch (RejectedExecutionException e) {
-      done.completeExceptionally(
+      published.completeExceptionally(
           new StartupException("the member stopped before joining the cluster", e));
     }
   }

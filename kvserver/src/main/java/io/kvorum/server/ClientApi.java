@@ -68,9 +68,9 @@ final class ClientApi {
     this.cluster = cluster;
     this.metrics = metrics;
     this.threads = threads;
-    this.store = replica.files().store();
+    this.store = replica.storage().store();
     this.quota = new StorageQuota(config.storage().quotaBytes().orElse(-1), store::sizeBytes);
-    this.backups = new OnlineBackupSource(store, replica.files().tempDirectory());
+    this.backups = new OnlineBackupSource(store, replica.storage().tempDirectory());
   }
 
   StorageQuota quota() {
@@ -81,14 +81,14 @@ final class ClientApi {
   /// port.
   ///
   /// @param defragmentation rewrites the store's files
-  /// @param traces present if tracing is enabled
+  /// @param tracing present if tracing is enabled
   /// @throws StartupException if the token signing keys are unusable
   ListenerSpec.GrpcServices bind(
-      WatchHub watches, Runnable defragmentation, Optional<TracingInterceptor> traces)
+      WatchHub watches, Runnable defragmentation, Optional<TracingInterceptor> tracing)
       throws StartupException {
     MemberConfig.Requests requests = config.requests();
     TokenProvider tokens = tokenProvider();
-    ServiceContext context = createContext(tokens, traces);
+    ServiceContext context = createContext(tokens, tracing);
 
     var kv = new KvService(context, requests.sizes(), requests.maxTxnOperations(), metrics.reads());
     var watch = WatchService.create(context, watches, requests, threads.clock());
@@ -107,7 +107,7 @@ final class ClientApi {
             context,
             config.reportedVersion(),
             cluster.leadershipTransfers(),
-            cluster.hashes(),
+            cluster.hasher(),
             backups,
             metrics.backups(),
             defragmentation);
@@ -124,7 +124,7 @@ final class ClientApi {
     threads.scheduleEvery(SLOW_TICK_MILLIS, nowNanos -> maintenance.tick());
     threads.scheduleEvery(
         config.consensus().electionTimeout().toMillis(), nowNanos -> calls.onElectionTimeout());
-    return calls.bind(services, traces, metrics.messageSizes());
+    return calls.bind(services, tracing, metrics.trafficTracerFactory());
   }
 
   private TokenProvider tokenProvider() throws StartupException {
@@ -136,13 +136,13 @@ final class ClientApi {
     }
   }
 
-  private ServiceContext createContext(TokenProvider tokens, Optional<TracingInterceptor> traces) {
+  private ServiceContext createContext(TokenProvider tokens, Optional<TracingInterceptor> tracing) {
     EventLoops loops = threads.loops();
     LongSupplier nanoClock = threads.nanoClock();
-    LinearizableReads.Gate readIndex = replica.reads()::whenReady;
+    LinearizableReads.Barrier readIndex = replica.reads()::whenReady;
     var headers =
         new ResponseHeaders(
-            replica.files().identity().clusterId(),
+            replica.storage().identity().clusterId(),
             replica.self(),
             () -> replica.raft().status().term());
     var reads = new ReadIndexBarrier(metrics.instrumentReads(readIndex), replica, loops);
@@ -156,8 +156,8 @@ final class ClientApi {
                 replica::clusterState,
                 config.consensus().requestTimeout(),
                 nanoClock));
-    if (traces.isPresent()) {
-      submitter = traces.get().instrument(submitter);
+    if (tracing.isPresent()) {
+      submitter = tracing.get().instrument(submitter);
     }
     var writes = new WriteExecutor(submitter, quota, headers, loops, replica.self(), access);
     var readBudget =
@@ -180,7 +180,7 @@ final class ClientApi {
 
   private LeaseService.GrantPolicy grantPolicy() {
     long minTtlSeconds = (3 * config.consensus().electionTimeout().toMillis() + 1999) / 2000;
-    long maxLeases = HeapLimits.ofProcess().maxLeases();
+    long maxLeases = HeapLimits.forCurrentJvm().maxLeases();
     return new LeaseService.GrantPolicy(
         minTtlSeconds,
         new Random(threads.nanoClock().getAsLong()),
@@ -190,16 +190,16 @@ final class ClientApi {
   /// Starts auto-compaction and scheduled backups, if they are configured.
   void scheduleMaintenance() {
     config.storage().backups().ifPresent(this::scheduleBackups);
-    compactionSchedule()
+    compactionPolicy()
         .ifPresent(
             schedule -> {
-              AutoCompactor compactions =
+              AutoCompactor compactor =
                   new AutoCompactor(
                       schedule,
                       store::currentRevision,
                       () -> replica.raft().status().role() == RoleKind.LEADER,
                       replica.proposals());
-              threads.scheduleEvery(TICK_MILLIS, compactions::tick);
+              threads.scheduleEvery(TICK_MILLIS, compactor::tick);
             });
   }
 
@@ -217,7 +217,7 @@ final class ClientApi {
     threads.scheduleEvery(TICK_MILLIS, schedule::tick);
   }
 
-  private Optional<CompactionPolicy> compactionSchedule() {
+  private Optional<CompactionPolicy> compactionPolicy() {
     long nowNanos = threads.nanoClock().getAsLong();
     return switch (config.storage().compaction()) {
       case MemberConfig.AutoCompaction.Off() -> Optional.empty();

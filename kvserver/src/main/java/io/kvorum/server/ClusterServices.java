@@ -22,37 +22,38 @@ import java.util.function.LongSupplier;
 /// transfer, corruption checks and cluster version upgrades. The client-facing counterpart is
 /// [ApiServer].
 final class ClusterServices implements AutoCloseable {
-  private final KeyspaceHasher hashes;
+  private final KeyspaceHasher hasher;
   private final PeerHandler peerHandler;
   private final ForwardingLessor lessor;
   private final ReconfigurationValidator reconfiguration;
   private final LeadershipTransferManager leadershipTransfers;
   private final PeerHashFetcher peerHashFetcher;
-  private final CorruptionChecker checks;
-  private final ClusterVersionMonitor versions;
+  private final CorruptionChecker corruptionChecker;
+  private final ClusterVersionMonitor versionMonitor;
 
   ClusterServices(
       MemberConfig config, Replica replica, LongSupplier nanoClock, Lifecycle lifecycle) {
     MemberConfig.Consensus consensus = config.consensus();
-    MemberConfig.CorruptionCheckConfig dataChecks = config.checks();
+    MemberConfig.CorruptionCheckConfig checkConfig = config.checks();
     PeerResponse.Version localVersion =
         new PeerResponse.Version(config.reportedVersion(), FeatureLevel.latest());
-    this.hashes =
+    this.hasher =
         lifecycle.add(
             new KeyspaceHasher(
-                replica.files().store(),
-                dataChecks.compactionInterval().isZero()
+                replica.storage().store(),
+                checkConfig.compactionInterval().isZero()
                     ? KeyspaceHasher.CompactionHashing.DISABLED
                     : KeyspaceHasher.CompactionHashing.ENABLED,
                 lifecycle::fail));
-    LocalLessor local =
+    LocalLessor localLessor =
         replica.applier().lessor(replica.raft()::status, replica.reads()::whenReady);
     this.peerHandler =
-        new LocalPeerHandler(local, replica.leaderChanges(), hashes::hashAt, localVersion);
+        new LocalPeerHandler(
+            localLessor, replica.memberChangeProposer(), hasher::hashAt, localVersion);
     this.lessor =
         new ForwardingLessor(
-            local,
-            replica.peers().calls(),
+            localLessor,
+            replica.peers().rpc(),
             replica.raft()::status,
             ForwardingLessor.Limits.of(consensus.requestTimeout()),
             nanoClock);
@@ -70,21 +71,26 @@ final class ClusterServices implements AutoCloseable {
             replica::clusterState,
             replica.peers().connections(),
             consensus.requestTimeout());
-    PeerBroadcaster poll =
-        new PeerBroadcaster(replica.self(), replica.peers().calls(), replica::clusterState);
-    this.peerHashFetcher = new PeerHashFetcher(hashes, poll, consensus.requestTimeout(), nanoClock);
-    this.checks =
+    PeerBroadcaster broadcaster =
+        new PeerBroadcaster(replica.self(), replica.peers().rpc(), replica::clusterState);
+    this.peerHashFetcher =
+        new PeerHashFetcher(hasher, broadcaster, consensus.requestTimeout(), nanoClock);
+    this.corruptionChecker =
         new CorruptionChecker(
-            hashes,
+            hasher,
             peerHashFetcher,
             replica.reads()::whenReady,
             replica.raft()::status,
             new CorruptAlarm(replica::clusterState, replica.proposals()),
             new CorruptionChecker.Intervals(
-                dataChecks.interval(), dataChecks.compactionInterval()));
-    this.versions =
+                checkConfig.interval(), checkConfig.compactionInterval()));
+    this.versionMonitor =
         new ClusterVersionMonitor(
-            localVersion, replica::clusterState, replica.raft()::status, poll, replica.proposals());
+            localVersion,
+            replica::clusterState,
+            replica.raft()::status,
+            broadcaster,
+            replica.proposals());
   }
 
   /// Returns the handler for peer requests.
@@ -106,20 +112,20 @@ final class ClusterServices implements AutoCloseable {
   }
 
   /// Returns the source of this member's KV hashes, which serves both peers and clients.
-  KeyspaceHasher hashes() {
-    return hashes;
+  KeyspaceHasher hasher() {
+    return hasher;
   }
 
   /// Returns the component that compares this member's KV hash with those of its peers.
-  PeerHashFetcher peerHashes() {
+  PeerHashFetcher peerHashFetcher() {
     return peerHashFetcher;
   }
 
   /// Runs the periodic checks and fails timed-out requests. Called a few times per second.
   void tick(long nowNanos) {
     lessor.tick(nowNanos);
-    checks.tick(nowNanos);
-    versions.tick(nowNanos);
+    corruptionChecker.tick(nowNanos);
+    versionMonitor.tick(nowNanos);
   }
 
   /// Fails all pending and future lease requests to the leader.

@@ -50,16 +50,16 @@ final class ConfigResolver {
   /// @throws ConfigException if settings conflict
   MemberConfig resolve(UnaryOperator<ListenUrl> assignPort) {
     Listeners listeners = listeners(assignPort);
-    MemberConfig.Encryption encryption = encryption(listeners);
+    MemberConfig.TlsSettings tlsSettings = tlsSettings(listeners);
     return new MemberConfig(
-        identity(listeners, encryption.clients()),
+        identity(listeners, tlsSettings.clients()),
         listeners,
-        encryption,
+        tlsSettings,
         consensus(),
         storage(),
         requests(),
-        observation(),
-        checks(),
+        observability(),
+        corruptionChecks(),
         settings.featureGates,
         settings.etcdVersion);
   }
@@ -94,7 +94,7 @@ final class ConfigResolver {
     return listeners;
   }
 
-  private MemberConfig.Encryption encryption(Listeners listeners) {
+  private MemberConfig.TlsSettings tlsSettings(Listeners listeners) {
     List<ListenUrl> clientUrls =
         Stream.concat(listeners.clientUrls().stream(), listeners.httpUrls().stream()).toList();
     checkSchemes(settings.clientTls, clientUrls, false);
@@ -109,7 +109,7 @@ final class ConfigResolver {
         new TlsConfig.Protocols(
             settings.tlsVersions, CipherSuites.supported(settings.cipherSuites));
     Path fixtures = dataDir.resolve("fixtures");
-    return new MemberConfig.Encryption(
+    return new MemberConfig.TlsSettings(
         settings
             .clientTls
             .withSanVerification(false)
@@ -120,30 +120,30 @@ final class ConfigResolver {
   /// Rejects TLS listeners without a certificate, and warns about plaintext listeners that ignore
   /// the TLS options.
   private static void checkSchemes(TlsOptions tls, List<ListenUrl> urls, boolean isPeer) {
-    String side = isPeer ? "peer" : "client";
+    String listenerKind = isPeer ? "peer" : "client";
     String flagPrefix = isPeer ? "--peer-" : "--";
     String scheme = isPeer ? "HTTP" : "http or unix";
     for (ListenUrl url : urls) {
-      if (url.scheme().isEncrypted()) {
+      if (url.scheme().usesTls()) {
         check(
             tls.hasCertificate(),
             "TLS key/cert (%1$scert-file, %1$skey-file) must be provided for %2$s url %3$s with"
                 + " HTTPS scheme",
             flagPrefix,
-            side,
+            listenerKind,
             url);
         continue;
       }
       if (tls.hasCertificate()) {
         log.atWarn()
-            .addKeyValue(side + "-url", url)
+            .addKeyValue(listenerKind + "-url", url)
             .log(
                 "scheme is {} while key and cert files are present; ignoring key and cert files",
                 scheme);
       }
       if (tls.clientCertAuth()) {
         log.atWarn()
-            .addKeyValue(side + "-url", url)
+            .addKeyValue(listenerKind + "-url", url)
             .log(
                 "scheme is {} while {}client-cert-auth is enabled; ignoring client cert auth for"
                     + " this URL",
@@ -162,7 +162,7 @@ final class ConfigResolver {
         settings.name,
         dataDir,
         settings.walDir.orElse(dataDir.resolve("member").resolve("wal")),
-        new MemberConfig.Advertised(peerUrls, clientUrls),
+        new MemberConfig.AdvertisedUrls(peerUrls, clientUrls),
         initialCluster(discovery, peerUrls),
         discovery,
         settings.forceNewCluster
@@ -253,10 +253,10 @@ final class ConfigResolver {
           .addKeyValue("recommended-request-bytes", RECOMMENDED_MAX_REQUEST_BYTES)
           .log("exceeded recommended request limit");
     }
-    if (directMemoryBytes() > settings.memory.directLimitBytes()) {
+    if (directMemoryBytes() > settings.memory.maxDirectBytes()) {
       log.atWarn()
           .addKeyValue("required-bytes", directMemoryBytes())
-          .addKeyValue("limit-bytes", settings.memory.directLimitBytes())
+          .addKeyValue("limit-bytes", settings.memory.maxDirectBytes())
           .log(
               "memory budgets exceed the JVM's direct memory limit; raise -XX:MaxDirectMemorySize");
     }
@@ -285,7 +285,7 @@ final class ConfigResolver {
     return MIN_PROGRESS_INTERVAL;
   }
 
-  private MemberConfig.Observability observation() {
+  private MemberConfig.Observability observability() {
     return new MemberConfig.Observability(
         settings.extensiveMetrics
             ? MemberConfig.MetricsDetail.EXTENSIVE
@@ -298,7 +298,7 @@ final class ConfigResolver {
                     t.address(), t.serviceName(), t.instanceId(), t.samplesPerMillion())));
   }
 
-  private CorruptionCheckConfig checks() {
+  private CorruptionCheckConfig corruptionChecks() {
     return new CorruptionCheckConfig(
         settings.featureGates.isEnabled("InitialCorruptCheck")
             ? CorruptionCheckConfig.InitialCheck.ENABLED

@@ -75,6 +75,6 @@ public final class KvorumServer implements AutoCloseable {
   }
 
   private static List<URI> uris(List<ListenUrl> urls) {
-    return urls.stream().map(url -> URI.create(url.text())).toList();
+    return urls.stream().map(url -> URI.create(url.value())).toList();
   }
 }

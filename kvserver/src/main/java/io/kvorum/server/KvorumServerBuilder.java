@@ -177,7 +177,8 @@ public final class KvorumServerBuilder {
   /// be IP addresses or `localhost`. Port 0 selects a free port. Default: `http://localhost:2379`.
   @CanIgnoreReturnValue
   public KvorumServerBuilder listenClientUrls(URI... urls) {
-    listenClientUrls = nonEmpty("listen-client-urls", bindable("listen-client-urls", urls));
+    listenClientUrls =
+        checkNotEmpty("listen-client-urls", parseListenUrls("listen-client-urls", urls));
     return this;
   }
 
@@ -188,7 +189,7 @@ public final class KvorumServerBuilder {
   /// for single-member clusters, or for members that are never restarted.
   @CanIgnoreReturnValue
   public KvorumServerBuilder listenPeerUrls(URI... urls) {
-    listenPeerUrls = nonEmpty("listen-peer-urls", bindable("listen-peer-urls", urls));
+    listenPeerUrls = checkNotEmpty("listen-peer-urls", parseListenUrls("listen-peer-urls", urls));
     return this;
   }
 
@@ -196,14 +197,14 @@ public final class KvorumServerBuilder {
   /// none.
   @CanIgnoreReturnValue
   public KvorumServerBuilder listenClientHttpUrls(URI... urls) {
-    listenClientHttpUrls = bindable("listen-client-http-urls", urls);
+    listenClientHttpUrls = parseListenUrls("listen-client-http-urls", urls);
     return this;
   }
 
   /// Sets additional URLs that serve only metrics and health checks. Default: none.
   @CanIgnoreReturnValue
   public KvorumServerBuilder listenMetricsUrls(URI... urls) {
-    listenMetricsUrls = bindable("listen-metrics-urls", urls);
+    listenMetricsUrls = parseListenUrls("listen-metrics-urls", urls);
     return this;
   }
 
@@ -211,7 +212,7 @@ public final class KvorumServerBuilder {
   /// this if the server listens on a wildcard address.
   @CanIgnoreReturnValue
   public KvorumServerBuilder advertiseClientUrls(URI... urls) {
-    advertiseClientUrls = Optional.of(nonEmpty("advertise-client-urls", parse(urls)));
+    advertiseClientUrls = Optional.of(checkNotEmpty("advertise-client-urls", parse(urls)));
     return this;
   }
 
@@ -220,7 +221,7 @@ public final class KvorumServerBuilder {
   /// wildcard address.
   @CanIgnoreReturnValue
   public KvorumServerBuilder initialAdvertisePeerUrls(URI... urls) {
-    advertisePeerUrls = Optional.of(nonEmpty("initial-advertise-peer-urls", parse(urls)));
+    advertisePeerUrls = Optional.of(checkNotEmpty("initial-advertise-peer-urls", parse(urls)));
     return this;
   }
 
@@ -287,7 +288,7 @@ public final class KvorumServerBuilder {
     Map<String, List<ListenUrl>> members = new TreeMap<>();
     peerUrlsByName.forEach(
         (member, urls) ->
-            members.put(member, nonEmpty("initial-cluster", parse(urls.toArray(URI[]::new)))));
+            members.put(member, checkNotEmpty("initial-cluster", parse(urls.toArray(URI[]::new)))));
     initialCluster = members;
     discovery = clientTls -> new Discovery.None();
     return this;
@@ -717,7 +718,7 @@ public final class KvorumServerBuilder {
     return urls.stream().distinct().toList();
   }
 
-  private static List<ListenUrl> bindable(String flag, URI... uris) {
+  private static List<ListenUrl> parseListenUrls(String flag, URI... uris) {
     List<ListenUrl> urls = parse(uris);
     for (ListenUrl url : urls) {
       check(
@@ -729,7 +730,7 @@ public final class KvorumServerBuilder {
     return urls;
   }
 
-  private static List<ListenUrl> nonEmpty(String flag, List<ListenUrl> urls) {
+  private static List<ListenUrl> checkNotEmpty(String flag, List<ListenUrl> urls) {
     check(!urls.isEmpty(), "--%s must not be empty", flag);
     return urls;
   }

@@ -37,7 +37,7 @@ final class Member implements AutoCloseable {
   private final MemberConfig config;
   private final Lifecycle lifecycle;
   private final ServerMetrics metrics;
-  private final MemberStorage files;
+  private final MemberStorage storage;
   private final MemberThreads threads;
   private final WatchHub watches;
   private final Replica replica;
@@ -103,23 +103,23 @@ final class Member implements AutoCloseable {
     this.config = config;
     this.lifecycle = lifecycle;
     this.metrics = new ServerMetrics(config.observability(), CLOCK);
-    this.files = lifecycle.add(openFiles());
-    files.store().onFailure(lifecycle::fail);
+    this.storage = lifecycle.add(openStorage());
+    storage.store().onFailure(lifecycle::fail);
     this.threads = new MemberThreads(lifecycle, CLOCK);
     this.watches =
         lifecycle.add(
             new WatchHub(
-                files.store(),
-                HeapLimits.ofProcess().watches(),
+                storage.store(),
+                HeapLimits.forCurrentJvm().watchLimits(),
                 threads.pools().background(),
                 CLOCK));
-    this.replica = new Replica(config, files, watches, metrics, CLOCK, lifecycle);
+    this.replica = new Replica(config, storage, watches, metrics, CLOCK, lifecycle);
     this.cluster = new ClusterServices(config, replica, CLOCK, lifecycle);
-    this.startupChecks = new StartupChecks(config, replica, cluster.peerHashes(), lifecycle);
+    this.startupChecks = new StartupChecks(config, replica, cluster.peerHashFetcher(), lifecycle);
     this.apiServer = new ApiServer(config, replica, cluster, metrics, threads);
   }
 
-  private MemberStorage openFiles() throws StartupException {
+  private MemberStorage openStorage() throws StartupException {
     StartupWait wait = StartupWait.begin("the data directory to be opened or bootstrapped");
     try (wait) {
       return Bootstrapper.open(config, logOptions());
@@ -132,9 +132,9 @@ final class Member implements AutoCloseable {
     return LogOptions.defaults(CLOCK)
         .withSync(
             config.storage().durability() == MemberConfig.Durability.NO_FSYNC
-                ? LogOptions.Sync.NEVER
-                : LogOptions.Sync.ALWAYS)
-        .withListener(metrics.logDisk());
+                ? LogOptions.SyncMode.NEVER
+                : LogOptions.SyncMode.ALWAYS)
+        .withListener(metrics.walListener());
   }
 
   /// Replays the log, then connects to the peers.

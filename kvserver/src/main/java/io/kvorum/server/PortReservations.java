@@ -16,7 +16,7 @@ import java.util.List;
 /// another socket, but still lets the member's listener bind it. Other systems reject the second
 /// bind, so on those the port is released immediately and another process could take it.
 final class PortReservations implements AutoCloseable {
-  private static final boolean CAN_HOLD = "Linux".equals(System.getProperty("os.name"));
+  private static final boolean SUPPORTS_RESERVATION = "Linux".equals(System.getProperty("os.name"));
 
   private final List<Socket> sockets = new ArrayList<>();
 
@@ -33,10 +33,10 @@ final class PortReservations implements AutoCloseable {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(url.host(), 0));
       int port = socket.getLocalPort();
-      if (!CAN_HOLD) {
+      if (!SUPPORTS_RESERVATION) {
         socket.close();
       }
-      String text = url.text().replaceFirst(":0+$", ":" + port);
+      String text = url.value().replaceFirst(":0+$", ":" + port);
       return new ListenUrl(url.scheme(), url.host(), port, text);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot listen on " + url, e);

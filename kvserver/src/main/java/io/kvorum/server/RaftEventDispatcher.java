@@ -38,7 +38,7 @@ final class RaftEventDispatcher implements RaftListener {
 
   @Override
   public void onCommitted(List<Entry> entries) {
-    replica.applier().committed(entries);
+    replica.applier().onCommitted(entries);
   }
 
   @Override
@@ -47,8 +47,8 @@ final class RaftEventDispatcher implements RaftListener {
   }
 
   @Override
-  public void onSnapshotRequested(SnapshotRequest wanted) {
-    replica.snapshots().sender().requestSnapshot(wanted);
+  public void onSnapshotRequested(SnapshotRequest request) {
+    replica.snapshots().sender().requestSnapshot(request);
   }
 
   @Override
@@ -68,7 +68,7 @@ final class RaftEventDispatcher implements RaftListener {
 
   @Override
   public void onProposalRejected(long token, ProposalRejection rejection) {
-    if (!replica.leaderChanges().onRejected(token, rejection)) {
+    if (!replica.memberChangeProposer().onRejected(token, rejection)) {
       replica.proposals().onRejected(token, rejection);
     }
   }
@@ -80,7 +80,7 @@ final class RaftEventDispatcher implements RaftListener {
         .addKeyValue("term", status.term())
         .addKeyValue("leader", status.leader().map(Object::toString).orElse("none"))
         .log("raft status changed");
-    replica.applier().statusChanged(status);
+    replica.applier().onStatusChanged(status);
     replica.proposals().onLeaderChanged(status.leader());
     replica.reads().onLeaderChanged(status.leader());
     transfers.onStatusChange(status);
@@ -92,7 +92,7 @@ final class RaftEventDispatcher implements RaftListener {
   @Override
   public void onHeartbeatDelayed(long nanos) {
     if (replica.clusterState().membership().getMembersCount() > 1) {
-      metrics.recordLateHeartbeat();
+      metrics.recordDelayedHeartbeat();
       log.atWarn()
           .addKeyValue("exceeded-duration", Duration.ofNanos(nanos))
           .log(

@@ -64,7 +64,7 @@ final class Replica implements ServingState {
   private static final int BOOT_EPOCH_SHIFT = 32;
 
   private final MemberConfig config;
-  private final MemberStorage files;
+  private final MemberStorage storage;
   private final Lifecycle lifecycle;
   private final WatchHub watches;
   private final RaftNode raft;
@@ -72,12 +72,12 @@ final class Replica implements ServingState {
   private final ProposalTracker proposalTracker;
   private final LinearizableReads reads;
   private final Applier applier;
-  private final FlushScheduler flushes;
+  private final FlushScheduler flushScheduler;
   private final DiskMonitor disk;
-  private final MemberRemovalHandler removal;
+  private final MemberRemovalHandler removalHandler;
   private final Consumer<Set<MemberId>> knownPeers;
   private final PeerService peers;
-  private final MemberChangeProposer leaderChanges;
+  private final MemberChangeProposer memberChangeProposer;
   private final ChangeRouter changes;
   private final SnapshotCoordinator snapshots;
   private final Object membershipLock = new Object();
@@ -91,16 +91,16 @@ final class Replica implements ServingState {
   /// @throws StartupException if the log and the store are inconsistent
   Replica(
       MemberConfig config,
-      MemberStorage files,
+      MemberStorage storage,
       WatchHub watches,
       ServerMetrics metrics,
       LongSupplier nanoClock,
       Lifecycle lifecycle)
       throws StartupException {
     MemberConfig.Consensus consensus = config.consensus();
-    long bootEpoch = files.identity().bootEpoch();
+    long bootEpoch = storage.identity().bootEpoch();
     this.config = config;
-    this.files = files;
+    this.storage = storage;
     this.lifecycle = lifecycle;
     this.raft = raftNode(nanoClock);
     this.watches = watches;
@@ -114,7 +114,7 @@ final class Replica implements ServingState {
     this.applier =
         lifecycle.add(
             new Applier(
-                files.store(),
+                storage.store(),
                 proposalTracker,
                 new ApplyEventDispatcher(),
                 metrics.applied(),
@@ -128,43 +128,43 @@ final class Replica implements ServingState {
             ReadLimits.of(consensus.requestTimeout()),
             nanoClock,
             bootEpoch << BOOT_EPOCH_SHIFT);
-    this.flushes =
+    this.flushScheduler =
         new FlushScheduler(
             config.storage().snapshotEntries(),
             appliedIndex::get,
-            files.store()::flushAsync,
-            files.store().appliedIndex(),
+            storage.store()::flushAsync,
+            storage.store().appliedIndex(),
             nanoClock);
     this.disk =
         new DiskMonitor(
             new DiskMonitor.RaftHooks(
                 raft::diskLatency, raft::reportStateStoreBlocked, raft::reportStateStoreResumed),
-            files.store()::pendingWrite,
+            storage.store()::pendingWrite,
             consensus.heartbeatInterval().multipliedBy(electionTimeoutTicks()));
-    this.removal = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
+    this.removalHandler = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
     this.knownPeers = metrics.knownPeers(self());
-    PeerTls encryption = lifecycle.add(startPeerTls(metrics));
+    PeerTls peerTls = lifecycle.add(startPeerTls(metrics));
     this.peers =
         lifecycle.add(
             new PeerService(
-                files.identity(),
-                encryption,
+                storage.identity(),
+                peerTls,
                 raft,
                 new ShutdownHandler(),
                 metrics.peerMetrics(self()),
                 nanoClock));
-    this.leaderChanges = new MemberChangeProposer(raft);
+    this.memberChangeProposer = new MemberChangeProposer(raft);
     this.changes =
         new ChangeRouter(
             raft::status,
-            leaderChanges,
-            peers.calls(),
+            memberChangeProposer,
+            peers.rpc(),
             proposalTracker,
             consensus.requestTimeout());
     this.snapshots =
         lifecycle.add(
             new SnapshotCoordinator(
-                files,
+                storage,
                 config.storage().catchUpEntries(),
                 peers.snapshots(),
                 raft,
@@ -184,11 +184,11 @@ final class Replica implements ServingState {
     try {
       return new RaftNode(
           raftOptions(),
-          files.openedLog().log(),
-          files.openedLog().recovered(),
-          files.applied(),
+          storage.openedLog().log(),
+          storage.openedLog().recovered(),
+          storage.applied(),
           nanoClock,
-          new Random(self().value() ^ files.identity().bootEpoch()));
+          new Random(self().value() ^ storage.identity().bootEpoch()));
     } catch (RaftRecoveryException e) {
       throw new StartupException(e);
     }
@@ -196,7 +196,7 @@ final class Replica implements ServingState {
 
   private PeerTls startPeerTls(ServerMetrics metrics) throws StartupException {
     try {
-      return PeerTls.start(config.encryption().peers(), metrics::register);
+      return PeerTls.start(config.tls().peers(), metrics::register);
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -206,13 +206,14 @@ final class Replica implements ServingState {
   private RaftNodeOptions raftOptions() {
     MemberConfig.Consensus consensus = config.consensus();
     RaftOptions core = RaftOptions.defaults();
-    long tailEntries = Math.min(config.storage().catchUpEntries(), Integer.MAX_VALUE);
-    return HeapLimits.ofProcess()
-        .raft(
+    long cachedEntries = Math.min(config.storage().catchUpEntries(), Integer.MAX_VALUE);
+    return HeapLimits.forCurrentJvm()
+        .raftOptions(
             self(),
             core.withElection(
                     new RaftOptions.Election(electionTimeoutTicks(), 1, consensus.preVote(), true))
-                .withTail(new RaftOptions.Tail((int) tailEntries, core.tail().bytes())),
+                .withRetention(
+                    new RaftOptions.Retention((int) cachedEntries, core.retention().bytes())),
             consensus.heartbeatInterval());
   }
 
@@ -222,11 +223,11 @@ final class Replica implements ServingState {
   }
 
   MemberId self() {
-    return files.self();
+    return storage.self();
   }
 
-  MemberStorage files() {
-    return files;
+  MemberStorage storage() {
+    return storage;
   }
 
   RaftNode raft() {
@@ -269,8 +270,8 @@ final class Replica implements ServingState {
   }
 
   /// Returns the component that proposes membership changes while this member is the leader.
-  MemberChangeProposer leaderChanges() {
-    return leaderChanges;
+  MemberChangeProposer memberChangeProposer() {
+    return memberChangeProposer;
   }
 
   SnapshotCoordinator snapshots() {
@@ -283,12 +284,12 @@ final class Replica implements ServingState {
     lifecycle.add(raft).start(events, peers);
     lifecycle.add(reads);
     lifecycle.add(proposalTracker);
-    lifecycle.add(peers.calls());
-    files
+    lifecycle.add(peers.rpc());
+    storage
         .store()
         .onDurable(
             index -> {
-              flushes.onStateDurable(index);
+              flushScheduler.onStateDurable(index);
               snapshots.onStateDurable(index);
             });
     applier.start();
@@ -299,7 +300,7 @@ final class Replica implements ServingState {
   /// removed, and their messages would conflict with what this member has committed.
   void awaitCommitted() throws StartupException {
     try {
-      while (appliedIndex.get() < files.openedLog().recovered().committedConfiguration()) {
+      while (appliedIndex.get() < storage.openedLog().recovered().committedConfigurationIndex()) {
         lifecycle.requireNoFailure();
         Thread.sleep(APPLIED_POLL_MILLIS);
       }
@@ -315,7 +316,7 @@ final class Replica implements ServingState {
   /// @throws StartupException if the port cannot be opened
   void open(PeerHandler handler) throws StartupException {
     try {
-      peers.listen(config, files.knownPeers(), this::clusterState, handler, snapshots.inbox());
+      peers.listen(config, storage.knownPeers(), this::clusterState, handler, snapshots.receiver());
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -342,7 +343,7 @@ final class Replica implements ServingState {
               .collect(Collectors.toSet()));
     }
     if (state.isRemoved(self())) {
-      removal.onRemovalApplied();
+      removalHandler.onRemovalApplied();
     }
   }
 
@@ -350,7 +351,7 @@ final class Replica implements ServingState {
   void rejectRequests() {
     try (proposalTracker;
         reads) {
-      peers.calls().close();
+      peers.rpc().close();
     }
   }
 
@@ -358,11 +359,11 @@ final class Replica implements ServingState {
   void tick(long nowNanos) {
     proposalTracker.tick(nowNanos);
     reads.tick(nowNanos);
-    leaderChanges.tick();
-    peers.calls().tick(nowNanos);
-    flushes.tick(nowNanos);
+    memberChangeProposer.tick();
+    peers.rpc().tick(nowNanos);
+    flushScheduler.tick(nowNanos);
     disk.tick();
-    removal.maybeShutDown(nowNanos);
+    removalHandler.maybeShutDown(nowNanos);
   }
 
   /// Routes commands to the local Raft node and membership changes to the leader.
@@ -376,12 +377,12 @@ final class Replica implements ServingState {
     }
 
     @Override
-    public boolean hasReached(int level) {
+    public boolean supportsFeatureLevel(int level) {
       return level
           <= clusterState()
               .version()
               .map(ClusterVersion::getFeatureLevel)
-              .orElse(FeatureLevel.FIRST);
+              .orElse(FeatureLevel.INITIAL);
     }
 
     @Override
@@ -393,8 +394,8 @@ final class Replica implements ServingState {
   /// Stops this member when peers report its removal or the peer transport fails.
   private final class ShutdownHandler implements PeerService.ShutdownListener {
     @Override
-    public void removed(MemberId by, Set<MemberId> voters) {
-      removal.onRejectedBy(by, voters);
+    public void removed(MemberId reporter, Set<MemberId> voters) {
+      removalHandler.onRejectedBy(reporter, voters);
     }
 
     @Override
@@ -406,8 +407,8 @@ final class Replica implements ServingState {
   /// Forwards events from the `apply` thread to Raft, the watchers and the peer transport.
   private final class ApplyEventDispatcher implements ApplyListener {
     @Override
-    public void onChanges(List<ChangeSet> changes, long head, long compacted) {
-      watches.publish(changes, head, compacted);
+    public void onChanges(List<ChangeSet> changes, long currentRevision, long compactedRevision) {
+      watches.publish(changes, currentRevision, compactedRevision);
     }
 
     @Override
@@ -427,8 +428,8 @@ final class Replica implements ServingState {
 
     @Override
     public void install(SnapshotMarker snapshot) {
-      files.snapshots().install(snapshot);
-      peers.updateBackupFingerprint(files.identity().backupFingerprint());
+      storage.snapshots().install(snapshot);
+      peers.updateBackupFingerprint(storage.identity().backupFingerprint());
     }
 
     @Override

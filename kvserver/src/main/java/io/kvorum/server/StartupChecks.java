@@ -22,14 +22,15 @@ final class StartupChecks {
 
   private final MemberConfig config;
   private final Replica replica;
-  private final PeerHashFetcher hashes;
+  private final PeerHashFetcher hashFetcher;
   private final Lifecycle lifecycle;
 
-  /// @param hashes compares this member's KV hash with those of its peers
-  StartupChecks(MemberConfig config, Replica replica, PeerHashFetcher hashes, Lifecycle lifecycle) {
+  /// @param hashFetcher compares this member's KV hash with those of its peers
+  StartupChecks(
+      MemberConfig config, Replica replica, PeerHashFetcher hashFetcher, Lifecycle lifecycle) {
     this.config = config;
     this.replica = replica;
-    this.hashes = hashes;
+    this.hashFetcher = hashFetcher;
     this.lifecycle = lifecycle;
   }
 
@@ -45,7 +46,7 @@ final class StartupChecks {
             .toList();
     Optional<String> duplicateUrl =
         Bootstrapper.findDuplicate(
-            config, replica.self(), replica.files().identity().clusterId(), localUrls);
+            config, replica.self(), replica.storage().identity().clusterId(), localUrls);
     if (duplicateUrl.isPresent()) {
       throw new StartupException(
           "member "
@@ -62,7 +63,7 @@ final class StartupChecks {
   /// @throws StartupException if a peer has different data at the same revision
   void checkInitialHash() throws StartupException {
     if (config.checks().initialCheck() == MemberConfig.CorruptionCheckConfig.InitialCheck.DISABLED
-        || replica.files().isFirstBoot()) {
+        || replica.storage().isFirstBoot()) {
       return;
     }
     StartupWait wait = StartupWait.begin("the peers' hashes for the initial corruption check");
@@ -71,7 +72,7 @@ final class StartupChecks {
       log.atInfo()
           .addKeyValue("local-member-id", replica.self())
           .log("starting initial corruption check");
-      if (lifecycle.orFailure(hashes.detectMismatch()).get()) {
+      if (lifecycle.orFailure(hashFetcher.detectMismatch()).get()) {
         throw new StartupException(replica.self() + " found data inconsistency with peers");
       }
     } catch (ExecutionException e) {

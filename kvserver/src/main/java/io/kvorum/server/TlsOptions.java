@@ -151,7 +151,7 @@ public final class TlsOptions {
   /// @param directory where a self-signed certificate is stored
   /// @param urls the listeners for which a self-signed certificate is valid
   TlsConfig resolve(Path directory, List<ListenUrl> urls, TlsConfig.Protocols protocols) {
-    Optional<TlsConfig.KeyPair> presented =
+    Optional<TlsConfig.KeyPair> serverCertificate =
         selfSignedYears.isPresent()
             ? keyPair(directory.resolve("cert.pem"), directory.resolve("key.pem"))
             : certificate;
@@ -162,8 +162,8 @@ public final class TlsOptions {
             .distinct()
             .toList();
     return new TlsConfig(
-        presented,
-        clientCertificate.or(() -> presented),
+        serverCertificate,
+        clientCertificate.or(() -> serverCertificate),
         selfSignedYears.map(years -> new TlsConfig.SelfSigned(years, hosts)),
         new TlsConfig.Trust(
             trustedCa,

@@ -121,7 +121,7 @@ class EmbeddingIT {
   }
 
   @Test
-  void twoMembersOfOneCluster_started_replicateToEachOther() throws Exception {
+  void twoMemberCluster_started_replicatesWrites() throws Exception {
     Address one = Address.named("one");
     Address two = Address.named("two");
 

@@ -90,14 +90,14 @@ class KvorumServerIT {
   }
 
   @Test
-  void invalidValue_set_isRejectedAtOnce() {
+  void invalidValue_set_isRejectedImmediately() {
     assertThatThrownBy(() -> builder("a").listenClientUrls(URI.create("ftp://127.0.0.1:1")))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("URL scheme must be");
   }
 
   @Test
-  void contradictorySettings_started_failsBeforeCreatingFiles() {
+  void conflictingSettings_started_failsBeforeCreatingFiles() {
     KvorumServerBuilder builder = builder("a").heartbeatInterval(Duration.ofSeconds(1));
 
     assertThatThrownBy(builder::start)

@@ -31,7 +31,7 @@ class PublicApiTest {
   }
 
   @Test
-  void library_compiled_leavesProcessWideStateAlone() {
+  void library_compiled_doesNotModifyProcessWideState() {
     noClasses()
         .should()
         .callMethod(System.class, "setProperty", String.class, String.class)

@@ -59,20 +59,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AccessControlIT {
   private static final long LEASE = 7;
 
-  private final ApiProtocol form;
+  private final ApiProtocol protocol;
   @TempDir private Path directory;
   private RunningMember member;
   private Channel client;
   private KVBlockingStub kv;
 
-  AccessControlIT(ApiProtocol form) {
-    this.form = form;
+  AccessControlIT(ApiProtocol protocol) {
+    this.protocol = protocol;
   }
 
   @BeforeEach
   void start() throws Exception {
     member = new RunningMember(directory, builder -> builder.bcryptCost(4));
-    client = member.channel(form);
+    client = member.channel(protocol);
     kv = KVGrpc.newBlockingStub(client);
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(client);
     for (String name : List.of("root", "alice", "bob")) {
@@ -210,8 +210,8 @@ class AccessControlIT {
     for (TxnRequest txn : transactionsWith(rangeOp("a"))) {
       assertThat(alice.txn(txn).getHeader().getRevision()).isPositive();
     }
-    for (RequestOp foreign : List.of(rangeOp("b"), deleteOp("a"), putOp(put("a")))) {
-      for (TxnRequest txn : transactionsWith(foreign)) {
+    for (RequestOp forbidden : List.of(rangeOp("b"), deleteOp("a"), putOp(put("a")))) {
+      for (TxnRequest txn : transactionsWith(forbidden)) {
         assertDenied(() -> alice.txn(txn));
       }
     }

@@ -31,7 +31,7 @@ class AttributePublisherIT {
 
   @TempDir private Path directory;
   private final ManualLoop loop = new ManualLoop();
-  private final List<Duration> pauses = new ArrayList<>();
+  private final List<Duration> backoffs = new ArrayList<>();
   private boolean isStopping;
   private AttributePublisher attributePublisher;
 
@@ -56,18 +56,18 @@ class AttributePublisherIT {
     if (isStopping) {
       throw new RejectedExecutionException();
     }
-    pauses.add(delay);
+    backoffs.add(delay);
     loop.execute(task);
   }
 
   @Test
   void everyAttemptRejected_backoffGrowsUpToMax() {
     var _ = attributePublisher.publish();
-    while (pauses.size() < 9) {
+    while (backoffs.size() < 9) {
       loop.runNext();
     }
 
-    assertThat(pauses)
+    assertThat(backoffs)
         .extracting(Duration::toMillis)
         .containsExactly(100L, 200L, 400L, 800L, 1_600L, 3_200L, 5_000L, 5_000L, 5_000L);
   }
@@ -80,6 +80,6 @@ class AttributePublisherIT {
     loop.runAll();
 
     assertThat(joined).isCompletedExceptionally();
-    assertThat(pauses).hasSize(1);
+    assertThat(backoffs).hasSize(1);
   }
 }

@@ -81,7 +81,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// CVE-2026-33413: some etcd methods did not authenticate the caller.
 class AuthorizationMatrixIT {
   private static final String OK = "OK";
-  private static final String NO_NAME = "INVALID_ARGUMENT: etcdserver: user name is empty";
+  private static final String USER_EMPTY = "INVALID_ARGUMENT: etcdserver: user name is empty";
   private static final String BAD_TOKEN = "UNAUTHENTICATED: etcdserver: invalid auth token";
   private static final String OLD_AUTH_REVISION =
       "INVALID_ARGUMENT: etcdserver: revision of auth store is old";
@@ -112,7 +112,7 @@ class AuthorizationMatrixIT {
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final String SECRET = "the secret with which all tokens are signed";
   private static final long EXPIRED = 1;
-  private static final long NEVER = 4_000_000_000L;
+  private static final long NEVER_EXPIRES = 4_000_000_000L;
 
   /// The principal and how it authenticates.
   private enum PrincipalKind {
@@ -138,14 +138,14 @@ class AuthorizationMatrixIT {
     ROOT("deputy", "owner");
 
     /// The user who has only this permission.
-    final String holder;
+    final String permittedUser;
 
     /// The user who has every key permission except this one.
-    final String other;
+    final String deniedUser;
 
-    Requirement(String holder, String other) {
-      this.holder = holder;
-      this.other = other;
+    Requirement(String permittedUser, String deniedUser) {
+      this.permittedUser = permittedUser;
+      this.deniedUser = deniedUser;
     }
   }
 
@@ -194,12 +194,12 @@ class AuthorizationMatrixIT {
       boolean isPublic =
           requirement == Requirement.NOTHING || requirement == Requirement.NO_FALSE_TOKEN;
       return switch (principal) {
-        case NO_CREDENTIALS -> isPublic ? response : NO_NAME;
+        case NO_CREDENTIALS -> isPublic ? response : USER_EMPTY;
         case WRONG_TOKEN, EXPIRED_TOKEN ->
             requirement == Requirement.NOTHING ? response : BAD_TOKEN;
         case OUTDATED_TOKEN -> checksAuthRevision() ? OLD_AUTH_REVISION : response;
         case USER_WITHOUT_THE_RIGHT ->
-            requirement.other.equals(requirement.holder) ? response : DENIED;
+            requirement.deniedUser.equals(requirement.permittedUser) ? response : DENIED;
         case USER_WITH_EXACTLY_THE_RIGHT, ROOT, CERTIFICATE_OF_THE_SAME_USER -> response;
       };
     }
@@ -213,8 +213,8 @@ class AuthorizationMatrixIT {
       };
     }
 
-    boolean isServedAs(ApiProtocol form) {
-      return switch (form) {
+    boolean isServedAs(ApiProtocol protocol) {
+      return switch (protocol) {
         case GRPC -> true;
         case JSON -> !Gateway.pathsOf(method.getFullMethodName()).isEmpty();
       };
@@ -230,9 +230,9 @@ class AuthorizationMatrixIT {
   private final Map<String, ManagedChannel> byCertificate = new TreeMap<>();
   private TestCa ca;
   private EmbeddedMember embedded;
-  private int encryptedPort;
+  private int tlsPort;
   private KvorumServer member;
-  private ManagedChannel plain;
+  private ManagedChannel plaintextChannel;
   private JsonChannel json;
   private JsonChannel jsonWithCertificate;
 
@@ -242,13 +242,13 @@ class AuthorizationMatrixIT {
     ca = new TestCa(directory.resolve("certificates"));
     TlsConfig.KeyPair own = ca.issue("server", "127.0.0.1");
     embedded = EmbeddedMember.in(directory, "alone");
-    encryptedPort = Ports.free();
+    tlsPort = Ports.free();
     member =
         embedded
             .builder(List.of(embedded))
             .listenClientUrls(
                 URI.create("http://127.0.0.1:" + embedded.clientPort()),
-                URI.create("https://127.0.0.1:" + encryptedPort))
+                URI.create("https://127.0.0.1:" + tlsPort))
             .clientTls(
                 TlsOptions.of(own.certificate(), own.key())
                     .withTrustedCa(ca.certificate())
@@ -258,14 +258,14 @@ class AuthorizationMatrixIT {
                     .withPrivateKey(Files.writeString(directory.resolve("secret"), SECRET)))
             .bcryptCost(4)
             .start();
-    plain = connect(embedded.clientPort(), InsecureChannelCredentials.create());
+    plaintextChannel = connect(embedded.clientPort(), InsecureChannelCredentials.create());
     json = new JsonChannel(HttpClient.newHttpClient(), "127.0.0.1:" + embedded.clientPort(), "");
     jsonWithCertificate =
         new JsonChannel(
-            HttpClient.newBuilder().sslContext(ca.contextOf("root")).build(),
-            "127.0.0.1:" + encryptedPort,
+            HttpClient.newBuilder().sslContext(ca.clientContext("root")).build(),
+            "127.0.0.1:" + tlsPort,
             "s");
-    AuthBlockingStub auth = AuthGrpc.newBlockingStub(plain);
+    AuthBlockingStub auth = AuthGrpc.newBlockingStub(plaintextChannel);
     Permission below = allow(READWRITE, "\0", "k");
     Permission above = allow(READWRITE, "k\0", "\0");
     addUser(auth, "plain");
@@ -283,12 +283,12 @@ class AuthorizationMatrixIT {
 
   @AfterEach
   void stop() {
-    plain.shutdownNow();
+    plaintextChannel.shutdownNow();
     json.close();
     jsonWithCertificate.close();
     byCertificate.values().forEach(ManagedChannel::shutdownNow);
     member.close();
-    assertThat(embedded.halts()).isEmpty();
+    assertThat(embedded.exitCodes()).isEmpty();
   }
 
   private static ManagedChannel connect(int port, ChannelCredentials credentials) {
@@ -325,15 +325,16 @@ class AuthorizationMatrixIT {
 
   @ParameterizedTest
   @EnumSource
-  void everyMethod_calledByEveryPrincipal_respondsAsDocumented(ApiProtocol form) throws Exception {
-    List<Row> rows = Row.all().stream().filter(row -> row.isServedAs(form)).toList();
-    boolean isJson = form == ApiProtocol.JSON;
+  void everyMethod_calledByEveryPrincipal_respondsAsDocumented(ApiProtocol protocol)
+      throws Exception {
+    List<Row> rows = Row.all().stream().filter(row -> row.isServedAs(protocol)).toList();
+    boolean isJson = protocol == ApiProtocol.JSON;
     for (PrincipalKind principal : PrincipalKind.values()) {
       restore();
       List<String> outcomes = new ArrayList<>();
       List<String> expected = new ArrayList<>();
       for (Row row : rows) {
-        outcomes.add(row.with(outcome(form, row, principal)));
+        outcomes.add(row.with(outcome(protocol, row, principal)));
         expected.add(
             row.with(
                 isJson && principal == PrincipalKind.CERTIFICATE_OF_THE_SAME_USER
@@ -358,37 +359,39 @@ class AuthorizationMatrixIT {
     }
   }
 
-  private String outcome(ApiProtocol form, Row row, PrincipalKind principal) throws Exception {
+  private String outcome(ApiProtocol protocol, Row row, PrincipalKind principal) throws Exception {
     boolean hasCertificate = principal == PrincipalKind.CERTIFICATE_OF_THE_SAME_USER;
     Channel channel =
-        switch (form) {
-          case GRPC -> hasCertificate ? withCertificateOf(row.requirement.holder) : plain;
+        switch (protocol) {
+          case GRPC ->
+              hasCertificate ? withCertificateOf(row.requirement.permittedUser) : plaintextChannel;
           case JSON -> hasCertificate ? jsonWithCertificate : json;
         };
     Metadata headers = new Metadata();
     switch (principal) {
       case NO_CREDENTIALS, CERTIFICATE_OF_THE_SAME_USER -> {}
-      case WRONG_TOKEN -> headers.put(TOKEN, token("root", "another secret", NEVER));
+      case WRONG_TOKEN -> headers.put(TOKEN, token("root", "another secret", NEVER_EXPIRES));
       case EXPIRED_TOKEN -> headers.put(TOKEN, token("root", SECRET, EXPIRED));
-      case OUTDATED_TOKEN -> headers.put(TOKEN, token(row.requirement.holder, SECRET, NEVER, 1));
+      case OUTDATED_TOKEN ->
+          headers.put(TOKEN, token(row.requirement.permittedUser, SECRET, NEVER_EXPIRES, 1));
       case USER_WITHOUT_THE_RIGHT ->
-          headers.put(TOKEN, token(row.requirement.other, SECRET, NEVER));
+          headers.put(TOKEN, token(row.requirement.deniedUser, SECRET, NEVER_EXPIRES));
       case USER_WITH_EXACTLY_THE_RIGHT ->
-          headers.put(TOKEN, token(row.requirement.holder, SECRET, NEVER));
-      case ROOT -> headers.put(TOKEN, token("root", SECRET, NEVER));
+          headers.put(TOKEN, token(row.requirement.permittedUser, SECRET, NEVER_EXPIRES));
+      case ROOT -> headers.put(TOKEN, token("root", SECRET, NEVER_EXPIRES));
     }
     return outcome(channel, row.method, headers, row.request);
   }
 
   /// Makes a call and returns its status, or [#OK] if there is a response.
-  private static <Q, A> String outcome(
-      Channel channel, MethodDescriptor<Q, A> method, Metadata headers, Message request)
+  private static <ReqT, RespT> String outcome(
+      Channel channel, MethodDescriptor<ReqT, RespT> method, Metadata headers, Message request)
       throws InterruptedException {
-    try (BlockingCall<Q, A> call = new BlockingCall<>(channel, method, headers)) {
+    try (BlockingCall<ReqT, RespT> call = new BlockingCall<>(channel, method, headers)) {
       @SuppressWarnings("unchecked") // the request was parsed for this method
-      Q typed = (Q) request;
+      ReqT typed = (ReqT) request;
       call.send(typed);
-      Optional<A> response = call.next();
+      Optional<RespT> response = call.next();
       if (response.isEmpty()) {
         return call.closeStatus().getCode() + ": " + call.closeStatus().getDescription();
       }
@@ -442,7 +445,7 @@ class AuthorizationMatrixIT {
     TlsConfig.KeyPair own = ca.issue(user);
     ManagedChannel channel =
         connect(
-            encryptedPort,
+            tlsPort,
             TlsChannelCredentials.newBuilder()
                 .trustManager(InsecureTrustManagerFactory.INSTANCE.getTrustManagers())
                 .keyManager(own.certificate().toFile(), own.key().toFile())
@@ -466,7 +469,9 @@ class AuthorizationMatrixIT {
     Set<String> methods = new TreeSet<>();
     try (BlockingCall<ServerReflectionRequest, ServerReflectionResponse> reflection =
         new BlockingCall<>(
-            plain, ServerReflectionGrpc.getServerReflectionInfoMethod(), new Metadata())) {
+            plaintextChannel,
+            ServerReflectionGrpc.getServerReflectionInfoMethod(),
+            new Metadata())) {
       reflection.send(ServerReflectionRequest.newBuilder().setListServices("").build());
       List<ServiceResponse> services =
           reflection.next().orElseThrow().getListServicesResponse().getServiceList();

@@ -13,13 +13,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /// A call of any type, driven one message at a time. Closing it cancels the call.
-final class BlockingCall<Q, A> extends ClientCall.Listener<A> implements AutoCloseable {
-  private final ClientCall<Q, A> call;
+final class BlockingCall<ReqT, RespT> extends ClientCall.Listener<RespT> implements AutoCloseable {
+  private final ClientCall<ReqT, RespT> call;
   private final boolean sendsOneMessage;
-  private final BlockingQueue<Optional<A>> responses = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Optional<RespT>> responses = new LinkedBlockingQueue<>();
   private volatile Status closeStatus = Status.OK;
 
-  BlockingCall(Channel channel, MethodDescriptor<Q, A> method, Metadata headers) {
+  BlockingCall(Channel channel, MethodDescriptor<ReqT, RespT> method, Metadata headers) {
     Metadata copy = new Metadata(); // the call mutates it
     copy.merge(headers);
     sendsOneMessage = method.getType().clientSendsOneMessage();
@@ -28,7 +28,7 @@ final class BlockingCall<Q, A> extends ClientCall.Listener<A> implements AutoClo
     call.request(Integer.MAX_VALUE); // no flow control
   }
 
-  void send(Q request) {
+  void send(ReqT request) {
     call.sendMessage(request);
     if (sendsOneMessage) {
       call.halfClose();
@@ -36,7 +36,7 @@ final class BlockingCall<Q, A> extends ClientCall.Listener<A> implements AutoClo
   }
 
   /// Waits for the next response. Returns empty if the server closed the call instead.
-  Optional<A> next() throws InterruptedException {
+  Optional<RespT> next() throws InterruptedException {
     return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS), "no answer");
   }
 
@@ -46,7 +46,7 @@ final class BlockingCall<Q, A> extends ClientCall.Listener<A> implements AutoClo
   }
 
   @Override
-  public void onMessage(A response) {
+  public void onMessage(RespT response) {
     responses.add(Optional.of(response));
   }
 

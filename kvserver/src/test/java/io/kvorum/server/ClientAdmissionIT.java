@@ -49,22 +49,24 @@ class ClientAdmissionIT {
           .build();
 
   @TempDir private Path directory;
-  private RunningMember served;
+  private RunningMember runningMember;
 
   @BeforeEach
   void start() throws Exception {
-    served = new RunningMember(directory, builder -> builder.bcryptCost(4));
+    runningMember = new RunningMember(directory, builder -> builder.bcryptCost(4));
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    runningMember.close();
   }
 
   @Test
   void compressedStream_inflatedOnPool_preservesOrderAndHalfClose() throws Exception {
     var stream =
-        LeaseGrpc.newBlockingV2Stub(served.channel()).withCompression("gzip").leaseKeepAlive();
+        LeaseGrpc.newBlockingV2Stub(runningMember.channel())
+            .withCompression("gzip")
+            .leaseKeepAlive();
     List<Long> ids = LongStream.rangeClosed(1, 600).boxed().toList();
 
     for (long id : ids) {
@@ -81,7 +83,7 @@ class ClientAdmissionIT {
 
   @Test
   void manyKindsOfRequests_allCompleted_leaveNothingCharged() throws Exception {
-    var kv = KVGrpc.newBlockingStub(served.channel());
+    var kv = KVGrpc.newBlockingStub(runningMember.channel());
     var _ = kv.put(LARGE_PUT);
     double idleBytes = metric("kvorum_client_memory_bytes");
 
@@ -89,7 +91,7 @@ class ClientAdmissionIT {
       var _ =
           (i % 2 == 0 ? kv : kv.withCompression("gzip"))
               .put(LARGE_PUT.toBuilder().setPrevKv(true).build());
-      var _ = served.get("/health");
+      var _ = runningMember.get("/health");
     }
 
     while (metric("kvorum_client_memory_bytes") > idleBytes + 50_000) {
@@ -100,7 +102,7 @@ class ClientAdmissionIT {
 
   @Test
   void authEnabled_putWithoutCredentials_neverEntersTheLog() throws Exception {
-    var auth = AuthGrpc.newBlockingStub(served.channel());
+    var auth = AuthGrpc.newBlockingStub(runningMember.channel());
     var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("x").build());
     var _ =
         auth.userGrantRole(
@@ -108,7 +110,7 @@ class ClientAdmissionIT {
     var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
 
     Throwable denial =
-        catchThrowable(() -> KVGrpc.newBlockingStub(served.channel()).put(LARGE_PUT));
+        catchThrowable(() -> KVGrpc.newBlockingStub(runningMember.channel()).put(LARGE_PUT));
 
     assertThat(Status.fromThrowable(denial).getDescription())
         .isEqualTo("etcdserver: user name is empty");
@@ -137,7 +139,8 @@ class ClientAdmissionIT {
     CompressorRegistry compressors = CompressorRegistry.newEmptyInstance();
     compressors.register(hostile);
     ManagedChannel channel =
-        Grpc.newChannelBuilder(served.channel().authority(), InsecureChannelCredentials.create())
+        Grpc.newChannelBuilder(
+                runningMember.channel().authority(), InsecureChannelCredentials.create())
             .compressorRegistry(compressors)
             .build();
     var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(30));
@@ -153,7 +156,8 @@ class ClientAdmissionIT {
 
   @Test
   void largeReflectionRequest_sent_isRejected() throws Exception {
-    var stream = ServerReflectionGrpc.newBlockingV2Stub(served.channel()).serverReflectionInfo();
+    var stream =
+        ServerReflectionGrpc.newBlockingV2Stub(runningMember.channel()).serverReflectionInfo();
 
     var _ =
         stream.write(
@@ -168,7 +172,7 @@ class ClientAdmissionIT {
 
   @Test
   void manyConcurrentScrapes_allGetMetrics() throws Exception {
-    Callable<String> scrape = () -> served.get("/metrics");
+    Callable<String> scrape = () -> runningMember.get("/metrics");
 
     try (ExecutorService scrapers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<String> response : scrapers.invokeAll(Collections.nCopies(100, scrape))) {
@@ -178,7 +182,7 @@ class ClientAdmissionIT {
   }
 
   private double metric(String name) throws Exception {
-    return served
+    return runningMember
         .get("/metrics")
         .lines()
         .filter(line -> line.startsWith(name + " "))

@@ -19,7 +19,7 @@ class Ed25519ClientIT {
   @Test
   void javaClient_onlyItsKeyIsEd25519_firstCallSucceeds(@TempDir Path directory) throws Exception {
     TestCa ca = new TestCa(directory.resolve("certificates"));
-    TlsConfig.KeyPair served = ca.issue("member", "127.0.0.1");
+    TlsConfig.KeyPair runningMember = ca.issue("member", "127.0.0.1");
     TlsConfig.KeyPair own =
         ca.issue("client", new CertificateBuilder().algorithm(Algorithm.ed25519));
     EmbeddedMember member = EmbeddedMember.in(directory, "alone");
@@ -29,7 +29,7 @@ class Ed25519ClientIT {
                 .builder(List.of(member))
                 .listenClientUrls(URI.create(url))
                 .clientTls(
-                    TlsOptions.of(served.certificate(), served.key())
+                    TlsOptions.of(runningMember.certificate(), runningMember.key())
                         .withTrustedCa(ca.certificate())
                         .withClientCertAuth(true))
                 .start();

@@ -13,9 +13,9 @@ import java.util.function.UnaryOperator;
 
 /// The name, data directory, and ports of a member that runs in the test's JVM.
 ///
-/// @param halts receives 1 when the member fails, and 0 when it is removed from its cluster
+/// @param exitCodes receives 1 when the member fails, and 0 when it is removed from its cluster
 public record EmbeddedMember(
-    String name, Path data, int clientPort, int peerPort, List<Integer> halts) {
+    String name, Path data, int clientPort, int peerPort, List<Integer> exitCodes) {
   public static EmbeddedMember in(Path directory, String name) throws IOException {
     return new EmbeddedMember(
         name, directory.resolve(name), Ports.free(), Ports.free(), new CopyOnWriteArrayList<>());
@@ -39,8 +39,8 @@ public record EmbeddedMember(
         .heartbeatInterval(Duration.ofMillis(20))
         .electionTimeout(Duration.ofMillis(200))
         .unsafeNoFsync(true)
-        .onFailure(_ -> halts.add(1))
-        .onRemoval(() -> halts.add(0));
+        .onFailure(_ -> exitCodes.add(1))
+        .onRemoval(() -> exitCodes.add(0));
   }
 
   public KvorumServer start(List<EmbeddedMember> initialMembers) throws StartupException {

@@ -132,7 +132,7 @@ class GatewayIT {
   }
 
   @Test
-  void largeRange_inJson_isTheSameAsInGrpc() throws Exception {
+  void largeRange_viaJson_matchesGrpc() throws Exception {
     for (int i = 0; i < 50; i++) {
       put("key" + i, ByteString.copyFrom(new byte[100_000]));
     }
@@ -200,7 +200,7 @@ class GatewayIT {
 
   /// The member never holds all events of such a revision in memory (decision 20).
   @Test
-  void watcher_ofALargeRevision_getsItsEventsInOneLine() throws Exception {
+  void watcher_onLargeRevision_getsAllEventsInOneLine() throws Exception {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = 0; i < 12; i++) {
       PutRequest put =

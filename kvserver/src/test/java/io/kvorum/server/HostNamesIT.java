@@ -20,14 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 class HostNamesIT {
   private static final String FIRST = "app_etcd_1";
   private static final String SECOND = "app_etcd_2.app_default";
-  private static final String UNCERTIFIED = "other_host";
+  private static final String HOST_NOT_IN_CERT = "other_host";
 
   @Test
   void namesWithUnderscores_usedWithTls_workForPeersAndClients(@TempDir Path directory)
       throws Exception {
     Files.writeString(
         HostsFileJvm.hostsFile(directory),
-        "127.0.0.1 localhost %s %s %s\n".formatted(FIRST, SECOND, UNCERTIFIED));
+        "127.0.0.1 localhost %s %s %s\n".formatted(FIRST, SECOND, HOST_NOT_IN_CERT));
 
     HostsFileJvm.run(TlsCluster.class, directory);
   }
@@ -55,10 +55,10 @@ class HostNamesIT {
       try (Client client = client(ca, unknown, url(SECOND, second.clientPort()))) {
         assertThat(client.kv().get("key").join().getCount()).isEqualTo(1);
       }
-      try (Client client = client(ca, url(UNCERTIFIED, first.clientPort()))) {
+      try (Client client = client(ca, url(HOST_NOT_IN_CERT, first.clientPort()))) {
         assertThatThrownBy(() -> client.kv().get("key").join())
             .hasMessageContaining("the server's certificate was rejected")
-            .hasMessageContaining(UNCERTIFIED);
+            .hasMessageContaining(HOST_NOT_IN_CERT);
       }
     }
 

@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
 final class JsonChannel extends Channel implements AutoCloseable {
   private final HttpClient client;
   private final String address;
-  private final String tls;
+  private final String schemeSuffix;
 
   /// @param address host and port
-  /// @param tls `s` if the port is encrypted, otherwise empty
-  JsonChannel(HttpClient client, String address, String tls) {
+  /// @param schemeSuffix `s` if the port is encrypted, otherwise empty
+  JsonChannel(HttpClient client, String address, String schemeSuffix) {
     this.client = client;
     this.address = address;
-    this.tls = tls;
+    this.schemeSuffix = schemeSuffix;
   }
 
   @Override
@@ -48,7 +48,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
   }
 
   @Override
-  public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+  public <ReqT, RespT> ClientCall<ReqT, RespT> newCall(
+      MethodDescriptor<ReqT, RespT> method, CallOptions options) {
     return new JsonCall<>(method, Objects.requireNonNullElse(options.getExecutor(), Runnable::run));
   }
 
@@ -57,24 +58,26 @@ final class JsonChannel extends Channel implements AutoCloseable {
     client.shutdownNow();
   }
 
-  private final class JsonCall<Q, A> extends ClientCall<Q, A> implements WebSocket.Listener {
-    private final MethodDescriptor<Q, A> method;
+  private final class JsonCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
+      implements WebSocket.Listener {
+    private final MethodDescriptor<ReqT, RespT> method;
     private final Executor executor;
     private final String target;
-    private Listener<A> listener = new Listener<>() {};
+    private Listener<RespT> listener = new Listener<>() {};
     private Metadata headers = new Metadata();
     private Optional<WebSocket> socket = Optional.empty();
     private String request = "";
     private final StringBuilder line = new StringBuilder();
 
-    JsonCall(MethodDescriptor<Q, A> method, Executor executor) {
+    JsonCall(MethodDescriptor<ReqT, RespT> method, Executor executor) {
       this.method = method;
       this.executor = executor;
-      this.target = tls + "://" + address + Gateway.pathsOf(method.getFullMethodName()).getFirst();
+      this.target =
+          schemeSuffix + "://" + address + Gateway.pathsOf(method.getFullMethodName()).getFirst();
     }
 
     @Override
-    public void start(Listener<A> responses, Metadata sent) {
+    public void start(Listener<RespT> responses, Metadata sent) {
       listener = responses;
       headers = sent;
       if (method.getType() != MethodType.UNARY) {
@@ -85,7 +88,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
         } catch (CompletionException e) {
           closeCall(
               e.getCause() instanceof WebSocketHandshakeException rejection
-                  ? unknown(rejection.getResponse())
+                  ? nonJsonStatus(rejection.getResponse())
                   : Status.UNAVAILABLE.withCause(e));
         }
       }
@@ -99,12 +102,12 @@ final class JsonChannel extends Channel implements AutoCloseable {
     }
 
     /// Returns the status a client reports for a non-JSON response.
-    private static Status unknown(HttpResponse<?> response) {
+    private static Status nonJsonStatus(HttpResponse<?> response) {
       return Status.UNKNOWN.withDescription("HTTP " + response.statusCode());
     }
 
     @Override
-    public void sendMessage(Q message) {
+    public void sendMessage(ReqT message) {
       try {
         request = JsonFormat.printer().print((Message) message);
       } catch (InvalidProtocolBufferException e) {
@@ -137,7 +140,8 @@ final class JsonChannel extends Channel implements AutoCloseable {
         respond(response.body());
         closeCall(Status.OK);
       } else {
-        closeCall(response.body().startsWith("{") ? error(response.body()) : unknown(response));
+        closeCall(
+            response.body().startsWith("{") ? error(response.body()) : nonJsonStatus(response));
       }
     }
 
@@ -158,10 +162,10 @@ final class JsonChannel extends Channel implements AutoCloseable {
     }
 
     private void respond(String json) {
-      var marshaller = (PrototypeMarshaller<A>) method.getResponseMarshaller();
+      var marshaller = (PrototypeMarshaller<RespT>) method.getResponseMarshaller();
       Message prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
       @SuppressWarnings("unchecked") // the prototype has the type of the responses
-      A response = (A) parse(json, prototype.newBuilderForType());
+      RespT response = (RespT) parse(json, prototype.newBuilderForType());
       executor.execute(() -> listener.onMessage(response));
     }
 

@@ -110,7 +110,7 @@ class LockAndElectionIT {
     return LeaderRequest.newBuilder().setName(NAME).build();
   }
 
-  private static <A> CompletableFuture<A> async(Supplier<A> call) {
+  private static <RespT> CompletableFuture<RespT> async(Supplier<RespT> call) {
     return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
   }
 
@@ -143,7 +143,7 @@ class LockAndElectionIT {
     }
   }
 
-  private static <A> A result(CompletableFuture<A> call) {
+  private static <RespT> RespT result(CompletableFuture<RespT> call) {
     assertThat(call).succeedsWithin(TIMEOUT);
     return call.join();
   }
@@ -238,7 +238,7 @@ class LockAndElectionIT {
   }
 
   @Test
-  void leader_canProclaimAndResign_onlyWhileLeading() {
+  void leader_canProclaimAndResign_onlyWhileItIsLeader() {
     CampaignResponse won = elections.campaign(campaign(1, "first"));
     var _ = elections.campaign(campaign(1, "second"));
     assertThat(elections.leader(leader()).getKv().getValue().toStringUtf8()).isEqualTo("second");
@@ -403,9 +403,10 @@ class LockAndElectionIT {
   }
 
   /// Collects a call's responses and its error, if any.
-  private record ResponseCollector<A>(Collection<Object> received) implements StreamObserver<A> {
+  private record ResponseCollector<RespT>(Collection<Object> received)
+      implements StreamObserver<RespT> {
     @Override
-    public void onNext(A response) {
+    public void onNext(RespT response) {
       received.add(response);
     }
 

@@ -43,11 +43,11 @@ class MemberLifecycleIT {
   @AfterEach
   void assertNoLeakedFiles() throws IOException {
     assertThat(openFiles()).noneMatch(file -> file.startsWith(directory.toString()));
-    assertThat(member.halts()).isEmpty();
+    assertThat(member.exitCodes()).isEmpty();
   }
 
   private Member start() throws StartupException {
-    return start(new Lifecycle(_ -> member.halts().add(1), () -> member.halts().add(0)));
+    return start(new Lifecycle(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0)));
   }
 
   private Member start(Lifecycle lifecycle) throws StartupException {
@@ -107,38 +107,38 @@ class MemberLifecycleIT {
   /// Injects a fault at the given component, counting from 1.
   private final class FaultyLifecycle extends Lifecycle {
     private final Fault fault;
-    private final int faulty;
+    private final int faultyComponent;
     private int components;
 
-    FaultyLifecycle(Fault fault, int faulty) {
-      super(_ -> member.halts().add(1), () -> member.halts().add(0));
+    FaultyLifecycle(Fault fault, int faultyComponent) {
+      super(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0));
       this.fault = fault;
-      this.faulty = faulty;
+      this.faultyComponent = faultyComponent;
     }
 
     @Override
-    <T extends AutoCloseable> T add(T part) {
+    <T extends AutoCloseable> T add(T component) {
       components++;
-      boolean isFaulty = components == faulty;
+      boolean isFaulty = components == faultyComponent;
       super.add(
           () -> {
-            part.close();
+            component.close();
             if (isFaulty && fault == Fault.CLOSE) {
-              throw new IOException("cannot close " + part);
+              throw new IOException("cannot close " + component);
             }
           });
       if (isFaulty && fault == Fault.START) {
-        throw new IllegalStateException("cannot go on after " + part);
+        throw new IllegalStateException("cannot go on after " + component);
       }
-      return part;
+      return component;
     }
   }
 
   /// Starts and stops a member without faults and returns its number of components.
   private int countComponents() throws StartupException {
-    FaultyLifecycle lifetime = new FaultyLifecycle(Fault.NONE, 0);
-    start(lifetime).close();
-    return lifetime.components;
+    FaultyLifecycle lifecycle = new FaultyLifecycle(Fault.NONE, 0);
+    start(lifecycle).close();
+    return lifecycle.components;
   }
 
   @Test
@@ -146,9 +146,9 @@ class MemberLifecycleIT {
     int components = countComponents();
     ResourceSnapshot before = ResourceSnapshot.now();
 
-    for (int part = 1; part <= components; part++) {
-      FaultyLifecycle lifetime = new FaultyLifecycle(Fault.START, part);
-      assertThatThrownBy(() -> start(lifetime)).hasMessageStartingWith("cannot go on after");
+    for (int component = 1; component <= components; component++) {
+      FaultyLifecycle lifecycle = new FaultyLifecycle(Fault.START, component);
+      assertThatThrownBy(() -> start(lifecycle)).hasMessageStartingWith("cannot go on after");
       assertNoLeaksSince(before);
     }
   }
@@ -158,8 +158,8 @@ class MemberLifecycleIT {
     int components = countComponents();
     ResourceSnapshot before = ResourceSnapshot.now();
 
-    for (int part = 1; part <= components; part++) {
-      Member running = start(new FaultyLifecycle(Fault.CLOSE, part));
+    for (int component = 1; component <= components; component++) {
+      Member running = start(new FaultyLifecycle(Fault.CLOSE, component));
       assertThatThrownBy(running::close)
           .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
       assertNoLeaksSince(before);
@@ -218,7 +218,7 @@ class MemberLifecycleIT {
     }
 
     assertNoNewThreadsSince(before);
-    assertThat(joining.halts()).isEmpty();
+    assertThat(joining.exitCodes()).isEmpty();
   }
 
   private static boolean receivesHttpRequest(ServerSocket listener) throws IOException {
@@ -227,12 +227,12 @@ class MemberLifecycleIT {
     }
   }
 
-  private void assertStartFails(String where) throws Exception {
+  private void assertStartFails(String expectedMessage) throws Exception {
     ResourceSnapshot before = ResourceSnapshot.now();
 
     assertThatThrownBy(() -> start())
         .isInstanceOf(StartupException.class)
-        .hasMessageContaining(where);
+        .hasMessageContaining(expectedMessage);
 
     assertNoLeaksSince(before);
   }

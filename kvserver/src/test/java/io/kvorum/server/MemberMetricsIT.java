@@ -76,33 +76,33 @@ class MemberMetricsIT {
           "etcd_server_proposals_committed_total");
 
   @TempDir private Path directory;
-  private RunningMember served;
+  private RunningMember runningMember;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
     // A write that outlasts the election timeout would fail the health checks.
-    served =
+    runningMember =
         new RunningMember(
             directory,
             builder -> builder.extensiveMetrics(true).electionTimeout(Duration.ofSeconds(10)));
-    channel = served.channel();
+    channel = runningMember.channel();
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    runningMember.close();
   }
 
   @Test
   void activeMember_scraped_exposesAllSpecifiedMetrics() throws Exception {
     sendAllRequestTypes();
-    List<String> lines = served.get("/metrics").lines().toList();
+    List<String> lines = runningMember.get("/metrics").lines().toList();
     Map<String, String> types = new TreeMap<>();
     for (String line : lines) {
       if (line.startsWith("# TYPE ")) {
-        String[] words = line.split(" ", -1);
-        types.put(words[2], words[3]);
+        String[] tokens = line.split(" ", -1);
+        types.put(tokens[2], tokens[3]);
       }
     }
 
@@ -196,8 +196,8 @@ class MemberMetricsIT {
     var maintenance = MaintenanceGrpc.newBlockingStub(channel);
     var _ = maintenance.hash(HashRequest.getDefaultInstance());
     var _ = maintenance.hashKV(HashKVRequest.getDefaultInstance());
-    var _ = served.get("/health");
-    var _ = served.get("/readyz");
+    var _ = runningMember.get("/health");
+    var _ = runningMember.get("/readyz");
   }
 
   private void sendLeaseRequests() throws Exception {
@@ -248,12 +248,12 @@ class MemberMetricsIT {
   private Scrape scrape() throws Exception {
     Map<String, Double> samples = new TreeMap<>();
     Set<String> counters = new TreeSet<>(MONOTONIC_GAUGES);
-    for (String line : served.get("/metrics").lines().toList()) {
-      String[] words = line.split(" ", -1);
-      if (line.startsWith("# TYPE ") && words[3].equals("counter")) {
-        counters.add(words[2]);
-      } else if (line.startsWith("# TYPE ") && words[3].equals("histogram")) {
-        counters.add(words[2] + "_count");
+    for (String line : runningMember.get("/metrics").lines().toList()) {
+      String[] tokens = line.split(" ", -1);
+      if (line.startsWith("# TYPE ") && tokens[3].equals("counter")) {
+        counters.add(tokens[2]);
+      } else if (line.startsWith("# TYPE ") && tokens[3].equals("histogram")) {
+        counters.add(tokens[2] + "_count");
       } else if (!line.startsWith("#")) {
         int value = line.lastIndexOf(' ');
         samples.put(line.substring(0, value), Double.valueOf(line.substring(value + 1)));

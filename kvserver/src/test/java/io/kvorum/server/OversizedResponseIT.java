@@ -40,11 +40,11 @@ class OversizedResponseIT {
 
   @ParameterizedTest
   @EnumSource
-  void responseLargerThanBudget_isSentInFull(ApiProtocol form) throws Exception {
-    try (RunningMember served = serve()) {
-      List<ByteString> values = fill(served.channel());
+  void responseLargerThanBudget_isSentInFull(ApiProtocol protocol) throws Exception {
+    try (RunningMember runningMember = startMember()) {
+      List<ByteString> values = fill(runningMember.channel());
 
-      RangeResponse response = client(served.channel(form)).range(ALL_KEYS);
+      RangeResponse response = client(runningMember.channel(protocol)).range(ALL_KEYS);
 
       assertThat(response.getSerializedSize()).isGreaterThan(BUDGET_BYTES);
       assertThat(response.getCount()).isEqualTo(KEYS);
@@ -54,12 +54,12 @@ class OversizedResponseIT {
 
   @Test
   void manyClientsCancelWhileReceiving_nextClientGetsItsResponse() throws Exception {
-    try (RunningMember served = serve()) {
-      List<ByteString> values = fill(served.channel());
+    try (RunningMember runningMember = startMember()) {
+      List<ByteString> values = fill(runningMember.channel());
       for (int i = 0; i < CANCELED_CALLS; i++) {
         CompletableFuture<Void> headersReceived = new CompletableFuture<>();
         ClientCall<RangeRequest, RangeResponse> call =
-            served.channel().newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+            runningMember.channel().newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
         call.start(
             new ClientCall.Listener<>() {
               @Override
@@ -79,13 +79,13 @@ class OversizedResponseIT {
         call.cancel("gone", null);
       }
 
-      RangeResponse response = client(served.channel()).range(ALL_KEYS);
+      RangeResponse response = client(runningMember.channel()).range(ALL_KEYS);
 
       assertThat(response.getKvsList()).extracting(KeyValue::getValue).isEqualTo(values);
     }
   }
 
-  private RunningMember serve() throws Exception {
+  private RunningMember startMember() throws Exception {
     return new RunningMember(directory, builder -> builder.readMemoryBytes(BUDGET_BYTES));
   }
 

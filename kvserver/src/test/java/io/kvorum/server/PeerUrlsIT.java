@@ -40,7 +40,7 @@ class PeerUrlsIT {
   @AfterEach
   void stop() {
     running.values().forEach(KvorumServer::close);
-    running.keySet().forEach(member -> assertThat(member.halts()).isEmpty());
+    running.keySet().forEach(member -> assertThat(member.exitCodes()).isEmpty());
   }
 
   private static KvorumServerBuilder builder(EmbeddedMember member) {
@@ -137,7 +137,7 @@ class PeerUrlsIT {
 
   @Test
   void tlsUrls_memberJoins_receivesData() throws Exception {
-    joinAt(encrypted(first.peerPort()), encrypted(second.peerPort()));
+    joinAt(httpsUrl(first.peerPort()), httpsUrl(second.peerPort()));
   }
 
   @Test
@@ -172,8 +172,8 @@ class PeerUrlsIT {
 
   @Test
   void autoTlsMembers_formCluster() throws Exception {
-    String firstUrl = encrypted(first.peerPort());
-    String secondUrl = encrypted(second.peerPort());
+    String firstUrl = httpsUrl(first.peerPort());
+    String secondUrl = httpsUrl(second.peerPort());
     var initial = Map.ofEntries(entry(first, firstUrl), entry(second, secondUrl));
 
     startTogether(
@@ -210,7 +210,7 @@ class PeerUrlsIT {
     startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
     TlsOptions certificates = certificates();
     Map<EmbeddedMember, String> encrypted =
-        Map.of(first, encrypted(Ports.free()), second, encrypted(Ports.free()));
+        Map.of(first, httpsUrl(Ports.free()), second, httpsUrl(Ports.free()));
 
     for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
       EmbeddedMember member = one.getKey();
@@ -244,7 +244,7 @@ class PeerUrlsIT {
     }
   }
 
-  private static String encrypted(int port) {
+  private static String httpsUrl(int port) {
     return "https://127.0.0.1:" + port;
   }
 

@@ -6,7 +6,7 @@ import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.TestBackup;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.replica.data.Foundation;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
@@ -85,7 +85,8 @@ class RejectedMemberIT {
   }
 
   private void restore(EmbeddedMember member, String value) throws Exception {
-    Path file = new TestBackup(4096).created(2, "key", value).writeTo(directory.resolve("backup"));
+    Path file =
+        new TestBackup(4096).putNewKey(2, "key", value).writeTo(directory.resolve("backup"));
     String members =
         cluster.stream()
             .map(each -> each.name() + "=" + each.peerUrl())
@@ -96,7 +97,7 @@ class RejectedMemberIT {
             .orElseThrow();
     var target =
         new BackupRestore.Target(
-            Foundation.ofFounder(member.name(), initial.members(), initial.token()),
+            BootstrapInfo.forNewCluster(member.name(), initial.members(), initial.token()),
             member.data(),
             Optional.empty());
     var _ =
@@ -194,7 +195,7 @@ class RejectedMemberIT {
     TestCa ca = new TestCa(directory.resolve("ca"), engine);
     TlsConfig.KeyPair keys = ca.issue("b", "127.0.0.1");
     http.shutdownNow();
-    http = HttpClient.newBuilder().sslContext(ca.contextOf("client")).build();
+    http = HttpClient.newBuilder().sslContext(ca.clientContext("client")).build();
     scheme = "https";
     KvorumServerBuilder withTls =
         b.builder(cluster)

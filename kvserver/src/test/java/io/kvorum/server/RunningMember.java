@@ -48,8 +48,8 @@ final class RunningMember implements AutoCloseable {
     return "127.0.0.1:" + embedded.clientPort();
   }
 
-  Channel channel(ApiProtocol form) {
-    return switch (form) {
+  Channel channel(ApiProtocol protocol) {
+    return switch (protocol) {
       case GRPC -> channel;
       case JSON -> new JsonChannel(http, endpoint(), "");
     };
@@ -87,6 +87,6 @@ final class RunningMember implements AutoCloseable {
     http.shutdownNow();
     channel.shutdownNow();
     member.close();
-    assertThat(embedded.halts()).isEmpty();
+    assertThat(embedded.exitCodes()).isEmpty();
   }
 }

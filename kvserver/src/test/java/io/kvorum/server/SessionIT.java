@@ -100,7 +100,7 @@ class SessionIT {
   }
 
   @Test
-  void heldLock_acquireWithTimeout_givesUp() throws Exception {
+  void heldLock_acquireWithTimeout_timesOut() throws Exception {
     LockHandle held = result(one.lock("shared"));
     CompletableFuture<LockHandle> sameSession = enqueue(one);
 
@@ -172,7 +172,7 @@ class SessionIT {
   }
 
   @Test
-  void transactionWithTheGuard_takesEffectOnlyWhileTheLockIsHeld() throws Exception {
+  void guardedTransaction_succeedsOnlyWhileLockIsHeld() throws Exception {
     LockHandle held = result(one.lock("shared"));
     Txn guarded = Txn.when(held.guard()).then(Put.of("result", "1"));
 

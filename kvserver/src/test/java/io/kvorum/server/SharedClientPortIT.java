@@ -57,7 +57,7 @@ class SharedClientPortIT {
       // The host whitelist applies to plaintext connections only.
       assertThat(get(SocketFactory.getDefault(), port, "allowed")).startsWith("HTTP/1.1 200 ");
       assertThat(get(SocketFactory.getDefault(), port, "other")).startsWith("HTTP/1.1 421 ");
-      assertThat(get(ca.contextOf("client").getSocketFactory(), port, "other"))
+      assertThat(get(ca.clientContext("client").getSocketFactory(), port, "other"))
           .startsWith("HTTP/1.1 200 ");
     }
   }

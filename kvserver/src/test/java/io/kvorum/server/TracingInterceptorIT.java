@@ -43,7 +43,7 @@ class TracingInterceptorIT {
   @TempDir private Path directory;
 
   @Test
-  void callsWithAndWithoutATrace_samplingRate0_onlyTheFirstAreSent() throws Exception {
+  void tracedAndUntracedCalls_samplingRateZero_onlyTracedAreExported() throws Exception {
     try (Collector collector = new Collector()) {
       try (RunningMember member =
           new RunningMember(
@@ -85,7 +85,7 @@ class TracingInterceptorIT {
   }
 
   @Test
-  void collectorNameWithAnUnderscore_given_memberServes() throws Exception {
+  void collectorHostWithUnderscore_configured_memberStarts() throws Exception {
     try (RunningMember member =
         new RunningMember(
             directory,
@@ -190,9 +190,9 @@ class TracingInterceptorIT {
     }
 
     /// Formats attributes with string or integer values.
-    private static String attributes(Stream<ByteString> pairs) {
+    private static String attributes(Stream<ByteString> keyValues) {
       TreeMap<String, String> values = new TreeMap<>();
-      for (ByteString pair : pairs.toList()) {
+      for (ByteString pair : keyValues.toList()) {
         UnknownFieldSet value = fields(repeatedField(pair, 2).findFirst().orElseThrow());
         values.put(
             stringField(pair, 1),

@@ -9,24 +9,25 @@ final class ActiveLease {
   /// NONE ──checkpoint proposed──▶ CHECKPOINTED ──renewed──▶ CLEARING ──clear applied──▶ NONE
   ///                                    ▲──────clear failed─────┘
   /// ```
-  enum StoredTtl {
+  enum CheckpointState {
     /// There is no checkpoint. Renewals are acknowledged immediately.
-    FULL,
+    NONE,
     /// A checkpoint is logged or proposed. It must be cleared before a renewal is acknowledged.
-    REMAINING,
+    CHECKPOINTED,
     /// A renewal is waiting for the clear to be applied. No checkpoint is proposed in this state.
     CLEARING
   }
 
-  final LeaseTimerQueue.Slot expiry = new LeaseTimerQueue.Slot(this);
-  final LeaseTimerQueue.Slot ttlWrite = new LeaseTimerQueue.Slot(this);
+  final LeaseTimerQueue.Slot expiryTimer = new LeaseTimerQueue.Slot(this);
+  final LeaseTimerQueue.Slot checkpointTimer = new LeaseTimerQueue.Slot(this);
   Lease lease;
-  StoredTtl storedTtl;
+  CheckpointState checkpointState;
   long deadlineNanos;
 
   ActiveLease(Lease lease, long deadlineNanos) {
     this.lease = lease;
-    this.storedTtl = lease.hasReducedTtl() ? StoredTtl.REMAINING : StoredTtl.FULL;
+    this.checkpointState =
+        lease.hasCheckpoint() ? CheckpointState.CHECKPOINTED : CheckpointState.NONE;
     this.deadlineNanos = deadlineNanos;
   }
 

@@ -14,7 +14,7 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
     if (ttlSeconds < 1 || ttlSeconds > MAX_TTL_SECONDS) {
       throw new IllegalArgumentException("lease TTL is out of range: " + ttlSeconds + " s");
     }
-    if (remainingMillis < 1 || remainingMillis > fullMillis(ttlSeconds)) {
+    if (remainingMillis < 1 || remainingMillis > ttlMillis(ttlSeconds)) {
       throw new IllegalArgumentException(
           "remaining TTL is out of range: granted "
               + ttlSeconds
@@ -26,17 +26,17 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
 
   /// Returns a new lease with its full TTL.
   public static Lease granted(LeaseId id, long ttlSeconds, LeaseGeneration generation) {
-    return new Lease(id, ttlSeconds, generation, fullMillis(ttlSeconds));
+    return new Lease(id, ttlSeconds, generation, ttlMillis(ttlSeconds));
   }
 
   /// Returns whether the checkpointed TTL is shorter than the granted one.
-  public boolean hasReducedTtl() {
-    return remainingMillis < fullMillis(ttlSeconds);
+  public boolean hasCheckpoint() {
+    return remainingMillis < ttlMillis(ttlSeconds);
   }
 
   /// Returns a copy with the given remaining TTL, clamped between 1 ms and the full TTL.
   Lease withRemaining(long millis) {
-    long clamped = Math.clamp(millis, 1, fullMillis(ttlSeconds));
+    long clamped = Math.clamp(millis, 1, ttlMillis(ttlSeconds));
     return new Lease(id, ttlSeconds, generation, clamped);
   }
 
@@ -45,7 +45,7 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
     return granted(id, ttlSeconds, generation);
   }
 
-  private static long fullMillis(long ttlSeconds) {
+  private static long ttlMillis(long ttlSeconds) {
     return ttlSeconds * 1_000;
   }
 }

@@ -49,44 +49,45 @@ public final class LeaseDeadlines {
       LeaseRegistry leaseRegistry, LeaseLimits limits, long nowNanos) {
     LeaseDeadlines deadlines = new LeaseDeadlines(limits);
     long base = saturatedAdd(nowNanos, limits.promotionGrace().toNanos());
-    List<ActiveLease> order = new ArrayList<>(leaseRegistry.size());
+    List<ActiveLease> sorted = new ArrayList<>(leaseRegistry.size());
     for (Lease lease : leaseRegistry.all()) {
-      order.add(
+      sorted.add(
           new ActiveLease(lease, saturatedAdd(base, lease.remainingMillis() * NANOS_PER_MILLI)));
     }
-    order.sort(BY_DEADLINE);
-    for (int i = 0; i < order.size(); i++) {
-      ActiveLease lease = order.get(i);
+    sorted.sort(BY_DEADLINE);
+    for (int i = 0; i < sorted.size(); i++) {
+      ActiveLease lease = sorted.get(i);
       if (i >= limits.expiriesPerSecond()) {
-        ActiveLease windowStart = order.get(i - limits.expiriesPerSecond());
+        ActiveLease windowStart = sorted.get(i - limits.expiriesPerSecond());
         lease.deadlineNanos =
             Math.max(
                 lease.deadlineNanos, saturatedAdd(windowStart.deadlineNanos, NANOS_PER_SECOND));
       }
       deadlines.add(lease);
-      boolean hasCheckpoint = lease.lease.hasReducedTtl();
+      boolean hasCheckpoint = lease.lease.hasCheckpoint();
       long delayNanos =
           hasCheckpoint
               ? deadlines.checkpointInterval(lease)
               : deadlines.firstCheckpointDelay(lease);
-      deadlines.checkpoints.schedule(lease.ttlWrite, saturatedAdd(nowNanos, delayNanos));
+      deadlines.checkpoints.schedule(lease.checkpointTimer, saturatedAdd(nowNanos, delayNanos));
     }
     return deadlines;
   }
 
   /// Starts tracking a newly granted lease.
   public void onGranted(Lease lease, long nowNanos) {
-    ActiveLease started = new ActiveLease(lease, saturatedAdd(nowNanos, fullNanos(lease)));
-    add(started);
-    checkpoints.schedule(started.ttlWrite, saturatedAdd(nowNanos, checkpointInterval(started)));
+    ActiveLease activeLease = new ActiveLease(lease, saturatedAdd(nowNanos, ttlNanos(lease)));
+    add(activeLease);
+    checkpoints.schedule(
+        activeLease.checkpointTimer, saturatedAdd(nowNanos, checkpointInterval(activeLease)));
   }
 
   /// Stops tracking a revoked lease.
   public void onRevoked(LeaseId id) {
     ActiveLease lease = active.remove(id);
     if (lease != null) {
-      expiries.cancel(lease.expiry);
-      checkpoints.cancel(lease.ttlWrite);
+      expiries.cancel(lease.expiryTimer);
+      checkpoints.cancel(lease.checkpointTimer);
     }
   }
 
@@ -100,13 +101,14 @@ public final class LeaseDeadlines {
     if (lease.isExpired(nowNanos)) {
       return new RenewalResult.Expired();
     }
-    lease.deadlineNanos = saturatedAdd(nowNanos, fullNanos(lease.lease));
-    expiries.schedule(lease.expiry, lease.deadlineNanos);
-    checkpoints.schedule(lease.ttlWrite, saturatedAdd(nowNanos, firstCheckpointDelay(lease)));
-    return switch (lease.storedTtl) {
-      case FULL -> new RenewalResult.Renewed(lease.lease);
-      case REMAINING -> {
-        lease.storedTtl = ActiveLease.StoredTtl.CLEARING;
+    lease.deadlineNanos = saturatedAdd(nowNanos, ttlNanos(lease.lease));
+    expiries.schedule(lease.expiryTimer, lease.deadlineNanos);
+    checkpoints.schedule(
+        lease.checkpointTimer, saturatedAdd(nowNanos, firstCheckpointDelay(lease)));
+    return switch (lease.checkpointState) {
+      case NONE -> new RenewalResult.Renewed(lease.lease);
+      case CHECKPOINTED -> {
+        lease.checkpointState = ActiveLease.CheckpointState.CLEARING;
         yield new RenewalResult.ClearRequired(lease.lease);
       }
       case CLEARING -> new RenewalResult.ClearPending(lease.lease);
@@ -119,7 +121,7 @@ public final class LeaseDeadlines {
     List<Lease> expired = new ArrayList<>();
     for (ActiveLease lease : expiries.pollDue(nowNanos, max)) {
       expiries.schedule(
-          lease.expiry, saturatedAdd(nowNanos, limits.expiryRetryInterval().toNanos()));
+          lease.expiryTimer, saturatedAdd(nowNanos, limits.expiryRetryInterval().toNanos()));
       expired.add(lease.lease);
     }
     return expired;
@@ -130,11 +132,12 @@ public final class LeaseDeadlines {
   public List<RemainingTtl> takeCheckpoints(long nowNanos, int max) {
     List<RemainingTtl> due = new ArrayList<>();
     for (ActiveLease lease : checkpoints.pollDue(nowNanos, max)) {
-      checkpoints.schedule(lease.ttlWrite, saturatedAdd(nowNanos, checkpointInterval(lease)));
+      checkpoints.schedule(
+          lease.checkpointTimer, saturatedAdd(nowNanos, checkpointInterval(lease)));
       long remainingMillis = lease.remainingNanos(nowNanos) / NANOS_PER_MILLI;
       boolean hasDecreased = remainingMillis > 0 && remainingMillis < lease.lease.remainingMillis();
-      if (hasDecreased && lease.storedTtl != ActiveLease.StoredTtl.CLEARING) {
-        lease.storedTtl = ActiveLease.StoredTtl.REMAINING;
+      if (hasDecreased && lease.checkpointState != ActiveLease.CheckpointState.CLEARING) {
+        lease.checkpointState = ActiveLease.CheckpointState.CHECKPOINTED;
         due.add(new RemainingTtl(lease.id(), lease.lease.generation(), remainingMillis));
       }
     }
@@ -153,13 +156,13 @@ public final class LeaseDeadlines {
   /// acknowledged immediately again. Otherwise the clear is stale, and a newer checkpoint may
   /// follow it in the log.
   public void onCheckpointCleared(LeaseId id) {
-    finishClear(id, ActiveLease.StoredTtl.FULL);
+    finishClear(id, ActiveLease.CheckpointState.NONE);
   }
 
   /// Called when a checkpoint clear failed or its outcome is unknown. The next renewal proposes
   /// another.
   public void onClearFailed(LeaseId id) {
-    finishClear(id, ActiveLease.StoredTtl.REMAINING);
+    finishClear(id, ActiveLease.CheckpointState.CHECKPOINTED);
   }
 
   /// Returns a lease's remaining TTL in seconds, rounded down, or 0 if it has expired.
@@ -186,13 +189,13 @@ public final class LeaseDeadlines {
 
   private void add(ActiveLease lease) {
     active.put(lease.id(), lease);
-    expiries.schedule(lease.expiry, lease.deadlineNanos);
+    expiries.schedule(lease.expiryTimer, lease.deadlineNanos);
   }
 
-  private void finishClear(LeaseId id, ActiveLease.StoredTtl next) {
+  private void finishClear(LeaseId id, ActiveLease.CheckpointState next) {
     ActiveLease lease = active.get(id);
-    if (lease != null && lease.storedTtl == ActiveLease.StoredTtl.CLEARING) {
-      lease.storedTtl = next;
+    if (lease != null && lease.checkpointState == ActiveLease.CheckpointState.CLEARING) {
+      lease.checkpointState = next;
     }
   }
 
@@ -202,16 +205,16 @@ public final class LeaseDeadlines {
 
   /// Returns how long a lease can go without a renewal before it is checkpointed.
   private long firstCheckpointDelay(ActiveLease lease) {
-    return Math.max(fullNanos(lease.lease) / 2, checkpointInterval(lease));
+    return Math.max(ttlNanos(lease.lease) / 2, checkpointInterval(lease));
   }
 
-  private static long fullNanos(Lease lease) {
+  private static long ttlNanos(Lease lease) {
     return lease.ttlSeconds() * NANOS_PER_SECOND;
   }
 
   /// Returns the sum, or [LeaseTimerQueue#NEVER] on overflow.
-  private static long saturatedAdd(long nanos, long plusNanos) {
-    long sum = nanos + plusNanos;
+  private static long saturatedAdd(long nanos, long deltaNanos) {
+    long sum = nanos + deltaNanos;
     return sum < 0 ? LeaseTimerQueue.NEVER : sum;
   }
 }

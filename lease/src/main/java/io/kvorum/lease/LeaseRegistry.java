@@ -25,8 +25,8 @@ public final class LeaseRegistry {
 
   /// Adds a lease. Its ID must not be in use.
   public void grant(Lease lease) {
-    Lease before = leases.putIfAbsent(lease.id(), lease);
-    if (before != null) {
+    Lease previous = leases.putIfAbsent(lease.id(), lease);
+    if (previous != null) {
       throw new IllegalStateException("lease " + lease.id() + " already exists");
     }
   }
@@ -64,7 +64,7 @@ public final class LeaseRegistry {
   }
 
   private Optional<Lease> replace(Lease lease) {
-    Lease before = leases.put(lease.id(), lease);
-    return lease.equals(before) ? Optional.empty() : Optional.of(lease);
+    Lease previous = leases.put(lease.id(), lease);
+    return lease.equals(previous) ? Optional.empty() : Optional.of(lease);
   }
 }

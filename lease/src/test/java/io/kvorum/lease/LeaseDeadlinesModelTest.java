@@ -18,7 +18,7 @@ class LeaseDeadlinesModelTest {
       LeaseLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7));
 
   @Test
-  void randomHistory_everyStep_agreesWithTheModel() {
+  void randomHistory_everyStep_matchesModel() {
     for (long seed = 1; seed <= 300; seed++) {
       new History(seed).run(400);
     }
@@ -51,7 +51,7 @@ class LeaseDeadlinesModelTest {
           case 7 -> checkPromotion();
           default -> throw new AssertionError();
         }
-        compare();
+        assertMatchesModel();
       }
     }
 
@@ -109,7 +109,7 @@ class LeaseDeadlinesModelTest {
       }
     }
 
-    private void compare() {
+    private void assertMatchesModel() {
       for (long id = 1; id <= IDS; id++) {
         LeaseId lease = new LeaseId(id);
         Long deadline = model.get(lease);

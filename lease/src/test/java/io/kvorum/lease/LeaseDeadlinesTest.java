@@ -35,7 +35,7 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void grantedLease_deadlineReached_expiresNotEarlier() {
+  void grantedLease_expiresAtDeadlineAndNotBefore() {
     Lease lease = grant(LEASE_7, 10, atSecond(3));
 
     List<Lease> justBefore = deadlines.takeExpired(atSecond(13) - 1, 500);
@@ -63,7 +63,7 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void revokedAndGrantedAgain_oldDeadlinePasses_newLeaseStays() {
+  void revokedAndRegranted_oldDeadlinePasses_newLeaseSurvives() {
     grant(LEASE_7, 10, atSecond(0));
     leaseRegistry.revoke(LEASE_7);
     deadlines.onRevoked(LEASE_7);
@@ -150,7 +150,7 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void clearOfUnknownOutcome_appliedAfterTheNextRemainingTtl_isIgnored() {
+  void indeterminateClear_appliedAfterNextRemainingTtl_isIgnored() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
     deadlines.takeCheckpoints(atSecond(10), 500);
     deadlines.renew(LEASE_7, atSecond(11));
@@ -173,7 +173,7 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void promotedLeases_remainingTtlInTheLog_startFromItWithGrace() {
+  void promotion_remainingTtlCheckpointed_resumesFromItWithGrace() {
     grant(LEASE_7, 100, atSecond(0));
     grant(LEASE_9, 100, atSecond(0));
     leaseRegistry.setRemainingTtl(LEASE_7, new LeaseGeneration(107), 40_000);
@@ -188,7 +188,7 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void manyLeases_promoted_expireWithinTheRateAndNeverEarlier() {
+  void manyLeases_promoted_expiryIsRateLimitedAndNeverEarly() {
     for (int i = 1; i <= 10; i++) {
       grant(new LeaseId(i), 10, atSecond(0));
     }
@@ -210,7 +210,7 @@ class LeaseDeadlinesTest {
         leaseRegistry.setRemainingTtl(LEASE_7, new LeaseGeneration(106), 40_000);
 
     assertThat(changed).isEmpty();
-    assertThat(leaseRegistry.find(LEASE_7).orElseThrow().hasReducedTtl()).isFalse();
+    assertThat(leaseRegistry.find(LEASE_7).orElseThrow().hasCheckpoint()).isFalse();
   }
 
   private Lease grant(LeaseId id, long ttlSeconds, long nowNanos) {

@@ -8,7 +8,7 @@ class LeaseTimerQueueTest {
   private final LeaseTimerQueue queue = new LeaseTimerQueue();
 
   @Test
-  void slotPostponedOften_heapHoldsOneEntry() {
+  void slotRepeatedlyPostponed_heapHasOneEntry() {
     LeaseTimerQueue.Slot slot = slot(7);
 
     for (long at = 100; at < 5_100; at++) {
@@ -21,7 +21,7 @@ class LeaseTimerQueueTest {
   }
 
   @Test
-  void slotMovedEarlier_isDueThenAndOnlyOnce() {
+  void slotMovedEarlier_firesOnceAtNewDeadline() {
     LeaseTimerQueue.Slot slot = slot(7);
     queue.schedule(slot, 100);
 
@@ -56,6 +56,6 @@ class LeaseTimerQueueTest {
 
   private static LeaseTimerQueue.Slot slot(long id) {
     Lease lease = Lease.granted(new LeaseId(id), 60, new LeaseGeneration(17));
-    return new ActiveLease(lease, 0).expiry;
+    return new ActiveLease(lease, 0).expiryTimer;
   }
 }

@@ -20,7 +20,7 @@ final class ApplierView implements AutoCloseable {
     this.db = db;
     RecordHasher hasher = new RecordHasher();
     this.rows = new StateBatch(db, options.minRangeDeleteKeys());
-    this.blocks = new BlockCountTracker(rows, options.blockTarget());
+    this.blocks = new BlockCountTracker(rows, options.targetBlockKeys());
     this.cache = new RecordCache(options.recordCacheBytes());
     this.latest = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);

@@ -27,15 +27,15 @@ public final class ApplyBatch {
 
   private final MvccStore store;
   private final ApplierView view;
-  private final Runnable pause;
+  private final Runnable yieldHook;
   private final ChangeCollector collector = new ChangeCollector();
   private @Nullable WriteTxn openTxn;
   private boolean finished;
 
-  ApplyBatch(MvccStore store, ApplierView view, Runnable pause) {
+  ApplyBatch(MvccStore store, ApplierView view, Runnable yieldHook) {
     this.store = store;
     this.view = view;
-    this.pause = pause;
+    this.yieldHook = yieldHook;
   }
 
   /// Returns the current revision, including this batch's writes.
@@ -81,8 +81,8 @@ public final class ApplyBatch {
 
   /// Yields to urgent work on this thread, which must not write to the store. Commands call this
   /// between steps, with no database cursor open.
-  public void pause() {
-    pause.run();
+  public void yieldNow() {
+    yieldHook.run();
   }
 
   /// Returns whether the batch is too large to take another command. A small command can produce a
@@ -159,10 +159,10 @@ public final class ApplyBatch {
     checkNoOpenTxn();
     byte[] after = null;
     do {
-      pause();
+      yieldNow();
       KeyChunk chunk = new KeyChunk(condition);
       LeaseTable.allAttachedKeysMatch(view.rows, leaseId, after, chunk);
-      if (chunk.hasFailed) {
+      if (chunk.hasMismatch) {
         return false;
       }
       after = chunk.resumeAfter;
@@ -174,7 +174,7 @@ public final class ApplyBatch {
   private static final class KeyChunk implements Predicate<byte[]> {
     private final Predicate<ByteString> condition;
     private int keys;
-    private boolean hasFailed;
+    private boolean hasMismatch;
     private byte @Nullable [] resumeAfter;
 
     KeyChunk(Predicate<ByteString> condition) {
@@ -183,11 +183,11 @@ public final class ApplyBatch {
 
     @Override
     public boolean test(byte[] key) {
-      hasFailed = !condition.test(UnsafeByteOperations.unsafeWrap(key));
+      hasMismatch = !condition.test(UnsafeByteOperations.unsafeWrap(key));
       if (++keys == CHUNK_KEYS) {
         resumeAfter = key;
       }
-      return !hasFailed && resumeAfter == null;
+      return !hasMismatch && resumeAfter == null;
     }
   }
 
@@ -279,7 +279,7 @@ public final class ApplyBatch {
     checkNoOpenTxn();
     finished = true;
     store.commit(view.counters, appliedIndex, appliedTerm);
-    return collector.sets();
+    return collector.changeSets();
   }
 
   /// Discards all changes in this batch.

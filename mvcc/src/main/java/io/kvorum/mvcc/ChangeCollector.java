@@ -13,7 +13,7 @@ final class ChangeCollector {
   /// The heap overhead per change.
   private static final long CHANGE_OVERHEAD_BYTES = 250;
 
-  private final List<ChangeSet> sets = new ArrayList<>();
+  private final List<ChangeSet> changeSets = new ArrayList<>();
   private List<Change> current = new ArrayList<>();
   private long retainedBytes;
   private long currentBytes;
@@ -31,7 +31,7 @@ final class ChangeCollector {
   /// Completes the current revision.
   void endRevision(long revision) {
     if (fits()) {
-      sets.add(new ChangeSet(revision, current));
+      changeSets.add(new ChangeSet(revision, current));
       retainedBytes += currentBytes;
     }
     current = new ArrayList<>();
@@ -43,8 +43,8 @@ final class ChangeCollector {
   }
 
   /// Returns the change sets in revision order, omitting oversized ones.
-  List<ChangeSet> sets() {
-    return List.copyOf(sets);
+  List<ChangeSet> changeSets() {
+    return List.copyOf(changeSets);
   }
 
   private static long sizeOf(Change change) {

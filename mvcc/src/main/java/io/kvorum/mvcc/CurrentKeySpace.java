@@ -16,9 +16,9 @@ record CurrentKeySpace(StateView view, BlockCounts counts, RecordCache cache, lo
     implements KeySpace {
   @Override
   public Optional<StoredRecord> get(byte[] key) {
-    StoredRecord found = cache.find(key, currentRevision);
-    if (found != null) {
-      return found.isLive() ? Optional.of(found) : Optional.empty();
+    StoredRecord cached = cache.find(key, currentRevision);
+    if (cached != null) {
+      return cached.isLive() ? Optional.of(cached) : Optional.empty();
     }
     byte[] value = view.get(ColumnFamily.LATEST, key);
     return value == null ? Optional.empty() : Optional.of(StoredRecord.parse(value));

@@ -98,43 +98,43 @@ final class DbMaintenance implements AutoCloseable {
   }
 
   CompletableFuture<Void> flush() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
+    CompletableFuture<Void> future = new CompletableFuture<>();
     executor.execute(
         () ->
             runGuarded(
                 () -> {
                   flushNow();
-                  done.complete(null);
+                  future.complete(null);
                 },
-                done));
-    return done;
+                future));
+    return future;
   }
 
   /// Drops history files and purges tombstones below the compacted revision.
   CompletableFuture<Void> compact() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    executor.execute(() -> runGuarded(() -> compactNow(done), done));
-    return done;
+    CompletableFuture<Void> future = new CompletableFuture<>();
+    executor.execute(() -> runGuarded(() -> compactNow(future), future));
+    return future;
   }
 
   /// Rewrites all files to reclaim the space used by deleted rows. Can take minutes.
   CompletableFuture<Void> rewrite() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
+    CompletableFuture<Void> future = new CompletableFuture<>();
     runAfter(
         compact(),
-        done,
+        future,
         () ->
             withCurrentDb(
                 (db, state) -> {
                   StateRecord durable = flush(db, state);
                   db.removeHistoryBelow(durable.compacted());
                   if (hasLargePrevValues(durable)) {
-                    stripPrevValues(0, durable, done);
+                    stripPrevValues(0, durable, future);
                   } else {
-                    rewriteAfterCommit(done);
+                    rewriteAfterCommit(future);
                   }
                 }));
-    return done;
+    return future;
   }
 
   /// Returns whether the events at the compacted revision carry a large amount of previous values.
@@ -148,10 +148,10 @@ final class DbMaintenance implements AutoCloseable {
 
   /// Strips the previous values from the events at the compacted revision, starting at sub revision
   /// `sub`, then rewrites all files.
-  private void stripPrevValues(int sub, StateRecord durable, CompletableFuture<Void> done) {
+  private void stripPrevValues(int sub, StateRecord durable, CompletableFuture<Void> future) {
     List<HistoryEntry> events = readEvents(durable.compacted(), sub, MAX_SLICE_ROWS);
     if (events.isEmpty()) {
-      rewriteAfterCommit(done);
+      rewriteAfterCommit(future);
       return;
     }
     List<byte[]> rows = events.stream().map(HistoryEntry::encodeWithoutOldRecord).toList();
@@ -163,20 +163,20 @@ final class DbMaintenance implements AutoCloseable {
                 view.rows.put(ColumnFamily.HISTORY, key, rows.get(i));
               }
             });
-    runAfter(slice.done(), done, () -> stripPrevValues(sub + rows.size(), durable, done));
+    runAfter(slice.completion(), future, () -> stripPrevValues(sub + rows.size(), durable, future));
     purges.offer(slice);
   }
 
   /// Rewrites all files after the next commit. RocksDB retains everything visible to the published
   /// snapshot, so rows deleted earlier can only be dropped after that commit.
-  private void rewriteAfterCommit(CompletableFuture<Void> done) {
+  private void rewriteAfterCommit(CompletableFuture<Void> future) {
     Slice noop = new Slice(ignored -> {});
     runAfter(
-        noop.done(),
-        done,
+        noop.completion(),
+        future,
         () -> {
           withCurrentDb((db, ignored) -> db.compactAll());
-          done.complete(null);
+          future.complete(null);
         });
     purges.offer(noop);
   }
@@ -210,8 +210,8 @@ final class DbMaintenance implements AutoCloseable {
     executor.execute(
         () -> {
           purgedBelow = 0;
-          CompletableFuture<Void> done = new CompletableFuture<>();
-          runGuarded(() -> compactNow(done), done);
+          CompletableFuture<Void> future = new CompletableFuture<>();
+          runGuarded(() -> compactNow(future), future);
         });
   }
 
@@ -220,12 +220,12 @@ final class DbMaintenance implements AutoCloseable {
     return replaced.closeAsync(executor);
   }
 
-  private void runGuarded(Runnable task, CompletableFuture<Void> done) {
+  private void runGuarded(Runnable task, CompletableFuture<Void> future) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
       failures.report(e);
-      done.completeExceptionally(e);
+      future.completeExceptionally(e);
     }
   }
 
@@ -258,65 +258,65 @@ final class DbMaintenance implements AutoCloseable {
     return state;
   }
 
-  private void compactNow(CompletableFuture<Void> done) {
-    withCurrentDb((db, state) -> compactNow(db, flush(db, state), done));
+  private void compactNow(CompletableFuture<Void> future) {
+    withCurrentDb((db, state) -> compactNow(db, flush(db, state), future));
   }
 
-  private void compactNow(StateDb db, StateRecord durable, CompletableFuture<Void> done) {
+  private void compactNow(StateDb db, StateRecord durable, CompletableFuture<Void> future) {
     if (durable.compacted() <= 0) {
-      done.complete(null);
+      future.complete(null);
       return;
     }
     db.dropHistoryFilesBelow(durable.compacted());
     lastPurge
-        .thenRunAsync(() -> runGuarded(() -> beginPurge(durable, done), done), executor)
-        .exceptionally(cause -> fail(done, cause));
-    lastPurge = done.handle((result, failure) -> null);
+        .thenRunAsync(() -> runGuarded(() -> startPurge(durable, future), future), executor)
+        .exceptionally(cause -> fail(future, cause));
+    lastPurge = future.handle((result, failure) -> null);
   }
 
-  private void beginPurge(StateRecord durable, CompletableFuture<Void> done) {
+  private void startPurge(StateRecord durable, CompletableFuture<Void> future) {
     if (durable.lastDeleteRevision() < purgedBelow) {
-      done.complete(null);
+      future.complete(null);
     } else {
-      purgeFrom(MIN_KEY, durable.compacted(), done);
+      purgeFrom(MIN_KEY, durable.compacted(), future);
     }
   }
 
   /// Hands the applier the next batch of tombstones at or after `from`, and continues once they are
   /// purged.
-  private void purgeFrom(byte[] from, long compacted, CompletableFuture<Void> done) {
+  private void purgeFrom(byte[] from, long compacted, CompletableFuture<Void> future) {
     List<byte[]> purgeable = findPurgeableKeys(from, compacted);
     if (purgeable.isEmpty()) {
       purgedBelow = Math.max(purgedBelow, compacted);
-      done.complete(null);
+      future.complete(null);
       return;
     }
     Slice slice = Slice.ofTombstones(purgeable);
     byte[] next = KeyLayout.successor(purgeable.getLast());
-    runAfter(slice.done(), done, () -> purgeFrom(next, compacted, done));
+    runAfter(slice.completion(), future, () -> purgeFrom(next, compacted, future));
     purges.offer(slice);
   }
 
-  /// Runs `next` on the maintenance thread once `before` completes. If `before` fails, `done` fails
-  /// with the same cause.
+  /// Runs `next` on the maintenance thread once `prerequisite` completes. If `prerequisite` fails,
+  /// `future` fails with the same cause.
   private void runAfter(
-      CompletableFuture<Void> before, CompletableFuture<Void> done, Runnable next) {
-    before
+      CompletableFuture<Void> prerequisite, CompletableFuture<Void> future, Runnable next) {
+    prerequisite
         .whenCompleteAsync(
             (result, error) -> {
               if (error == null) {
-                runGuarded(next, done);
+                runGuarded(next, future);
               } else {
-                done.completeExceptionally(error);
+                future.completeExceptionally(error);
               }
             },
             executor)
-        .exceptionally(cause -> fail(done, cause));
+        .exceptionally(cause -> fail(future, cause));
   }
 
   /// Handles a task that the executor rejected because the store is closing.
-  private static @Nullable Void fail(CompletableFuture<Void> done, Throwable cause) {
-    done.completeExceptionally(cause);
+  private static @Nullable Void fail(CompletableFuture<Void> future, Throwable cause) {
+    future.completeExceptionally(cause);
     return null;
   }
 

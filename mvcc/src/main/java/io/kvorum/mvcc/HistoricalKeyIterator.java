@@ -54,7 +54,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     for (StoredRecord latestRecord = nextRecord();
         latestRecord != null;
         latestRecord = nextRecord()) {
-      StoredRecord version = versionResolver.at(key, latestRecord, end);
+      StoredRecord version = versionResolver.resolve(key, latestRecord, end);
       if (version != null) {
         record = version;
         return true;

@@ -25,7 +25,7 @@ record HistoricalKeySpace(
     if (latest == null) {
       return Optional.empty();
     }
-    return Optional.ofNullable(versions().at(key, latest, end));
+    return Optional.ofNullable(versions().resolve(key, latest, end));
   }
 
   private @Nullable StoredRecord latestRecord(byte[] key) {

@@ -24,7 +24,7 @@ final class HistoryReader {
   /// Reads whole revisions starting at `fromRevision` until a limit is reached, and at least one if
   /// available. Always stops before a revision larger than [HistorySlice#MAX_REVISION_BYTES].
   HistorySlice readSlice(long fromRevision, int maxRows, long maxBytes) {
-    List<ChangeSet> sets = new ArrayList<>();
+    List<ChangeSet> changeSets = new ArrayList<>();
     List<Change> current = new ArrayList<>();
     long currentBytes = 0;
     long revision = fromRevision;
@@ -33,31 +33,32 @@ final class HistoryReader {
     try (HistoryIterator scan = history.scan(fromRevision, currentRevision)) {
       for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
         if (entry.main() != revision) {
-          addChangeSet(sets, revision, current);
+          addChangeSet(changeSets, revision, current);
           current = new ArrayList<>();
           currentBytes = 0;
           revision = entry.main();
-          if (!sets.isEmpty() && (rows >= maxRows || bytes >= maxBytes)) {
-            return new HistorySlice(sets, revision);
+          if (!changeSets.isEmpty() && (rows >= maxRows || bytes >= maxBytes)) {
+            return new HistorySlice(changeSets, revision);
           }
         }
         long cost = HistoryEntry.cost(entry.key(), entry.newRecord(), entry.oldRecord());
         currentBytes += cost;
         if (currentBytes > HistorySlice.MAX_REVISION_BYTES) {
-          return new HistorySlice(sets, revision);
+          return new HistorySlice(changeSets, revision);
         }
         current.add(toChange(history, entry));
         rows++;
         bytes += cost;
       }
     }
-    addChangeSet(sets, revision, current);
-    return new HistorySlice(sets, Math.max(fromRevision, currentRevision + 1));
+    addChangeSet(changeSets, revision, current);
+    return new HistorySlice(changeSets, Math.max(fromRevision, currentRevision + 1));
   }
 
-  private static void addChangeSet(List<ChangeSet> sets, long revision, List<Change> changes) {
+  private static void addChangeSet(
+      List<ChangeSet> changeSets, long revision, List<Change> changes) {
     if (!changes.isEmpty()) {
-      sets.add(new ChangeSet(revision, changes));
+      changeSets.add(new ChangeSet(revision, changes));
     }
   }
 

@@ -68,8 +68,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   private static StateRecord readState(StateDb db) {
-    try (SnapshotView probe = db.newSnapshotView()) {
-      return MetaTable.state(probe);
+    try (SnapshotView snapshot = db.newSnapshotView()) {
+      return MetaTable.state(snapshot);
     }
   }
 
@@ -223,7 +223,7 @@ public final class MvccStore implements AutoCloseable {
 
   private <T> T withPinnedState(Function<PinnedState, T> body) {
     try (ReadTxn txn = read()) {
-      return txn.reportFailures(() -> body.apply(txn.pin()));
+      return txn.reportFailures(() -> body.apply(txn.pinnedState()));
     }
   }
 
@@ -242,16 +242,16 @@ public final class MvccStore implements AutoCloseable {
 
   /// Like [#newBatch()], for commands that can modify many keys.
   ///
-  /// @param pause invoked between the steps of a command to run work that cannot wait for it to
+  /// @param yieldHook invoked between the steps of a command to run work that cannot wait for it to
   ///   finish; sees the published state and must not write
-  public ApplyBatch newBatch(Runnable pause) {
+  public ApplyBatch newBatch(Runnable yieldHook) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is already open");
     Optional<Throwable> failure = failures.failure();
     if (failure.isPresent()) {
       throw new IllegalStateException("the store has already failed", failure.get());
     }
-    ApplyBatch batch = new ApplyBatch(this, view, pause);
+    ApplyBatch batch = new ApplyBatch(this, view, yieldHook);
     openBatch = batch;
     return batch;
   }
@@ -267,7 +267,7 @@ public final class MvccStore implements AutoCloseable {
     checkMonotonic(before, state);
     PurgeQueue.Slice purge = purges.peek();
     if (purge != null) {
-      purge.removeFrom(view);
+      purge.applyTo(view);
     }
     unflushedBytes += view.write(state);
     publish(state);
@@ -309,9 +309,9 @@ public final class MvccStore implements AutoCloseable {
     unflushedBytes = 0;
     before.close();
     maintenance.onInstalled();
-    CompletableFuture<Void> closing = maintenance.retire(before.db);
-    replacedDbsClosed = CompletableFuture.allOf(replacedDbsClosed, closing);
-    return closing;
+    CompletableFuture<Void> closeFuture = maintenance.retire(before.db);
+    replacedDbsClosed = CompletableFuture.allOf(replacedDbsClosed, closeFuture);
+    return closeFuture;
   }
 
   private static void checkMonotonic(StateRecord before, StateRecord state) {
@@ -363,9 +363,9 @@ public final class MvccStore implements AutoCloseable {
   /// Fails the store after an error creating or reading a checkpoint, since checkpoints share the
   /// store's files. Running out of disk space or file descriptors does not imply corruption and is
   /// ignored.
-  public void checkpointFailed(RuntimeException cause) {
+  public void onCheckpointFailure(RuntimeException cause) {
     switch (StorageException.kindOf(cause)) {
-      case DAMAGED, DEVICE -> fail(cause);
+      case CORRUPTION, IO_ERROR -> fail(cause);
       case DISK_FULL, TOO_MANY_OPEN_FILES -> {}
     }
   }
@@ -414,13 +414,15 @@ public final class MvccStore implements AutoCloseable {
   /// the `apply` thread.
   public void checkpoint(Path directory) {
     try (ReadTxn txn = read()) {
-      txn.pin().database().checkpoint(directory); // the caller decides whether a failure is fatal
+      txn.pinnedState()
+          .database()
+          .checkpoint(directory); // the caller decides whether a failure is fatal
     }
   }
 
-  private static void await(CompletableFuture<Void> done) {
+  private static void await(CompletableFuture<Void> future) {
     try {
-      done.join();
+      future.join();
     } catch (CompletionException e) {
       if (e.getCause() instanceof StorageException failure) {
         throw failure;
@@ -433,19 +435,20 @@ public final class MvccStore implements AutoCloseable {
   HashResult hash(long revision, Function<StoreHasher, HashResult> scan) {
     return hashWithRetry(
         txn -> {
-          StateRecord state = txn.pin().state();
+          StateRecord state = txn.pinnedState().state();
           if (revision > state.currentRevision()) {
             throw RevisionOutOfRangeException.future(revision, state.compacted());
           }
           if (revision < state.compacted()) {
             throw RevisionOutOfRangeException.compacted(revision, state.compacted());
           }
-          return scan.apply(new StoreHasher(txn.pin().view(), state));
+          return scan.apply(new StoreHasher(txn.pinnedState().view(), state));
         });
   }
 
   int hash() {
-    return hashWithRetry(txn -> new StoreHasher(txn.pin().view(), txn.pin().state()).hashAll());
+    return hashWithRetry(
+        txn -> new StoreHasher(txn.pinnedState().view(), txn.pinnedState().state()).hashAll());
   }
 
   /// Runs a scan, retrying on a newer state if a concurrent compaction invalidates it (mvcc-H2).
@@ -455,7 +458,7 @@ public final class MvccStore implements AutoCloseable {
         try {
           return txn.reportFailures(() -> scan.apply(txn));
         } catch (HistoryGapException gap) {
-          if (compacted <= txn.pin().state().compacted()) {
+          if (compacted <= txn.pinnedState().state().compacted()) {
             throw txn.reportDataLoss(gap);
           }
         }

@@ -18,7 +18,7 @@ final class PurgeQueue implements AutoCloseable {
   /// A set of rows to delete, with a future that completes once the deletion is committed.
   static final class Slice {
     private final Consumer<ApplierView> removal;
-    private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
     Slice(Consumer<ApplierView> removal) {
       this.removal = removal;
@@ -30,12 +30,12 @@ final class PurgeQueue implements AutoCloseable {
       return new Slice(view -> keys.forEach(view.keys::purge));
     }
 
-    void removeFrom(ApplierView view) {
+    void applyTo(ApplierView view) {
       removal.accept(view);
     }
 
-    CompletableFuture<Void> done() {
-      return done;
+    CompletableFuture<Void> completion() {
+      return completion;
     }
   }
 
@@ -60,7 +60,7 @@ final class PurgeQueue implements AutoCloseable {
 
   void complete(Slice slice) {
     if (slices.remove(slice)) {
-      slice.done().complete(null);
+      slice.completion().complete(null);
     }
   }
 
@@ -72,7 +72,7 @@ final class PurgeQueue implements AutoCloseable {
 
   private void cancelAll() {
     for (Slice slice = slices.poll(); slice != null; slice = slices.poll()) {
-      slice.done().completeExceptionally(new CancellationException("the store is closing"));
+      slice.completion().completeExceptionally(new CancellationException("the store is closing"));
     }
   }
 }

@@ -35,7 +35,7 @@ public final class RangeCursor {
   /// Provides the key space for each chunk. Its contents are the same regardless of the underlying
   /// view.
   interface Source {
-    <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body);
+    <T> T withKeySpace(CachePolicy cachePolicy, Function<KeySpace, T> body);
   }
 
   /// Returns whether all keys up to the limit have been returned.
@@ -52,8 +52,10 @@ public final class RangeCursor {
   /// the range boundaries are scanned, without filling the block cache, since their values can be
   /// large.
   public long count() {
-    RangeQuery counting = RangeQuery.all(query.range()).withProjection(Projection.COUNT_ONLY);
-    return source.reading(CachePolicy.NO_FILL, keys -> RangeReader.read(keys, counting)).count();
+    RangeQuery countQuery = RangeQuery.all(query.range()).withProjection(Projection.COUNT_ONLY);
+    return source
+        .withKeySpace(CachePolicy.NO_FILL, keys -> RangeReader.read(keys, countQuery))
+        .count();
   }
 
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
@@ -64,7 +66,7 @@ public final class RangeCursor {
       return List.of();
     }
     CachePolicy cachePolicy = readBytes < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
-    return source.reading(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes));
+    return source.withKeySpace(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes));
   }
 
   private List<KeyValue> readChunk(KeySpace keys, int maxRows, long maxBytes) {

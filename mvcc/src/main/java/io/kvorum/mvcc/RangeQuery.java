@@ -36,12 +36,12 @@ public record RangeQuery(
         projection);
   }
 
-  public RangeQuery sorted(SortTarget by, SortOrder direction) {
+  public RangeQuery sorted(SortTarget sortTarget, SortOrder direction) {
     return new RangeQuery(
         range,
         limit,
         direction,
-        by,
+        sortTarget,
         minModRevision,
         maxModRevision,
         minCreateRevision,
@@ -59,7 +59,7 @@ public record RangeQuery(
         range, limit, order, target, minModRevision, maxModRevision, min, max, projection);
   }
 
-  public RangeQuery withProjection(Projection other) {
+  public RangeQuery withProjection(Projection newProjection) {
     return new RangeQuery(
         range,
         limit,
@@ -69,7 +69,7 @@ public record RangeQuery(
         maxModRevision,
         minCreateRevision,
         maxCreateRevision,
-        other);
+        newProjection);
   }
 
   /// Returns whether any revision filter is set.

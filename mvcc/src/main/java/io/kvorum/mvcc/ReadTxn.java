@@ -100,7 +100,7 @@ public final class ReadTxn implements AutoCloseable {
         query,
         new RangeCursor.Source() {
           @Override
-          public <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body) {
+          public <T> T withKeySpace(CachePolicy cachePolicy, Function<KeySpace, T> body) {
             try (ReadTxn txn = source.read()) {
               return txn.readChecked(
                   readRevision, () -> body.apply(txn.keysAt(readRevision, cachePolicy)));
@@ -243,7 +243,7 @@ public final class ReadTxn implements AutoCloseable {
         .reportFailure(StorageException.corruption("%s", String.valueOf(gap.getMessage())));
   }
 
-  PinnedState pin() {
+  PinnedState pinnedState() {
     checkOpen();
     return pinnedState;
   }

@@ -35,7 +35,7 @@ public final class ReadView {
         query,
         new RangeCursor.Source() {
           @Override
-          public <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body) {
+          public <T> T withKeySpace(CachePolicy cachePolicy, Function<KeySpace, T> body) {
             return ReadView.this.read(cachePolicy, body);
           }
         });

@@ -25,7 +25,7 @@ final class RecordCache {
   private static final int HEADER_BYTES = HASH_OFFSET + Long.BYTES;
   private static final int BYTES_PER_SLOT = 128;
   private static final int MIN_CAPACITY = 1 << 10;
-  private static final int MAX_ENTRY_DIVISOR = 8;
+  private static final int MAX_ENTRY_SIZE_DIVISOR = 8;
   private static final int HASH_MULTIPLIER = 0x9e3779b9;
 
   private final byte[] ring;
@@ -86,7 +86,7 @@ final class RecordCache {
   /// Caches a newly written record. Must be called on the `apply` thread.
   void add(byte[] key, StoredRecord record, long hash) {
     int size = HEADER_BYTES + key.length + record.encodedSize();
-    if (size > ring.length / MAX_ENTRY_DIVISOR) {
+    if (size > ring.length / MAX_ENTRY_SIZE_DIVISOR) {
       invalidate(key);
       return;
     }

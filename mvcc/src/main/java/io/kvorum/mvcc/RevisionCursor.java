@@ -33,7 +33,7 @@ public final class RevisionCursor implements AutoCloseable {
   /// [RevisionOutOfRangeException].
   static RevisionCursor open(ReadTxn txn, long revision, PrevKvMode prevKvMode) {
     RevisionCursor cursor =
-        new RevisionCursor(txn, txn.pin().view().revision(revision), prevKvMode);
+        new RevisionCursor(txn, txn.pinnedState().view().revision(revision), prevKvMode);
     try {
       // Check after opening the iterators: files dropped from this point on remain readable.
       txn.checkNotCompacted(revision);

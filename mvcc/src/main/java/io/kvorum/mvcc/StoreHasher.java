@@ -37,7 +37,7 @@ final class StoreHasher {
   /// Hashes the key-values that are live at `revision`, which must be between the compacted and
   /// current revisions, inclusive. Can throw [io.kvorum.mvcc.rocks.HistoryGapException].
   HashResult hashKv(long revision) {
-    long combined = RecordHasher.mix(sumOfLive(revision) ^ RecordHasher.mix(revision));
+    long combined = RecordHasher.mix(liveHashSumAt(revision) ^ RecordHasher.mix(revision));
     return new HashResult(fold(combined), state.compacted(), revision);
   }
 
@@ -50,7 +50,7 @@ final class StoreHasher {
   int hashAll() {
     long metadata = 0;
     for (int i = 0; i < METADATA_FAMILIES.size(); i++) {
-      metadata += sumOf(METADATA_FAMILIES.get(i), FIRST_METADATA_KIND + i);
+      metadata += rowHashSum(METADATA_FAMILIES.get(i), FIRST_METADATA_KIND + i);
     }
     return fold(
         RecordHasher.mix(hashKvAndEvents(state.currentRevision()) ^ RecordHasher.mix(metadata)));
@@ -65,14 +65,14 @@ final class StoreHasher {
         events += hasher.hashEvent(entry);
       }
     }
-    return RecordHasher.mix(sumOfLive(revision) ^ RecordHasher.mix(events + EVENTS_SALT))
+    return RecordHasher.mix(liveHashSumAt(revision) ^ RecordHasher.mix(events + EVENTS_SALT))
         ^ RecordHasher.mix(31 * revision + compacted);
   }
 
   /// Sums the hashes of the key-values live at `revision`, by summing the current ones and undoing
   /// later changes.
-  private long sumOfLive(long revision) {
-    long live = sumOfLatest();
+  private long liveHashSumAt(long revision) {
+    long live = currentHashSum();
     try (HistoryIterator scan =
         new HistoryTable(view).scan(revision + 1, state.currentRevision())) {
       for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
@@ -85,7 +85,7 @@ final class StoreHasher {
     return live;
   }
 
-  private long sumOfLatest() {
+  private long currentHashSum() {
     long sum = 0;
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, MIN_KEY, null)) {
       while (rows.isValid()) {
@@ -97,7 +97,7 @@ final class StoreHasher {
     return sum;
   }
 
-  private long sumOf(ColumnFamily columnFamily, int kind) {
+  private long rowHashSum(ColumnFamily columnFamily, int kind) {
     byte[] stateKey = KeyLayout.stateKey();
     long sum = 0;
     try (RowCursor rows = view.scan(columnFamily, MIN_KEY, null)) {

@@ -13,15 +13,15 @@ import java.nio.file.Path;
 /// @param spillThresholdBytes the batch size above which rows are spilled to the database (decision
 ///   19)
 /// @param nativeLibraryDirectory the directory to extract RocksDB's native library to
-/// @param blockTarget the target number of keys per count block; part of the format, so only tests
-///   override it
+/// @param targetBlockKeys the target number of keys per count block; part of the format, so only
+///   tests override it
 public record StoreOptions(
     long nativeBudgetBytes,
     long flushBytes,
     long recordCacheBytes,
     long spillThresholdBytes,
     Path nativeLibraryDirectory,
-    int blockTarget) {
+    int targetBlockKeys) {
   private static final long DEFAULT_NATIVE_BUDGET_BYTES = 256L << 20;
   private static final long DEFAULT_FLUSH_BYTES = 24L << 20;
   private static final long DEFAULT_RECORD_CACHE_BYTES = 16L << 20;
@@ -50,7 +50,7 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        blockTarget);
+        targetBlockKeys);
   }
 
   public StoreOptions withFlushBytes(long bytes) {
@@ -60,7 +60,7 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        blockTarget);
+        targetBlockKeys);
   }
 
   public StoreOptions withRecordCacheBytes(long bytes) {
@@ -70,7 +70,7 @@ public record StoreOptions(
         bytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        blockTarget);
+        targetBlockKeys);
   }
 
   public StoreOptions withNativeLibraryDirectory(Path directory) {
@@ -80,7 +80,7 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         directory,
-        blockTarget);
+        targetBlockKeys);
   }
 
   StoreOptions withSpillThresholdBytes(long bytes) {
@@ -90,10 +90,10 @@ public record StoreOptions(
         recordCacheBytes,
         bytes,
         nativeLibraryDirectory,
-        blockTarget);
+        targetBlockKeys);
   }
 
-  StoreOptions withBlockTarget(int keys) {
+  StoreOptions withTargetBlockKeys(int keys) {
     return new StoreOptions(
         nativeBudgetBytes,
         flushBytes,

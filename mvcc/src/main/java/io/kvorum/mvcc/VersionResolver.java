@@ -22,7 +22,7 @@ final class VersionResolver {
   }
 
   /// Returns the live record of `key` just before `end`, or `null` if the key was not live.
-  @Nullable StoredRecord at(byte[] key, StoredRecord latest, Revision end) {
+  @Nullable StoredRecord resolve(byte[] key, StoredRecord latest, Revision end) {
     StoredRecord record = latest;
     HopCounter hopCounter = new HopCounter(latest.ordinal());
     while (isModifiedSince(record, end)) {

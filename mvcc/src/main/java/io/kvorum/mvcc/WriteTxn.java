@@ -36,7 +36,7 @@ public final class WriteTxn {
   /// Throws [RevisionOutOfRangeException] if the revision is compacted or exceeds the revision at
   /// the start of this transaction.
   public RangeResult range(RangeQuery query, long atRevision) {
-    Revision end = rangeEnd(atRevision);
+    Revision end = readBound(atRevision);
     KeySpace space =
         atRevision <= 0 ? batch.currentKeys() : batch.historicalKeys(end, nextRevision());
     return batch.read(() -> RangeReader.read(space, query));
@@ -48,7 +48,7 @@ public final class WriteTxn {
         query,
         new RangeCursor.Source() {
           @Override
-          public <T> T reading(CachePolicy cachePolicy, Function<KeySpace, T> body) {
+          public <T> T withKeySpace(CachePolicy cachePolicy, Function<KeySpace, T> body) {
             checkOpen();
             return batch.read(() -> body.apply(batch.currentKeys()));
           }
@@ -58,7 +58,7 @@ public final class WriteTxn {
   /// Returns the first change that is currently invisible to [#range] at this revision. Once the
   /// batch is committed, passing it to [ReadTxn#before] reproduces the same result. Throws like
   /// [#range].
-  public Revision rangeEnd(long atRevision) {
+  public Revision readBound(long atRevision) {
     checkOpen();
     if (atRevision != 0) {
       batch.checkReadable(atRevision);
@@ -96,18 +96,18 @@ public final class WriteTxn {
   }
 
   /// Deletes the live keys in a range, in ascending order. The result includes the deleted
-  /// key-values if `withPrevious` is set.
-  public DeleteResult deleteRange(KeyRange range, boolean withPrevious) {
+  /// key-values if `withPrevKv` is set.
+  public DeleteResult deleteRange(KeyRange range, boolean withPrevKv) {
     checkOpen();
     List<KeyValue> previous = new ArrayList<>();
     int before = changes;
     if (range.isSingleKey()) {
       StoredRecord live = keys.getLive(range.start());
       if (live != null) {
-        delete(new LiveKey(range.startBytes(), live), withPrevious ? previous : null);
+        delete(new LiveKey(range.startBytes(), live), withPrevKv ? previous : null);
       }
     } else if (!range.isEmpty()) {
-      deleteAll(LiveKeyScanner.of(range), withPrevious ? previous : null);
+      deleteAll(LiveKeyScanner.of(range), withPrevKv ? previous : null);
     }
     return new DeleteResult(changes - before, previous);
   }
@@ -123,7 +123,7 @@ public final class WriteTxn {
     LiveKeyScanner.Slice slice = scanner.next();
     while (!slice.keys().isEmpty()) {
       slice.keys().forEach(key -> delete(key, previous));
-      batch.pause();
+      batch.yieldNow();
       batch.onRangesDeleted(slice.deletedRanges());
       slice = scanner.next();
     }

@@ -21,7 +21,7 @@ class ArchitectureTest {
           .importPackages("io.kvorum.mvcc");
 
   @Test
-  void rocksDb_used_onlyInItsPackage() {
+  void rocksDb_isConfinedToItsPackage() {
     noClasses()
         .that()
         .resideOutsideOfPackage(ROCKS)
@@ -32,7 +32,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void everything_compiled_readsNoClockAndNoRandomness() {
+  void allClasses_useNoClockOrRandomness() {
     noClasses()
         .should()
         .callMethod(System.class, "nanoTime")
@@ -49,7 +49,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void store_compiled_holdsNothingInUnspecifiedOrder() {
+  void store_usesNoUnorderedCollections() {
     noClasses()
         .that()
         .resideInAnyPackage("io.kvorum.mvcc", ROCKS)
@@ -63,7 +63,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void store_compiled_dependsOnNoUpperLayer() {
+  void store_doesNotDependOnUpperLayers() {
     noClasses()
         .that()
         .resideInAnyPackage("io.kvorum.mvcc", ROCKS)
@@ -80,7 +80,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void watchMatching_compiled_usesNoThreads() {
+  void watchMatching_usesNoThreads() {
     String concurrentClasses =
         ".*\\.(Watch(Hub|Loop|Ring|Stats)|AsyncHistoryReader|CatchUpScheduler|ChunkedEventReader"
             + "|LargeRevisionHandler)(\\$.*)?";
@@ -109,7 +109,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void packages_dependDownOnly() {
+  void packages_respectLayering() {
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 }

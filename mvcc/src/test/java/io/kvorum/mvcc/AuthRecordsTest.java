@@ -19,7 +19,7 @@ class AuthRecordsTest {
 
   @TempDir private Path directory;
   private TestStore store;
-  private int decoded;
+  private int decodeCount;
 
   @BeforeEach
   void open() {
@@ -32,7 +32,7 @@ class AuthRecordsTest {
   }
 
   private List<ByteString> names(NavigableMap<ByteString, ByteString> records) {
-    decoded++;
+    decodeCount++;
     return List.copyOf(records.keySet());
   }
 
@@ -55,11 +55,11 @@ class AuthRecordsTest {
     try (ReadTxn txn = store.store().read()) {
       assertThat(names(txn)).containsExactly(ALICE);
     }
-    assertThat(decoded).isEqualTo(1);
+    assertThat(decodeCount).isEqualTo(1);
   }
 
   @Test
-  void records_changed_areOldForEarlierReaders() {
+  void records_changed_earlierReadersSeeOldRecords() {
     store.apply(batch -> batch.putAuth(ALICE, ByteString.EMPTY));
     try (ReadTxn earlier = store.store().read()) {
       store.apply(
@@ -74,7 +74,7 @@ class AuthRecordsTest {
   }
 
   @Test
-  void recordsInDecodedForm_givenByTheWriter_areNotDecoded() {
+  void decodedRecords_suppliedByWriter_areNotDecodedAgain() {
     store.apply(
         batch -> {
           batch.putAuth(ALICE, ByteString.EMPTY);
@@ -82,11 +82,11 @@ class AuthRecordsTest {
         });
 
     assertThat(names()).containsExactly(ALICE);
-    assertThat(decoded).isZero();
+    assertThat(decodeCount).isZero();
   }
 
   @Test
-  void changesOfAnAbandonedBatch_areNeverSeen() {
+  void abandonedBatch_changesAreNeverVisible() {
     store.apply(batch -> batch.putAuth(ALICE, ByteString.EMPTY));
     ApplyBatch batch = store.store().newBatch();
     batch.putAuth(BOB, ByteString.EMPTY);

@@ -54,17 +54,17 @@ class CheckpointReaderTest {
     List<Version> versions = new ArrayList<>();
     List<LeaseRecord> leases = new ArrayList<>();
     try (CheckpointReader checkpoint = CheckpointReader.open(checkpointDir, directory)) {
-      assertThat(checkpoint.metadata().currentRevision()).isEqualTo(model.head());
+      assertThat(checkpoint.metadata().currentRevision()).isEqualTo(model.currentRevision());
       assertThat(checkpoint.metadata().compacted()).isEqualTo(model.compacted());
       checkpoint.forEachVersion(versions::add);
       checkpoint.forEachLease(leases::add);
     }
 
     long compacted = model.compacted();
-    List<KeyValue> kept = new ArrayList<>();
+    List<KeyValue> retained = new ArrayList<>();
     List<Version> changes = new ArrayList<>();
     if (compacted > 0) {
-      kept.addAll(model.stateAt(compacted).values());
+      retained.addAll(model.stateAt(compacted).values());
     }
     for (ChangeSet set : model.eventsFrom(Math.max(2, compacted))) {
       for (int sub = 0; sub < set.changes().size(); sub++) {
@@ -73,7 +73,7 @@ class CheckpointReaderTest {
           changes.add(
               new Version(new Revision(set.revision(), sub), change.kind(), change.keyValue()));
         } else if (change.kind() == Change.Kind.DELETE) {
-          kept.add(change.keyValue());
+          retained.add(change.keyValue());
         }
       }
     }
@@ -83,13 +83,12 @@ class CheckpointReaderTest {
     assertThat(versions.subList(0, first))
         .as(seed)
         .extracting(Version::keyValue)
-        .containsExactlyInAnyOrderElementsOf(kept);
+        .containsExactlyInAnyOrderElementsOf(retained);
     assertThat(leases).hasSize(LogScript.leases().length);
   }
 
   @Test
-  void keyDeletedAndCreatedAgainAtTheCompactedRevision_readFromACheckpoint_hasBoth()
-      throws Exception {
+  void keyDeletedAndRecreatedAtCompactedRevision_checkpointHasBothVersions() throws Exception {
     try (TestStore store = TestStore.in(directory.resolve("db"))) {
       store.put("a", "old");
       store.put("b", "kept");
@@ -108,7 +107,7 @@ class CheckpointReaderTest {
     List<String> versions = new ArrayList<>();
     try (CheckpointReader checkpoint =
         CheckpointReader.open(directory.resolve("checkpoint"), directory)) {
-      checkpoint.forEachVersion(version -> versions.add(text(version)));
+      checkpoint.forEachVersion(version -> versions.add(format(version)));
     }
 
     assertThat(versions)
@@ -116,7 +115,7 @@ class CheckpointReaderTest {
             "3.0 PUT b=kept", "4.0 DELETE a=", "4.1 PUT a=new", "4.3 DELETE c=", "5.0 PUT b=after");
   }
 
-  private static String text(Version version) {
+  private static String format(Version version) {
     ByteString value = version.keyValue().value();
     return "%d.%d %s %s=%s"
         .formatted(

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 class CompactionTest {
   private static final int VALUES = 40;
   private static final int VALUE_BYTES = 100_000;
-  private static final CompactResult DONE = new CompactResult.Success();
-  private static final RangeQuery EVERYTHING = RangeQuery.all(KeyRange.all());
+  private static final CompactResult SUCCESS = new CompactResult.Success();
+  private static final RangeQuery ALL_KEYS = RangeQuery.all(KeyRange.all());
 
   @TempDir private Path directory;
   private TestStore store;
@@ -46,9 +46,9 @@ class CompactionTest {
   void case2_compactionAtCurrentRevision_keepsCurrentRevisionAndItsEvents() {
     store.put("a", "1");
     store.put("a", "2");
-    closeHistoryFile();
+    pushHistoryBelowLevel0();
 
-    assertThat(store.compact(3)).isEqualTo(DONE);
+    assertThat(store.compact(3)).isEqualTo(SUCCESS);
     store.compactPhysically();
 
     assertThat(store.keyValues(3)).containsExactly("a=2");
@@ -58,7 +58,7 @@ class CompactionTest {
   }
 
   @Test
-  void case3_keyDeletedExactlyAtC_isAbsentButItsDeleteIsKept() {
+  void case3_keyDeletedExactlyAtC_isAbsentButDeleteEventIsRetained() {
     store.put("a", "1");
     store.delete("a");
     store.compact(3);
@@ -67,12 +67,12 @@ class CompactionTest {
     assertThat(store.keyValues(3)).isEmpty();
     assertThat(store.history(3).changes().getFirst().changes().getFirst().previous())
         .contains(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
-    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
+    assertThat(RowDump.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
 
     store.put("b", "2");
     store.compact(4);
     store.compactPhysically();
-    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).isEmpty();
+    assertThat(RowDump.of(store.store(), ColumnFamily.DELETED)).isEmpty();
   }
 
   @Test
@@ -87,8 +87,8 @@ class CompactionTest {
     assertThat(store.keyValues(5)).containsExactly("a=3", "b=2");
     // The row has flags 1, mod 5.0, create 0 0, n 1 and version 1. It does not link to the delete,
     // which is below C (mvcc-K1, mvcc-K2).
-    assertThat(Rows.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000000010133");
-    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).isEmpty();
+    assertThat(RowDump.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000000010133");
+    assertThat(RowDump.of(store.store(), ColumnFamily.DELETED)).isEmpty();
   }
 
   @Test
@@ -99,13 +99,13 @@ class CompactionTest {
     store.put("a", "3");
 
     // n is 3 because the delete at C = 3 is still a link of the chain (mvcc-K1: main ≥ C).
-    assertThat(Rows.of(store.store(), ColumnFamily.LATEST)).contains("61=0104000000030133");
-    assertThat(Rows.of(store.store(), ColumnFamily.HISTORY))
+    assertThat(RowDump.of(store.store(), ColumnFamily.LATEST)).contains("61=0104000000030133");
+    assertThat(RowDump.of(store.store(), ColumnFamily.HISTORY))
         .contains("000000000000000400000000=01c6010161080104000000030133020300010002");
   }
 
   @Test
-  void case5and6_deletedAgainAfterACompactionBetween_staysReadable() {
+  void case5and6_deletedAgainAfterInterveningCompaction_staysReadable() {
     store.put("a", "1");
     store.delete("a");
     store.put("b", "x");
@@ -120,7 +120,7 @@ class CompactionTest {
     assertThat(store.keyValues(4)).containsExactly("b=x");
     assertThat(store.keyValues(5)).containsExactly("a=2", "b=x");
     assertThat(store.keyValues(6)).containsExactly("b=x");
-    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
+    assertThat(RowDump.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
   }
 
   @Test
@@ -140,7 +140,7 @@ class CompactionTest {
     assertThat(store.history(5).changes().getFirst().changes().getFirst().previous())
         .contains(new KeyValue(bytes("a"), bytes("2"), 2, 3, 2, 0));
     // The row has n 1 and version 3, and was created 3 revisions ago.
-    assertThat(Rows.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000300010333");
+    assertThat(RowDump.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000300010333");
   }
 
   @Test
@@ -152,30 +152,31 @@ class CompactionTest {
       store.compact(4);
       store.compactPhysically();
 
-      assertThat(pin.range(EVERYTHING, 0).kvs())
+      assertThat(pin.range(ALL_KEYS, 0).kvs())
           .containsExactly(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
-      assertThatThrownBy(() -> pin.range(EVERYTHING, 2))
+      assertThatThrownBy(() -> pin.range(ALL_KEYS, 2))
           .isInstanceOf(RevisionOutOfRangeException.class)
           .hasMessageContaining("COMPACTED, compacted 4");
     }
   }
 
   @Test
-  void case20and21_readOvertakenByCompactionAndDrop_isRejectedNeverWrong() {
+  void case20and21_readRacingWithCompactionAndDrop_isRejectedNeverWrong() {
     for (int i = 0; i < 20; i++) {
       store.put("a", "v" + i);
       store.put("k" + i, "x");
     }
-    closeHistoryFile();
+    pushHistoryBelowLevel0();
     try (ReadTxn txn = store.store().read()) {
-      HistoricalKeySpace past = txn.pin().historicalKeys(Revision.endOf(10), CachePolicy.FILL);
-      HistoryReader events = new HistoryReader(txn.pin().view(), txn.currentRevision());
+      HistoricalKeySpace past =
+          txn.pinnedState().historicalKeys(Revision.endOf(10), CachePolicy.FILL);
+      HistoryReader events = new HistoryReader(txn.pinnedState().view(), txn.currentRevision());
       store.put("b", "later");
       store.compact(store.store().currentRevision());
       store.compactPhysically();
 
-      RangeQuery count = EVERYTHING.withProjection(Projection.COUNT_ONLY);
-      assertCompacted(() -> txn.readChecked(10, () -> RangeReader.read(past, EVERYTHING)));
+      RangeQuery count = ALL_KEYS.withProjection(Projection.COUNT_ONLY);
+      assertCompacted(() -> txn.readChecked(10, () -> RangeReader.read(past, ALL_KEYS)));
       assertCompacted(() -> txn.readChecked(10, () -> RangeReader.read(past, count)));
       assertCompacted(() -> txn.readChecked(10, () -> events.readSlice(10, 100, 1000)));
       assertCompacted(() -> txn.hashKv(10));
@@ -188,7 +189,7 @@ class CompactionTest {
     for (int i = 0; i < 4; i++) {
       store.put("a", "v" + i);
     }
-    closeHistoryFile();
+    pushHistoryBelowLevel0();
     store.store().database().dropHistoryFilesBelow(6);
 
     assertThatThrownBy(() -> store.keyValues(3))
@@ -207,7 +208,7 @@ class CompactionTest {
 
     assertThat(store.store().compactedRevision()).isEqualTo(-1);
     assertThat(store.keyValues(2)).containsExactly("a=1");
-    assertThat(store.compact(3)).isEqualTo(DONE);
+    assertThat(store.compact(3)).isEqualTo(SUCCESS);
   }
 
   @Test
@@ -215,20 +216,20 @@ class CompactionTest {
     for (int i = 0; i < 9; i++) {
       store.put("a", "v" + i);
     }
-    closeHistoryFile();
+    pushHistoryBelowLevel0();
     store.put("a", "after");
     store.compact(11);
     store.compactPhysically();
     store.crash();
 
-    assertThat(Rows.of(store.store(), ColumnFamily.HISTORY)).hasSize(1);
+    assertThat(RowDump.of(store.store(), ColumnFamily.HISTORY)).hasSize(1);
     assertThat(store.store().compactedRevision()).isEqualTo(11);
     assertThat(store.keyValues(11)).containsExactly("a=after");
     assertThat(store.history(11).changes()).hasSize(1);
   }
 
   @Test
-  void case27_hashAtAndBelowC_isOfLiveStateAndRejected() {
+  void case27_hashAtC_coversLiveState_belowC_isRejected() {
     store.put("a", "1");
     store.put("b", "2");
     store.compact(3);
@@ -254,7 +255,7 @@ class CompactionTest {
       List<Integer> before = hashesFrom(compacted);
       assertThat(before).doesNotHaveDuplicates();
 
-      assertThat(store.compact(compacted)).isEqualTo(DONE);
+      assertThat(store.compact(compacted)).isEqualTo(SUCCESS);
       assertThat(hashesFrom(compacted)).isEqualTo(before);
       store.compactPhysically();
       store.restart();
@@ -270,14 +271,14 @@ class CompactionTest {
   }
 
   @Test
-  void case30_compactionRepeatedOrLowerOrAtZero_isRejectedAsEtcdDoes() {
+  void case30_compactionRepeatedOrLowerOrAtZero_isRejectedLikeEtcd() {
     assertThat(store.compact(-1)).isEqualTo(new CompactResult.Compacted(-1));
-    assertThat(store.compact(0)).isEqualTo(DONE);
+    assertThat(store.compact(0)).isEqualTo(SUCCESS);
     assertThat(store.compact(0)).isEqualTo(new CompactResult.Compacted(0));
     store.put("a", "1");
     store.put("a", "2");
 
-    assertThat(store.compact(3)).isEqualTo(DONE);
+    assertThat(store.compact(3)).isEqualTo(SUCCESS);
     assertThat(store.compact(3)).isEqualTo(new CompactResult.Compacted(3));
     assertThat(store.compact(2)).isEqualTo(new CompactResult.Compacted(3));
     assertThat(store.compact(4)).isEqualTo(new CompactResult.FutureRevision(3));
@@ -327,7 +328,7 @@ class CompactionTest {
   }
 
   @Test
-  void keyOverwrittenManyTimes_compactedAndDefragmentedOnce_takesTheSpaceOfOne() {
+  void keyOverwrittenManyTimes_compactedAndDefragmentedOnce_takesSpaceOfOneVersion() {
     putLargeValues(_ -> "a");
     store.put("a", "small");
     store.put("a", "smaller");
@@ -351,7 +352,7 @@ class CompactionTest {
   }
 
   @Test
-  void fewKeysDeletedAndCompacted_defragmented_aWatcherFromThereSeesWhatWasDeleted() {
+  void fewKeysDeletedAndCompacted_defragmented_watcherAtCompactedRevisionSeesDeletes() {
     store.put("a", "1");
     store.put("b", "2");
     store.write(txn -> txn.deleteRange(KeyRange.all(), false));
@@ -367,7 +368,7 @@ class CompactionTest {
   }
 
   @Test
-  void purgePending_applierIdle_isAskedToCommit() {
+  void purgePending_applierIdle_commitIsRequested() {
     CompletableFuture<Void> notified = new CompletableFuture<>();
     store.store().onPurgePending(() -> notified.complete(null));
     store.put("a", "1");
@@ -381,7 +382,7 @@ class CompactionTest {
     assertThat(done).isNotDone();
     store.compactPhysically();
     done.join();
-    assertThat(Rows.of(store.store(), ColumnFamily.DELETED)).isEmpty();
+    assertThat(RowDump.of(store.store(), ColumnFamily.DELETED)).isEmpty();
   }
 
   @Test
@@ -401,7 +402,7 @@ class CompactionTest {
   }
 
   @Test
-  void storeClosedWhileItIsDefragmented_defragmentation_endsEarly() {
+  void storeClosedDuringDefragmentation_defragmentationIsAborted() {
     CompletableFuture<Void> notified = new CompletableFuture<>();
     store.store().onPurgePending(() -> notified.complete(null));
     store.put("a", "1");
@@ -414,7 +415,7 @@ class CompactionTest {
   }
 
   /// Moves the history into an SST file below level 0, since only those files can be dropped.
-  private void closeHistoryFile() {
+  private void pushHistoryBelowLevel0() {
     store.store().flush();
     store.store().database().compactAll();
   }

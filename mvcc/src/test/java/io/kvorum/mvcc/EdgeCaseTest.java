@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the key and revision cases in spec/mvcc.md §12. CompactionTest covers the compaction
 /// cases.
 class EdgeCaseTest {
-  private static final RangeQuery EVERYTHING = RangeQuery.all(KeyRange.all());
+  private static final RangeQuery ALL_KEYS = RangeQuery.all(KeyRange.all());
 
   private static final Change.Kind PUT = Change.Kind.PUT;
   private static final Change.Kind DELETE = Change.Kind.DELETE;
@@ -38,7 +38,7 @@ class EdgeCaseTest {
   }
 
   @Test
-  void case1_readAtTheEdges_isCompleteCompactedOrFuture() {
+  void case1_readAtBoundaryRevisions_succeedsOrIsCompactedOrFuture() {
     store.put("a", "1");
     store.put("a", "2");
     store.put("a", "3");
@@ -131,9 +131,9 @@ class EdgeCaseTest {
         txn -> {
           txn.put(bytes("a"), bytes("2"), 0);
 
-          assertThat(txn.range(EVERYTHING, 0).kvs()).containsExactly(kv("a", "2", 2, 3, 2));
-          assertThat(txn.range(EVERYTHING, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1));
-          assertRejected(() -> txn.range(EVERYTHING, 3), RevisionOutOfRangeException.Kind.FUTURE);
+          assertThat(txn.range(ALL_KEYS, 0).kvs()).containsExactly(kv("a", "2", 2, 3, 2));
+          assertThat(txn.range(ALL_KEYS, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1));
+          assertRejected(() -> txn.range(ALL_KEYS, 3), RevisionOutOfRangeException.Kind.FUTURE);
         });
   }
 
@@ -146,8 +146,7 @@ class EdgeCaseTest {
           TestStore.write(
               batch,
               txn ->
-                  assertThat(txn.range(EVERYTHING, 2).kvs())
-                      .containsExactly(kv("a", "1", 2, 2, 1)));
+                  assertThat(txn.range(ALL_KEYS, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1)));
         });
   }
 
@@ -159,16 +158,14 @@ class EdgeCaseTest {
         batch -> {
           assertThat(batch.compact(3)).isEqualTo(new CompactResult.Success());
           WriteTxn txn = batch.write();
-          assertRejected(
-              () -> txn.range(EVERYTHING, 2), RevisionOutOfRangeException.Kind.COMPACTED);
-          assertRejected(
-              () -> txn.range(EVERYTHING, -1), RevisionOutOfRangeException.Kind.COMPACTED);
+          assertRejected(() -> txn.range(ALL_KEYS, 2), RevisionOutOfRangeException.Kind.COMPACTED);
+          assertRejected(() -> txn.range(ALL_KEYS, -1), RevisionOutOfRangeException.Kind.COMPACTED);
           txn.end();
         });
   }
 
   @Test
-  void case16_nothingChanged_ended_makesNoRevision() {
+  void case16_transactionWithoutChanges_createsNoRevision() {
     store.put("a", "1");
 
     List<ChangeSet> changes = store.write(txn -> txn.deleteRange(single("none"), true));
@@ -179,7 +176,7 @@ class EdgeCaseTest {
   }
 
   @Test
-  void case17_revokeOfTwoLeasesInOneBatch_makesOneRevisionEachInKeyOrder() {
+  void case17_twoLeasesRevokedInOneBatch_createOneRevisionEachInKeyOrder() {
     store.put("b", "1", 7);
     store.put("a", "2", 7);
     store.put("c", "3", 8);
@@ -198,7 +195,7 @@ class EdgeCaseTest {
   }
 
   @Test
-  void case18_keysMovedInTheBatchOfTheRevoke_survive() {
+  void case18_keysMovedInSameBatchAsRevoke_survive() {
     store.put("moved", "1", 7);
     store.put("detached", "2", 7);
     store.put("recreated", "3", 7);
@@ -235,7 +232,7 @@ class EdgeCaseTest {
     store.store().flush();
     store.crash();
 
-    assertThat(Rows.of(store.store(), ColumnFamily.HISTORY)).hasSizeGreaterThan(1);
+    assertThat(RowDump.of(store.store(), ColumnFamily.HISTORY)).hasSizeGreaterThan(1);
     assertThat(store.keyValues(0)).containsExactly("a=1");
     assertThat(store.history(2).changes()).hasSize(1);
     HashResult hash = store.hashKv(0);
@@ -272,7 +269,7 @@ class EdgeCaseTest {
   }
 
   @Test
-  void case26_oneByteOfAnything_changesTheHash() {
+  void case26_anySingleByteChange_changesHash() {
     List<Integer> hashes = new ArrayList<>();
     for (Object[] put :
         new Object[][] {{"a", "x", 0L}, {"a", "y", 0L}, {"b", "x", 0L}, {"a", "x", 7L}}) {
@@ -307,7 +304,7 @@ class EdgeCaseTest {
       store.restart();
 
       assertThat(store.store().attachedKeys(lease)).containsExactly(bytes("k"));
-      assertThat(store.range(EVERYTHING, 0).kvs().getFirst().lease()).isEqualTo(lease);
+      assertThat(store.range(ALL_KEYS, 0).kvs().getFirst().lease()).isEqualTo(lease);
       store.apply(batch -> revoke(batch, lease));
       assertThat(store.keyValues(0)).isEmpty();
       assertThat(store.store().leases()).isEmpty();
@@ -322,10 +319,10 @@ class EdgeCaseTest {
       store.write(txn -> txn.put(key, bytes("v"), 0));
     }
 
-    assertThat(store.range(EVERYTHING, 0).kvs())
+    assertThat(store.range(ALL_KEYS, 0).kvs())
         .extracting(KeyValue::key)
         .containsExactly(zero, bytes("a"), bytes("ab"), ones);
-    assertThat(store.range(EVERYTHING, 4).kvs())
+    assertThat(store.range(ALL_KEYS, 4).kvs())
         .extracting(KeyValue::key)
         .containsExactly(bytes("a"), bytes("ab"), ones);
     RangeQuery empty = RangeQuery.all(KeyRange.of(bytes("a"), bytes("a")));

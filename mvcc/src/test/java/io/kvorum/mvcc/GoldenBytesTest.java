@@ -38,7 +38,7 @@ class GoldenBytesTest {
   }
 
   @Test
-  void firstPut_written_hasTheBytesOfRevision2() {
+  void firstPut_matchesRevision2Bytes() {
     try (SnapshotView view = closeAndView()) {
       assertThat(hex(view.get(ColumnFamily.LATEST, A))).isEqualTo("0102000000010178");
       assertThat(entry(view, 2)).isEqualTo("00420161080102000000010178");
@@ -46,7 +46,7 @@ class GoldenBytesTest {
   }
 
   @Test
-  void updateWithLease_written_hasTheBytesOfRevision3() {
+  void updateWithLease_matchesRevision3Bytes() {
     store.put("a", "yy", 7);
 
     try (SnapshotView view = closeAndView()) {
@@ -59,7 +59,7 @@ class GoldenBytesTest {
   }
 
   @Test
-  void delete_written_hasTheBytesOfRevision4() {
+  void delete_matchesRevision4Bytes() {
     store.put("a", "yy", 7);
     store.delete("a");
 
@@ -73,7 +73,7 @@ class GoldenBytesTest {
   }
 
   @Test
-  void recreation_written_hasTheBytesOfRevision5() {
+  void recreation_matchesRevision5Bytes() {
     store.put("a", "yy", 7);
     store.delete("a");
     store.put("a", "z");
@@ -86,7 +86,7 @@ class GoldenBytesTest {
   }
 
   @Test
-  void recreation_written_leavesTheCountersOfSection25() {
+  void recreation_countersMatchSpec() {
     store.put("a", "yy", 7);
     store.delete("a");
     store.put("a", "z");
@@ -96,21 +96,21 @@ class GoldenBytesTest {
       assertThat(hex(state))
           .isEqualTo(
               "01"
-                  + f64(5) // applied index
-                  + f64(3) // applied term
-                  + f64(5) // current revision
-                  + f64(-1) // compacted
-                  + f64(66) // live bytes
-                  + f64(1) // live keys
-                  + f64(1) // leases
-                  + f64(267) // cumulative history bytes
-                  + f64(0) // history base
-                  + f64(
+                  + fixed64(5) // applied index
+                  + fixed64(3) // applied term
+                  + fixed64(5) // current revision
+                  + fixed64(-1) // compacted
+                  + fixed64(66) // live bytes
+                  + fixed64(1) // live keys
+                  + fixed64(1) // leases
+                  + fixed64(267) // cumulative history bytes
+                  + fixed64(0) // history base
+                  + fixed64(
                       new RecordHasher()
                           .hash(
                               A,
                               StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, A)))))
-                  + f64(4)); // latest delete
+                  + fixed64(4)); // latest delete
       assertThat(hex(view.get(ColumnFamily.COUNT, new byte[0]))).isEqualTo("01");
     }
   }
@@ -144,7 +144,7 @@ class GoldenBytesTest {
     return hex(view.get(ColumnFamily.HISTORY, KeyLayout.historyKey(main, 0)));
   }
 
-  private static String f64(long value) {
+  private static String fixed64(long value) {
     return HexFormat.of().toHexDigits(value);
   }
 

@@ -11,7 +11,7 @@ class KeyOrderTest {
   private final SplittableRandom random = new SplittableRandom(7);
 
   @Test
-  void keysThatBeginAlike_compared_areInUnsignedByteOrder() {
+  void keysWithCommonPrefix_compared_areInUnsignedByteOrder() {
     for (int round = 0; round < 20_000; round++) {
       ByteString start = bytes(random.nextInt(20));
       ByteString left = start.concat(bytes(random.nextInt(3)));

@@ -23,20 +23,20 @@ class LargeCommandCrashTest {
   @TempDir private Path directory;
 
   @Test
-  void deletedPrefix_crashInTheMiddle_replayGivesTheSameState() {
-    assertReplayGivesTheSame(txn -> txn.deleteRange(TestStore.range("k", "l"), false));
+  void prefixDelete_crashMidCommand_replayYieldsSameState() {
+    assertReplayYieldsSameState(txn -> txn.deleteRange(TestStore.range("k", "l"), false));
   }
 
   @Test
-  void revokedLease_crashInTheMiddle_replayGivesTheSameState() {
-    assertReplayGivesTheSame(txn -> txn.deleteAttachedKeys(LEASE_7));
+  void leaseRevoke_crashMidCommand_replayYieldsSameState() {
+    assertReplayYieldsSameState(txn -> txn.deleteAttachedKeys(LEASE_7));
   }
 
   /// The second delete removes one key whose stored `latest` row has another version, and one that
   /// has no stored row.
   @Test
-  void keysDeletedPutAndDeletedAgain_crashInTheMiddle_replayGivesTheSameState() {
-    assertReplayGivesTheSame(
+  void keysDeletedPutAndDeletedAgain_crashMidCommand_replayYieldsSameState() {
+    assertReplayYieldsSameState(
         txn -> {
           txn.put(bytes("k01500"), bytes("changed"), 0);
           txn.put(bytes("gone"), bytes("again"), 0);
@@ -49,20 +49,20 @@ class LargeCommandCrashTest {
 
   /// Compares three stores: one applies the command in memory, one spills most of it, and one
   /// crashes twice (after hundreds, then thousands of changes) before applying it in full.
-  private void assertReplayGivesTheSame(Consumer<WriteTxn> command) {
-    try (TestStore plain = filled("plain", TestStore.SMALL);
-        TestStore early = filled("early", MOSTLY_SPILLED);
-        TestStore cut = filled("cut", MOSTLY_SPILLED)) {
-      List<String> before = Rows.deterministic(cut.store());
+  private void assertReplayYieldsSameState(Consumer<WriteTxn> command) {
+    try (TestStore plain = populatedStore("plain", TestStore.SMALL);
+        TestStore early = populatedStore("early", MOSTLY_SPILLED);
+        TestStore cut = populatedStore("cut", MOSTLY_SPILLED)) {
+      List<String> before = RowDump.deterministic(cut.store());
       HashResult hashBefore = cut.hashKv(0);
-      long head = cut.store().currentRevision();
-      for (int pauses : new int[] {1, 5}) {
-        applyPartially(cut.store(), command, pauses);
+      long currentRevision = cut.store().currentRevision();
+      for (int yields : new int[] {1, 5}) {
+        applyPartially(cut.store(), command, yields);
         cut.crash();
 
-        assertThat(Rows.deterministic(cut.store())).isEqualTo(before);
+        assertThat(RowDump.deterministic(cut.store())).isEqualTo(before);
         assertThat(cut.keyValues(0)).hasSize(KEYS + 1);
-        assertThat(cut.keyValues(head - 2)).hasSize(KEYS + 1).startsWith("gone=once");
+        assertThat(cut.keyValues(currentRevision - 2)).hasSize(KEYS + 1).startsWith("gone=once");
         assertThat(cut.hashKv(0)).isEqualTo(hashBefore);
       }
 
@@ -70,13 +70,17 @@ class LargeCommandCrashTest {
       early.write(command);
       cut.write(command);
 
-      assertThat(Rows.deterministic(early.store())).isEqualTo(Rows.deterministic(plain.store()));
-      assertThat(Rows.deterministic(cut.store())).isEqualTo(Rows.deterministic(plain.store()));
-      assertThat(cut.keyValues(head)).isEqualTo(plain.keyValues(head)).hasSize(KEYS + 1);
+      assertThat(RowDump.deterministic(early.store()))
+          .isEqualTo(RowDump.deterministic(plain.store()));
+      assertThat(RowDump.deterministic(cut.store()))
+          .isEqualTo(RowDump.deterministic(plain.store()));
+      assertThat(cut.keyValues(currentRevision))
+          .isEqualTo(plain.keyValues(currentRevision))
+          .hasSize(KEYS + 1);
     }
   }
 
-  private TestStore filled(String name, StoreOptions options) {
+  private TestStore populatedStore(String name, StoreOptions options) {
     TestStore store = TestStore.in(directory.resolve(name), options);
     store.apply(batch -> batch.putLease(new LeaseRecord(LEASE_7, 60, 0, 1)));
     store.put("gone", "once");
@@ -91,13 +95,13 @@ class LargeCommandCrashTest {
     return store;
   }
 
-  /// Applies a command until it has yielded `pauses` times, and flushes what was written so far.
-  private static void applyPartially(MvccStore store, Consumer<WriteTxn> command, int pauses) {
-    int[] left = {pauses};
+  /// Applies a command until it has yielded `yields` times, and flushes what was written so far.
+  private static void applyPartially(MvccStore store, Consumer<WriteTxn> command, int yields) {
+    int[] remaining = {yields};
     ApplyBatch batch =
         store.newBatch(
             () -> {
-              if (--left[0] == 0) {
+              if (--remaining[0] == 0) {
                 throw new SimulatedCrashException();
               }
             });

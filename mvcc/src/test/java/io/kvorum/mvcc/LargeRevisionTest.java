@@ -71,7 +71,7 @@ class LargeRevisionTest {
   }
 
   @Test
-  void keyChangedTwice_historyCompactedAndDroppedConcurrently_openRevisionIsReadToItsEnd() {
+  void keyChangedTwice_historyCompactedAndDroppedConcurrently_openRevisionIsFullyRead() {
     put(KEYS);
     long revision = changeOneAndDeleteAll();
     put(1);
@@ -84,8 +84,8 @@ class LargeRevisionTest {
       ApplyBatch batch = store.newBatch();
       batch.compact(revision + 1);
       var _ = batch.commit(++index, 1);
-      CompletableFuture<Void> gone = store.compactPhysically(revision + 1);
-      while (!gone.isDone()) {
+      CompletableFuture<Void> deleted = store.compactPhysically(revision + 1);
+      while (!deleted.isDone()) {
         var _ = store.newBatch().commit(++index, 1); // each purges some tombstones
       }
       cursor.next().ifPresent(read::add);
@@ -112,7 +112,7 @@ class LargeRevisionTest {
   }
 
   @Test
-  void batchOfManyTransactions_muchChanged_isLarge() {
+  void batchOfManyTransactions_manyChanges_isLarge() {
     put(20);
     ApplyBatch batch = store.newBatch();
     assertThat(batch.isLarge()).isFalse();
@@ -129,7 +129,7 @@ class LargeRevisionTest {
   }
 
   @Test
-  void keysToDelete_largeValues_areReadAFewAtATime() {
+  void keysToDelete_largeValues_areReadInSmallBatches() {
     for (int key = 0; key < KEYS + 1; key++) {
       put(key(key), 7);
     }

@@ -15,7 +15,7 @@ final class LogScript {
   private final List<ByteString> keys;
   private final double compactions;
   private final double deletes;
-  private final boolean keysTwicePerRevision;
+  private final boolean allowDuplicateKeys;
 
   LogScript(long seed) {
     SplittableRandom shape = new SplittableRandom(seed);
@@ -23,7 +23,7 @@ final class LogScript {
     this.keys = keys(new int[] {2, 4, 10, 30}[shape.nextInt(4)]);
     this.compactions = 0.002 + 0.05 * shape.nextDouble() * shape.nextDouble();
     this.deletes = 0.05 + 0.45 * shape.nextDouble();
-    this.keysTwicePerRevision = shape.nextInt(3) == 0;
+    this.allowDuplicateKeys = shape.nextInt(3) == 0;
   }
 
   /// One log entry.
@@ -32,8 +32,8 @@ final class LogScript {
 
     record Revoke(long lease) implements Entry {}
 
-    /// Compacts at the latest delete, or `back` revisions before the current one.
-    record Compact(boolean atNewestDelete, long back) implements Entry {}
+    /// Compacts at the latest delete, or `revisionsAgo` revisions before the current one.
+    record Compact(boolean atLatestDelete, long revisionsAgo) implements Entry {}
   }
 
   /// One operation of a transaction.
@@ -42,9 +42,9 @@ final class LogScript {
 
     record Delete(KeyRange range) implements Op {}
 
-    record ReadNow(RangeQuery query) implements Op {}
+    record CurrentRead(RangeQuery query) implements Op {}
 
-    record ReadPast(RangeQuery query, long back) implements Op {}
+    record HistoricalRead(RangeQuery query, long revisionsAgo) implements Op {}
   }
 
   private static List<ByteString> keys(int count) {
@@ -91,18 +91,18 @@ final class LogScript {
   private Op op(SplittableRandom random, List<ByteString> used) {
     int kind = random.nextInt(10);
     if (kind == 0) {
-      return new Op.ReadNow(query(random));
+      return new Op.CurrentRead(query(random));
     }
     if (kind == 1) {
-      return new Op.ReadPast(query(random), random.nextInt(8));
+      return new Op.HistoricalRead(query(random), random.nextInt(8));
     }
     ByteString key = key(random);
-    if (!keysTwicePerRevision && used.contains(key)) {
-      return new Op.ReadNow(query(random));
+    if (!allowDuplicateKeys && used.contains(key)) {
+      return new Op.CurrentRead(query(random));
     }
     used.add(key);
     if (random.nextDouble() < deletes) {
-      boolean many = keysTwicePerRevision && random.nextInt(8) == 0;
+      boolean many = allowDuplicateKeys && random.nextInt(8) == 0;
       return new Op.Delete(many ? range(random) : KeyRange.single(key));
     }
     ByteString value = ByteString.copyFromUtf8("v".repeat(random.nextInt(12)));

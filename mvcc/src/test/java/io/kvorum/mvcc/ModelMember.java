@@ -24,7 +24,7 @@ final class ModelMember implements AutoCloseable {
   private final LogScript script;
   private MvccStore store;
 
-  private final List<InnerRead> reads = new ArrayList<>();
+  private final List<InBatchRead> reads = new ArrayList<>();
 
   ModelMember(Path directory, StoreOptions options, LogScript script) {
     this.directory = directory;
@@ -57,14 +57,14 @@ final class ModelMember implements AutoCloseable {
     reads.clear();
     List<List<Object>> responses = apply(batch, last);
     BatchResult batchResult = new BatchResult(responses, batch.commit(last, 3));
-    readAgain();
+    verifyInBatchReads();
     return batchResult;
   }
 
   /// Checks that ranges read inside the batch return the same after its commit.
-  private void readAgain() {
+  private void verifyInBatchReads() {
     try (ReadTxn txn = store.read()) {
-      for (InnerRead read : reads) {
+      for (InBatchRead read : reads) {
         if (read.end().main() >= store.compactedRevision()) {
           assertThat(txn.before(read.end()).range(read.query())).isEqualTo(read.result());
         }
@@ -72,7 +72,7 @@ final class ModelMember implements AutoCloseable {
     }
   }
 
-  private record InnerRead(Revision end, RangeQuery query, RangeResult result) {}
+  private record InBatchRead(Revision end, RangeQuery query, RangeResult result) {}
 
   private List<List<Object>> apply(ApplyBatch batch, long last) {
     List<List<Object>> responses = new ArrayList<>();
@@ -83,39 +83,39 @@ final class ModelMember implements AutoCloseable {
   }
 
   private List<Object> apply(ApplyBatch batch, Entry entry) {
-    List<Object> seen = new ArrayList<>();
+    List<Object> results = new ArrayList<>();
     switch (entry) {
-      case Entry.Txn(List<Op> ops) -> run(batch, ops, seen);
-      case Entry.Revoke(long lease) -> revoke(batch, lease, seen);
+      case Entry.Txn(List<Op> ops) -> run(batch, ops, results);
+      case Entry.Revoke(long lease) -> revoke(batch, lease, results);
       case Entry.Compact(boolean atNewestDelete, long back) ->
-          seen.add(
+          results.add(
               batch.compact(
                   atNewestDelete ? batch.lastDeleteRevision() : batch.currentRevision() - back));
     }
-    return seen;
+    return results;
   }
 
-  private void run(ApplyBatch batch, List<Op> ops, List<Object> seen) {
-    long head = batch.currentRevision();
+  private void run(ApplyBatch batch, List<Op> ops, List<Object> results) {
+    long currentRevision = batch.currentRevision();
     WriteTxn txn = batch.write();
     for (Op op : ops) {
       switch (op) {
         case Op.Put(ByteString key, ByteString value, long lease) ->
-            seen.add(txn.put(key, value, lease));
-        case Op.Delete(KeyRange range) -> seen.add(txn.deleteRange(range, true));
-        case Op.ReadNow(RangeQuery query) -> {
+            results.add(txn.put(key, value, lease));
+        case Op.Delete(KeyRange range) -> results.add(txn.deleteRange(range, true));
+        case Op.CurrentRead(RangeQuery query) -> {
           RangeResult result = txn.range(query, 0);
-          seen.add(result);
-          reads.add(new InnerRead(txn.rangeEnd(0), query, result));
+          results.add(result);
+          reads.add(new InBatchRead(txn.readBound(0), query, result));
         }
-        case Op.ReadPast(RangeQuery query, long back) ->
-            seen.add(readPast(txn, query, Math.max(1, head - back)));
+        case Op.HistoricalRead(RangeQuery query, long back) ->
+            results.add(readHistorical(txn, query, Math.max(1, currentRevision - back)));
       }
     }
-    seen.add(txn.end());
+    results.add(txn.end());
   }
 
-  private static Object readPast(WriteTxn txn, RangeQuery query, long revision) {
+  private static Object readHistorical(WriteTxn txn, RangeQuery query, long revision) {
     try {
       return txn.range(query, revision);
     } catch (RevisionOutOfRangeException refused) {
@@ -123,14 +123,14 @@ final class ModelMember implements AutoCloseable {
     }
   }
 
-  private static void revoke(ApplyBatch batch, long lease, List<Object> seen) {
-    seen.add(
+  private static void revoke(ApplyBatch batch, long lease, List<Object> results) {
+    results.add(
         batch.attachedKeys(lease, null, Integer.MAX_VALUE).stream()
             .map(ByteString::copyFrom)
             .toList());
     WriteTxn txn = batch.write();
     txn.deleteAttachedKeys(lease);
-    seen.add(txn.end());
+    results.add(txn.end());
     batch.removeLease(lease);
     batch.putLease(new LeaseRecord(lease, 60, 0, 1));
   }

@@ -17,15 +17,15 @@ final class ModelRun implements AutoCloseable {
   private static final int MAX_BATCH_ENTRIES = 12;
   private static final int MAX_PINS = 3;
   private static final int BLOCK_TARGET = 4;
-  private static final int TWIN_BATCH_ENTRIES = 500;
+  private static final int REFERENCE_BATCH_ENTRIES = 500;
   private static final int LEASES = LogScript.leases().length;
 
   private final SplittableRandom random;
   private final LogScript script;
   private final NaiveStore model = new NaiveStore();
   private final ModelMember member;
-  private final Path twinDirectory;
-  private final List<HeldPin> pins = new ArrayList<>();
+  private final Path referenceDirectory;
+  private final List<PinnedReader> pins = new ArrayList<>();
 
   // The model's responses to entries that may be replayed after a crash.
   private final NavigableMap<Long, Expected> responses = new TreeMap<>();
@@ -36,16 +36,16 @@ final class ModelRun implements AutoCloseable {
     this.script = new LogScript(seed);
     StoreOptions options =
         TestStore.SMALL
-            .withBlockTarget(BLOCK_TARGET)
+            .withTargetBlockKeys(BLOCK_TARGET)
             .withRecordCacheBytes(random.nextBoolean() ? 0 : 4_000)
             .withSpillThresholdBytes(random.nextBoolean() ? 300 : 1 << 20);
     this.member = new ModelMember(directory.resolve("member"), options, script);
-    this.twinDirectory = directory.resolve("twin");
+    this.referenceDirectory = directory.resolve("twin");
   }
 
   /// A long-lived reader. It must keep seeing the same state at its own revision and at an older
   /// revision that was readable when it opened.
-  private record HeldPin(
+  private record PinnedReader(
       ReadTxn txn,
       NavigableMap<ByteString, KeyValue> state,
       long pastRevision,
@@ -65,7 +65,7 @@ final class ModelRun implements AutoCloseable {
       }
       checkReads();
     }
-    checkEverything();
+    checkFinalState();
     return operations;
   }
 
@@ -94,9 +94,10 @@ final class ModelRun implements AutoCloseable {
   private Expected applyToModel(long index) {
     Entry entry = script.entry(index);
     operations += entry instanceof Entry.Txn(var ops) ? ops.size() : 1;
-    long head = model.head();
+    long head = model.currentRevision();
     List<Object> seen = model.apply(entry);
-    return new Expected(seen, model.head() > head ? model.eventsFrom(head + 1) : List.of());
+    return new Expected(
+        seen, model.currentRevision() > head ? model.eventsFrom(head + 1) : List.of());
   }
 
   /// Injects a fault that must not change any response.
@@ -104,11 +105,11 @@ final class ModelRun implements AutoCloseable {
     switch (random.nextInt(2000)) {
       case 0, 1, 2 -> crash();
       case 3 -> {
-        dropPins();
+        releasePins();
         member.crashInsideBatch(index + 5);
       }
       case 4, 5 -> {
-        dropPins();
+        releasePins();
         member.restart();
       }
       case 6, 7, 8, 9, 10, 11 -> member.compactPhysically();
@@ -120,19 +121,19 @@ final class ModelRun implements AutoCloseable {
   private void injectMinorFault(long index) {
     switch (random.nextInt(60)) {
       case 0 -> member.dropDeadRows(random);
-      case 1, 2, 3, 4 -> member.offerPurge(someKeys());
+      case 1, 2, 3, 4 -> member.offerPurge(randomKeys());
       case 5 -> member.abandonBatch(index + 3);
-      case 6, 7 -> holdPin();
+      case 6, 7 -> acquirePin();
       default -> {}
     }
   }
 
   private void crash() {
-    dropPins();
+    releasePins();
     member.crash();
   }
 
-  private List<byte[]> someKeys() {
+  private List<byte[]> randomKeys() {
     List<byte[]> keys = new ArrayList<>();
     for (ByteString key : script.keys()) {
       if (random.nextBoolean()) {
@@ -142,37 +143,37 @@ final class ModelRun implements AutoCloseable {
     return keys;
   }
 
-  private void holdPin() {
+  private void acquirePin() {
     if (pins.size() == MAX_PINS) {
       pins.removeFirst().txn().close();
     }
     if (isCaughtUp()) {
-      long past = random.nextLong(Math.max(1, model.compacted()), model.head() + 1);
+      long past = random.nextLong(Math.max(1, model.compacted()), model.currentRevision() + 1);
       pins.add(
-          new HeldPin(
+          new PinnedReader(
               member.store().read(),
-              model.stateAt(model.head()),
+              model.stateAt(model.currentRevision()),
               past,
               model.stateAt(past),
               model.eventsFrom(past)));
     }
   }
 
-  private void dropPins() {
-    for (HeldPin pin : pins) {
+  private void releasePins() {
+    for (PinnedReader pin : pins) {
       pin.txn().close();
     }
     pins.clear();
   }
 
   private boolean isCaughtUp() {
-    return member.store().currentRevision() == model.head();
+    return member.store().currentRevision() == model.currentRevision();
   }
 
   private void checkReads() {
     long compacted = model.compacted();
     long oldest = Math.max(1, compacted);
-    long revision = random.nextLong(oldest, model.head() + 1);
+    long revision = random.nextLong(oldest, model.currentRevision() + 1);
     try (ReadTxn txn = member.store().read()) {
       checkRange(txn, revision);
       checkRange(txn, random.nextInt(4) == 0 ? oldest : 0);
@@ -195,18 +196,18 @@ final class ModelRun implements AutoCloseable {
 
   private void checkRange(ReadTxn txn, long revision) {
     RangeQuery query = script.query(random);
-    RangeResult expected = model.read(query, revision == 0 ? model.head() : revision);
+    RangeResult expected = model.read(query, revision == 0 ? model.currentRevision() : revision);
     RangeResult actual = txn.range(query, revision);
     if (!actual.equals(expected)) {
       assertThat(actual)
-          .as("%s at %d of [%d, %d]", query, revision, model.compacted(), model.head())
+          .as("%s at %d of [%d, %d]", query, revision, model.compacted(), model.currentRevision())
           .isEqualTo(expected);
     }
   }
 
   private void checkRejections(ReadTxn txn, long compacted) {
     RangeQuery query = RangeQuery.all(KeyRange.all());
-    assertThat(resultOf(txn, query, model.head() + 1))
+    assertThat(resultOf(txn, query, model.currentRevision() + 1))
         .isEqualTo(RevisionOutOfRangeException.Kind.FUTURE);
     if (compacted > 1) {
       assertThat(resultOf(txn, query, compacted - 1))
@@ -257,7 +258,7 @@ final class ModelRun implements AutoCloseable {
   /// Case 19: after a compaction, an older pin still serves its own revision. It rejects explicit
   /// compacted revisions rather than returning wrong data.
   private void checkPins() {
-    for (HeldPin pin : pins) {
+    for (PinnedReader pin : pins) {
       RangeQuery query = script.query(random);
       assertThat(pin.txn().range(query, 0)).isEqualTo(NaiveStore.evaluate(pin.state(), query));
       long revision = Math.max(1, pin.txn().currentRevision() - random.nextInt(6));
@@ -272,17 +273,18 @@ final class ModelRun implements AutoCloseable {
 
   /// Cases 20, 21: compaction and file deletion can race with a read that has already validated its
   /// revision. The read must either return correct data or fail.
-  private void checkRacingRead(HeldPin pin, RangeQuery query) {
+  private void checkRacingRead(PinnedReader pin, RangeQuery query) {
     long revision = pin.pastRevision();
     HistoricalKeySpace keys =
-        pin.txn().pin().historicalKeys(Revision.endOf(revision), CachePolicy.FILL);
+        pin.txn().pinnedState().historicalKeys(Revision.endOf(revision), CachePolicy.FILL);
     try {
       RangeResult result = pin.txn().readChecked(revision, () -> RangeReader.read(keys, query));
       assertThat(result).isEqualTo(NaiveStore.evaluate(pin.pastState(), query));
     } catch (RevisionOutOfRangeException refused) {
       assertThat(revision).isLessThan(model.compacted());
     }
-    HistoryReader reader = new HistoryReader(pin.txn().pin().view(), pin.txn().currentRevision());
+    HistoryReader reader =
+        new HistoryReader(pin.txn().pinnedState().view(), pin.txn().currentRevision());
     try {
       HistorySlice slice =
           pin.txn().readChecked(revision, () -> reader.readSlice(revision, 1 << 20, 1 << 20));
@@ -294,12 +296,14 @@ final class ModelRun implements AutoCloseable {
 
   /// Verifies the counters, compares the state after a final restart with the model, and compares
   /// the stored bytes with those of a fault-free member.
-  private void checkEverything() {
-    dropPins();
+  private void checkFinalState() {
+    releasePins();
     member.restart();
     checkCounters();
-    checkTwin();
-    for (long revision = Math.max(1, model.compacted()); revision <= model.head(); revision++) {
+    compareWithReference();
+    for (long revision = Math.max(1, model.compacted());
+        revision <= model.currentRevision();
+        revision++) {
       try (ReadTxn txn = member.store().read()) {
         RangeQuery query = RangeQuery.all(KeyRange.all());
         assertThat(txn.range(query, revision)).isEqualTo(model.read(query, revision));
@@ -307,28 +311,30 @@ final class ModelRun implements AutoCloseable {
     }
   }
 
-  private void checkTwin() {
-    StoreOptions options = TestStore.SMALL.withBlockTarget(BLOCK_TARGET);
-    try (ModelMember twin = new ModelMember(twinDirectory, options, script)) {
+  private void compareWithReference() {
+    StoreOptions options = TestStore.SMALL.withTargetBlockKeys(BLOCK_TARGET);
+    try (ModelMember reference = new ModelMember(referenceDirectory, options, script)) {
       long last = member.store().appliedIndex();
-      while (twin.store().appliedIndex() < last) {
-        twin.applyThrough(Math.min(last, twin.store().appliedIndex() + TWIN_BATCH_ENTRIES));
+      while (reference.store().appliedIndex() < last) {
+        reference.applyThrough(
+            Math.min(last, reference.store().appliedIndex() + REFERENCE_BATCH_ENTRIES));
       }
-      assertThat(Rows.deterministic(member.store())).isEqualTo(Rows.deterministic(twin.store()));
+      assertThat(RowDump.deterministic(member.store()))
+          .isEqualTo(RowDump.deterministic(reference.store()));
     }
   }
 
   private void checkCounters() {
-    assertThat(member.store().currentRevision()).isEqualTo(model.head());
+    assertThat(member.store().currentRevision()).isEqualTo(model.currentRevision());
     assertThat(member.store().compactedRevision()).isEqualTo(model.compacted());
     try (ReadTxn txn = member.store().read()) {
-      StateRecord state = txn.pin().state();
+      StateRecord state = txn.pinnedState().state();
       assertThat(state.logicalBytes()).isEqualTo(model.logicalBytes(LEASES));
       assertThat(state.liveKeys()).isEqualTo(model.liveKeys());
       assertThat(txn.count(KeyRange.all(), 0)).isEqualTo(model.liveKeys());
       long sum = 0;
       try (LiveKeyIterator rows =
-          txn.pin().currentKeys(CachePolicy.FILL).iterator(KeyRange.all())) {
+          txn.pinnedState().currentKeys(CachePolicy.FILL).iterator(KeyRange.all())) {
         while (rows.next()) {
           sum += new RecordHasher().hash(rows.key(), rows.record());
         }
@@ -339,7 +345,7 @@ final class ModelRun implements AutoCloseable {
 
   @Override
   public void close() {
-    dropPins();
+    releasePins();
     member.close();
   }
 }

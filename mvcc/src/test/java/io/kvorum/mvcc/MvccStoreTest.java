@@ -55,7 +55,7 @@ class MvccStoreTest {
   }
 
   @Test
-  void closedStore_reopened_hasEverything() {
+  void closedStore_reopened_retainsAllData() {
     store.put("a", "1");
     store.put("a", "2", 7);
 
@@ -69,7 +69,7 @@ class MvccStoreTest {
   }
 
   @Test
-  void crashedStore_reopened_isAtTheLastFlush() {
+  void crashedStore_reopened_recoversToLastFlush() {
     store.put("a", "1");
     store.store().flush();
     store.put("a", "2");
@@ -81,7 +81,7 @@ class MvccStoreTest {
   }
 
   @Test
-  void abandonedBatch_nextBatch_startsFromTheState() {
+  void abandonedBatch_nextBatch_startsFromCommittedState() {
     store.put("a", "1");
     ApplyBatch batch = store.store().newBatch();
     TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("2"), 0));

@@ -28,17 +28,17 @@ final class NaiveStore {
 
   private final NavigableMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
   private final NavigableMap<Long, List<Event>> events = new TreeMap<>();
-  private long head = 1;
+  private long currentRevision = 1;
   private long compacted = -1;
-  private long newestDelete;
+  private long latestDelete;
   private long historyBytes;
 
   NaiveStore() {
     states.put(1L, new TreeMap<>(BYTES));
   }
 
-  long head() {
-    return head;
+  long currentRevision() {
+    return currentRevision;
   }
 
   long compacted() {
@@ -47,25 +47,25 @@ final class NaiveStore {
 
   /// Applies one entry and returns its responses. [#eventsFrom] returns its events.
   List<Object> apply(Entry entry) {
-    List<Object> seen = new ArrayList<>();
+    List<Object> results = new ArrayList<>();
     switch (entry) {
-      case Entry.Txn(List<Op> ops) -> new Txn().run(ops, seen);
-      case Entry.Revoke(long lease) -> new Txn().revoke(lease, seen);
+      case Entry.Txn(List<Op> ops) -> new Txn().run(ops, results);
+      case Entry.Revoke(long lease) -> new Txn().revoke(lease, results);
       case Entry.Compact(boolean atNewestDelete, long back) ->
-          seen.add(compact(atNewestDelete ? newestDelete : head - back));
+          results.add(compact(atNewestDelete ? latestDelete : currentRevision - back));
     }
-    return seen;
+    return results;
   }
 
   private CompactResult compact(long revision) {
     if (revision <= compacted) {
       return new CompactResult.Compacted(compacted);
     }
-    if (revision > head) {
-      return new CompactResult.FutureRevision(head);
+    if (revision > currentRevision) {
+      return new CompactResult.FutureRevision(currentRevision);
     }
-    for (List<Event> gone : events.subMap(compacted, false, revision, true).values()) {
-      for (Event event : gone) {
+    for (List<Event> deleted : events.subMap(compacted, false, revision, true).values()) {
+      for (Event event : deleted) {
         historyBytes -= event.cost();
       }
     }
@@ -77,44 +77,44 @@ final class NaiveStore {
 
   /// The changes of one entry.
   private final class Txn {
-    private final NavigableMap<ByteString, KeyValue> before = stateAt(head);
+    private final NavigableMap<ByteString, KeyValue> before = stateAt(currentRevision);
     private final NavigableMap<ByteString, KeyValue> now = new TreeMap<>(before);
-    private final List<Event> made = new ArrayList<>();
-    private final long main = head + 1;
+    private final List<Event> txnEvents = new ArrayList<>();
+    private final long main = currentRevision + 1;
 
-    void run(List<Op> ops, List<Object> seen) {
+    void run(List<Op> ops, List<Object> results) {
       for (Op op : ops) {
         switch (op) {
           case Op.Put(ByteString key, ByteString value, long lease) ->
-              seen.add(put(key, value, lease));
-          case Op.Delete(KeyRange range) -> seen.add(delete(range));
-          case Op.ReadNow(RangeQuery query) -> seen.add(evaluate(now, query));
-          case Op.ReadPast(RangeQuery query, long back) ->
-              seen.add(readPast(query, Math.max(1, head - back)));
+              results.add(put(key, value, lease));
+          case Op.Delete(KeyRange range) -> results.add(delete(range));
+          case Op.CurrentRead(RangeQuery query) -> results.add(evaluate(now, query));
+          case Op.HistoricalRead(RangeQuery query, long back) ->
+              results.add(readHistorical(query, Math.max(1, currentRevision - back)));
         }
       }
-      end(seen);
+      commit(results);
     }
 
-    private Object readPast(RangeQuery query, long revision) {
+    private Object readHistorical(RangeQuery query, long revision) {
       if (revision < compacted) {
         return RevisionOutOfRangeException.Kind.COMPACTED;
       }
       return evaluate(stateAt(revision), query);
     }
 
-    void revoke(long lease, List<Object> seen) {
+    void revoke(long lease, List<Object> results) {
       List<ByteString> attached = new ArrayList<>();
       for (KeyValue kv : now.values()) {
         if (kv.lease() == lease) {
           attached.add(kv.key());
         }
       }
-      seen.add(List.copyOf(attached));
+      results.add(List.copyOf(attached));
       for (ByteString key : attached) {
         delete(KeyRange.single(key));
       }
-      end(seen);
+      commit(results);
     }
 
     private Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
@@ -129,17 +129,17 @@ final class NaiveStore {
     }
 
     private DeleteResult delete(KeyRange range) {
-      List<KeyValue> gone = new ArrayList<>();
+      List<KeyValue> deleted = new ArrayList<>();
       for (KeyValue kv : List.copyOf(now.values())) {
         if (range.contains(kv.key())) {
-          gone.add(kv);
+          deleted.add(kv);
           now.remove(kv.key());
           KeyValue bare = new KeyValue(kv.key(), ByteString.EMPTY, 0, main, 0, 0);
           recordEvent(Change.Kind.DELETE, bare, kv, false);
-          newestDelete = main;
+          latestDelete = main;
         }
       }
-      return new DeleteResult(gone.size(), gone);
+      return new DeleteResult(deleted.size(), deleted);
     }
 
     private void recordEvent(
@@ -148,19 +148,19 @@ final class NaiveStore {
           creation ? Optional.empty() : Optional.ofNullable(before.get(next.key()));
       long cost =
           64L + next.key().size() + next.value().size() + (old == null ? 0 : old.value().size());
-      made.add(new Event(new Change(kind, next, previous), cost));
+      txnEvents.add(new Event(new Change(kind, next, previous), cost));
     }
 
-    private void end(List<Object> seen) {
-      if (!made.isEmpty()) {
-        head = main;
+    private void commit(List<Object> results) {
+      if (!txnEvents.isEmpty()) {
+        currentRevision = main;
         states.put(main, now);
-        events.put(main, made);
-        for (Event event : made) {
+        events.put(main, txnEvents);
+        for (Event event : txnEvents) {
           historyBytes += event.cost();
         }
       }
-      seen.add(head);
+      results.add(currentRevision);
     }
   }
 
@@ -183,7 +183,7 @@ final class NaiveStore {
     if (query.projection() == Projection.COUNT_ONLY) {
       return new RangeResult(List.of(), false, count);
     }
-    alive.removeIf(kv -> !passes(kv, query));
+    alive.removeIf(kv -> !matchesFilters(kv, query));
     boolean filtered =
         query.minModRevision() != 0
             || query.maxModRevision() != 0
@@ -211,7 +211,7 @@ final class NaiveStore {
         kv.key(), ByteString.EMPTY, kv.createRevision(), kv.modRevision(), kv.version(), lease);
   }
 
-  private static boolean passes(KeyValue kv, RangeQuery query) {
+  private static boolean matchesFilters(KeyValue kv, RangeQuery query) {
     return within(kv.modRevision(), query.minModRevision(), query.maxModRevision())
         && within(kv.createRevision(), query.minCreateRevision(), query.maxCreateRevision());
   }
@@ -235,28 +235,28 @@ final class NaiveStore {
     List<ChangeSet> sets = new ArrayList<>();
     events
         .tailMap(revision, true)
-        .forEach((main, made) -> sets.add(new ChangeSet(main, changes(made))));
+        .forEach((main, txnEvents) -> sets.add(new ChangeSet(main, changes(txnEvents))));
     return sets;
   }
 
-  private static List<Change> changes(List<Event> made) {
-    return made.stream().map(Event::change).toList();
+  private static List<Change> changes(List<Event> txnEvents) {
+    return txnEvents.stream().map(Event::change).toList();
   }
 
   long liveKeys() {
-    return stateAt(head).size();
+    return stateAt(currentRevision).size();
   }
 
   long logicalBytes(int leases) {
     long live = 0;
-    for (KeyValue kv : stateAt(head).values()) {
+    for (KeyValue kv : stateAt(currentRevision).values()) {
       live += 64 + kv.key().size() + kv.value().size();
     }
     return live + historyBytes + 64L * leases;
   }
 
   int hashKv(long revision) {
-    return folded(mix(live(revision) ^ mix(revision)));
+    return fold(mix(live(revision) ^ mix(revision)));
   }
 
   private long live(long revision) {
@@ -266,17 +266,18 @@ final class NaiveStore {
   /// Computes the hash exactly as spec/mvcc.md §7 describes it.
   int hashWithEvents(long revision) {
     long sum = 0;
-    for (List<Event> made : events.subMap(Math.max(compacted, 0), false, revision, true).values()) {
-      for (int sub = 0; sub < made.size(); sub++) {
-        sum += hash(made.get(sub).change(), sub);
+    for (List<Event> txnEvents :
+        events.subMap(Math.max(compacted, 0), false, revision, true).values()) {
+      for (int sub = 0; sub < txnEvents.size(); sub++) {
+        sum += hash(txnEvents.get(sub).change(), sub);
       }
     }
-    return folded(mix(live(revision) ^ mix(sum + 0x51ed270bL)) ^ mix(31 * revision + compacted));
+    return fold(mix(live(revision) ^ mix(sum + 0x51ed270bL)) ^ mix(31 * revision + compacted));
   }
 
-  private static int folded(long z) {
-    int folded = (int) (z >>> 32) ^ (int) z;
-    return folded == 0 ? 1 : folded;
+  private static int fold(long z) {
+    int fold = (int) (z >>> 32) ^ (int) z;
+    return fold == 0 ? 1 : fold;
   }
 
   private static long hash(KeyValue kv) {

@@ -53,7 +53,7 @@ class ReadLimitTest {
   }
 
   @Test
-  void keyOnlyOnTheDisk_readFromMemory_exceedsTheLimitUntilItIsCached() {
+  void keyOnlyOnDisk_memoryOnlyRead_exceedsLimitUntilCached() {
     RangeQuery one = RangeQuery.all(KeyRange.single(ByteString.copyFromUtf8("key3")));
     try (TestStore store = storeWith(10)) {
       store.restart();

@@ -28,38 +28,38 @@ import org.junit.jupiter.api.Test;
 class RecordCacheTest {
   private static final int CAPACITY = 1 << 14;
 
-  private final RecordCache recent = new RecordCache(CAPACITY);
+  private final RecordCache cache = new RecordCache(CAPACITY);
 
   @Test
-  void randomKeys_addedAndForgotten_onlyTheLatestRecordIsFound() {
+  void randomKeys_addedAndEvicted_onlyLatestRecordIsFound() {
     Random random = new Random(17);
-    Map<Integer, StoredRecord> newest = new HashMap<>();
+    Map<Integer, StoredRecord> latest = new HashMap<>();
     int found = 0;
     for (int revision = 2; revision < 50_000; revision++) {
       int key = random.nextInt(60);
       switch (random.nextInt(20)) {
         case 0 -> {
-          recent.invalidate(key(key));
-          newest.remove(key);
+          cache.invalidate(key(key));
+          latest.remove(key);
         }
         case 1 -> {
           if (random.nextInt(20) == 0) {
-            recent.clear();
-            newest.clear();
+            cache.clear();
+            latest.clear();
           }
         }
         default -> {
           StoredRecord record = put(revision, value(revision, random.nextInt(400)));
-          recent.add(key(key), record, -revision);
-          newest.put(key, record);
+          cache.add(key(key), record, -revision);
+          latest.put(key, record);
         }
       }
-      int asked = random.nextInt(60);
-      RecordCache.Entry entry = recent.find(key(asked));
+      int queried = random.nextInt(60);
+      RecordCache.Entry entry = cache.find(key(queried));
       if (entry != null) {
         found++;
-        StoredRecord expected = newest.get(asked);
-        assertNotNull(expected, "found a record of key " + asked + " that was forgotten");
+        StoredRecord expected = latest.get(queried);
+        assertNotNull(expected, "found a record of key " + queried + " that was forgotten");
         assertArrayEquals(expected.bytes(), entry.record().bytes());
         assertEquals(-expected.modMain(), entry.hash());
       }
@@ -68,53 +68,52 @@ class RecordCacheTest {
   }
 
   @Test
-  void recordNewerThanCurrentRevision_searched_isNotFound() {
-    recent.add(key(1), put(7, new byte[10]), 0);
+  void recordNewerThanCurrentRevision_lookup_misses() {
+    cache.add(key(1), put(7, new byte[10]), 0);
 
-    assertNull(recent.find(key(1), 6));
-    assertNotNull(recent.find(key(1), 7));
+    assertNull(cache.find(key(1), 6));
+    assertNotNull(cache.find(key(1), 7));
   }
 
   @Test
-  void recordTooLargeForTheRing_added_removesTheOlderOne() {
-    recent.add(key(1), put(7, new byte[10]), 0);
-    recent.add(key(1), put(8, new byte[CAPACITY]), 0);
+  void recordTooLargeForRing_added_evictsOlderRecord() {
+    cache.add(key(1), put(7, new byte[10]), 0);
+    cache.add(key(1), put(8, new byte[CAPACITY]), 0);
 
-    assertNull(recent.find(key(1)));
+    assertNull(cache.find(key(1)));
   }
 
   @Test
-  void keyLongerThanTheRing_searched_isNotFound() {
-    assertNull(recent.find(new byte[2 * CAPACITY]));
+  void keyLongerThanRing_lookup_misses() {
+    assertNull(cache.find(new byte[2 * CAPACITY]));
   }
 
   @Test
-  void clearedRing_searched_findsOnlyWhatWasAddedSince() {
-    recent.add(key(1), put(7, new byte[10]), 0);
-    recent.clear();
-    recent.add(key(2), put(7, new byte[10]), 0);
+  void clearedRing_lookup_findsOnlyNewRecords() {
+    cache.add(key(1), put(7, new byte[10]), 0);
+    cache.clear();
+    cache.add(key(2), put(7, new byte[10]), 0);
 
-    assertNull(recent.find(key(1)));
-    assertNotNull(recent.find(key(2)));
+    assertNull(cache.find(key(1)));
+    assertNotNull(cache.find(key(2)));
   }
 
   /// Revision r changes key r mod `keys`, so a reader can compute the latest record of a key at its
   /// revision.
   @Test
-  void ringOverwrittenWhileRead_searched_findsTheLatestRecordOfCurrentRevisionOrNone()
-      throws Exception {
+  void ringOverwrittenDuringRead_lookup_returnsLatestVisibleRecordOrMisses() throws Exception {
     int keys = 40;
     long last = 400_000;
-    AtomicLong head = new AtomicLong();
+    AtomicLong currentRevision = new AtomicLong();
     AtomicLong seeds = new AtomicLong();
     Callable<Long> reader =
         () -> {
           SplittableRandom random = new SplittableRandom(seeds.incrementAndGet());
           long found = 0;
-          while (head.get() < last) {
+          while (currentRevision.get() < last) {
             int key = random.nextInt(keys);
-            long pinned = head.get();
-            StoredRecord record = recent.find(key(key), pinned);
+            long pinned = currentRevision.get();
+            StoredRecord record = cache.find(key(key), pinned);
             if (record != null) {
               found++;
               assertEquals(pinned - Math.floorMod(pinned - key, keys), record.modMain());
@@ -137,11 +136,11 @@ class RecordCacheTest {
         Random random = new Random(18);
         for (long revision = 2; revision <= last; revision++) {
           StoredRecord record = put(revision, value(revision, random.nextInt(700)));
-          recent.add(key((int) (revision % keys)), record, revision);
-          head.set(revision);
+          cache.add(key((int) (revision % keys)), record, revision);
+          currentRevision.set(revision);
         }
       } finally {
-        head.set(last);
+        currentRevision.set(last);
       }
       long found = 0;
       for (Future<Long> one : readers) {

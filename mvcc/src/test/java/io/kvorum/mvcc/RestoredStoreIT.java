@@ -21,7 +21,7 @@ class RestoredStoreIT {
   private static final int ENTRIES = 600;
   private static final int MEMORY_BYTES = 1600; // so that RocksDB has to merge files
   private static final StoreOptions OPTIONS =
-      TestStore.SMALL.withBlockTarget(4).withSpillThresholdBytes(300);
+      TestStore.SMALL.withTargetBlockKeys(4).withSpillThresholdBytes(300);
 
   @TempDir private Path directory;
 
@@ -36,13 +36,13 @@ class RestoredStoreIT {
       Path restored = directory.resolve("seed-" + seed);
       load(restored, model.compacted(), load -> restore(model, load));
       try (TestStore store = TestStore.in(restored, OPTIONS)) {
-        assertEqual(model, store, seed);
+        assertMatchesModel(model, store, seed);
         for (int i = ENTRIES + 1; i <= 2 * ENTRIES; i++) {
-          follow(model, script.entry(i), store);
+          applyToBoth(model, script.entry(i), store);
         }
         store.compactPhysically();
         store.restart();
-        assertEqual(model, store, seed);
+        assertMatchesModel(model, store, seed);
       }
     }
   }
@@ -106,8 +106,8 @@ class RestoredStoreIT {
     }
   }
 
-  private static void follow(NaiveStore model, LogScript.Entry entry, TestStore store) {
-    long head = model.head();
+  private static void applyToBoth(NaiveStore model, LogScript.Entry entry, TestStore store) {
+    long head = model.currentRevision();
     long compacted = model.compacted();
     model.apply(entry);
     if (model.compacted() > compacted) {
@@ -123,24 +123,30 @@ class RestoredStoreIT {
         : List.of();
   }
 
-  private static void assertEqual(NaiveStore model, TestStore store, int seed) {
+  private static void assertMatchesModel(NaiveStore model, TestStore store, int seed) {
     long compacted = model.compacted();
-    assertThat(store.store().currentRevision()).as("seed %d", seed).isEqualTo(model.head());
+    assertThat(store.store().currentRevision())
+        .as("seed %d", seed)
+        .isEqualTo(model.currentRevision());
     assertThat(store.store().compactedRevision()).isEqualTo(compacted);
     assertThat(store.store().liveKeys()).isEqualTo(model.liveKeys());
     try (ReadTxn txn = store.store().read()) {
-      assertThat(txn.pin().state().logicalBytes()).isEqualTo(model.logicalBytes(0));
+      assertThat(txn.pinnedState().state().logicalBytes()).isEqualTo(model.logicalBytes(0));
       RangeQuery query = RangeQuery.all(KeyRange.all());
-      for (long revision = Math.max(1, compacted); revision <= model.head(); revision++) {
+      for (long revision = Math.max(1, compacted);
+          revision <= model.currentRevision();
+          revision++) {
         assertThat(txn.range(query, revision))
-            .as("seed %d, revision %d of [%d, %d]", seed, revision, compacted, model.head())
+            .as(
+                "seed %d, revision %d of [%d, %d]",
+                seed, revision, compacted, model.currentRevision())
             .isEqualTo(model.read(query, revision));
         assertThat(txn.count(KeyRange.all(), revision))
             .isEqualTo(model.read(query, revision).count());
       }
-      assertThat(txn.hashKv(0).hash()).isEqualTo(model.hashKv(model.head()));
-      assertThat(txn.hashWithEvents(model.head()).hash())
-          .isEqualTo(model.hashWithEvents(model.head()));
+      assertThat(txn.hashKv(0).hash()).isEqualTo(model.hashKv(model.currentRevision()));
+      assertThat(txn.hashWithEvents(model.currentRevision()).hash())
+          .isEqualTo(model.hashWithEvents(model.currentRevision()));
     }
     assertThat(store.history(Math.max(1, compacted + 1)).changes())
         .as("seed %d", seed)
@@ -162,7 +168,7 @@ class RestoredStoreIT {
   }
 
   @Test
-  void versionsThatACompactionHasLeft_restored_countOnce() {
+  void versionsSurvivingCompaction_restored_areCountedOnce() {
     List<KeyValue> versions = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       versions.add(new KeyValue(bytes("a"), bytes("v".repeat(i)), 2, 1 + i, i, 7));

@@ -29,7 +29,7 @@ class SstCorruptionTest {
 
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   private TestStore store;
-  private long damagedRevision;
+  private long corruptRevision;
 
   @BeforeEach
   void openCorrupted() throws IOException {
@@ -38,12 +38,12 @@ class SstCorruptionTest {
       intact.put("a", "first");
       intact.put("z", "last");
       intact.defragment();
-      damagedRevision = intact.put("m", VALUE).getFirst().revision();
+      corruptRevision = intact.put("m", VALUE).getFirst().revision();
       intact.put("large", "v".repeat(100_000)); // keeps the rows read at startup in other blocks
       intact.put("z", "last");
       intact.defragment();
     }
-    for (Path table : tables()) {
+    for (Path table : sstFiles()) {
       byte[] bytes = Files.readAllBytes(table);
       int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(VALUE);
       if (at >= 0) {
@@ -64,7 +64,7 @@ class SstCorruptionTest {
     return directory.resolve("db");
   }
 
-  private List<Path> tables() throws IOException {
+  private List<Path> sstFiles() throws IOException {
     try (Stream<Path> files = Files.list(database())) {
       return files.filter(file -> file.toString().endsWith(".sst")).toList();
     }
@@ -88,13 +88,13 @@ class SstCorruptionTest {
 
   @Test
   void corruptBlock_historyRead_failsTheStore() {
-    assertReported(() -> store.history(damagedRevision));
+    assertReported(() -> store.history(corruptRevision));
   }
 
   @Test
   void corruptBlock_changesRead_failsTheStore() {
     try (RevisionCursor changes =
-        store.store().changes(damagedRevision, RevisionCursor.PrevKvMode.INCLUDE)) {
+        store.store().changes(corruptRevision, RevisionCursor.PrevKvMode.INCLUDE)) {
       assertReported(changes::next);
     }
   }
@@ -141,9 +141,9 @@ class SstCorruptionTest {
   }
 
   @Test
-  void currentFileLost_openedTwice_isRejectedAndTheTablesStay() throws IOException {
+  void currentFileLost_openedTwice_isRejectedAndSstFilesArePreserved() throws IOException {
     store.store().closeWithoutFlush();
-    List<Path> tables = tables();
+    List<Path> tables = sstFiles();
     Files.delete(database().resolve("CURRENT"));
 
     for (int start = 0; start < 2; start++) { // the first attempt must not leave a new `CURRENT`
@@ -151,6 +151,6 @@ class SstCorruptionTest {
           .isInstanceOf(StoreOpenException.class);
     }
 
-    assertThat(tables()).containsExactlyInAnyOrderElementsOf(tables);
+    assertThat(sstFiles()).containsExactlyInAnyOrderElementsOf(tables);
   }
 }

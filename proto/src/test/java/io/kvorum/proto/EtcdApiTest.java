@@ -93,9 +93,9 @@ class EtcdApiTest {
             schema.getMethodDescriptor().getOutputType().getFullName());
   }
 
-  private static List<String> table(Predicate<String> wanted) {
+  private static List<String> table(Predicate<String> filter) {
     try (Stream<String> lines = Files.lines(Path.of("src/test/resources/etcd-v3-api.txt"))) {
-      return lines.filter(line -> !line.startsWith("#")).filter(wanted).toList();
+      return lines.filter(line -> !line.startsWith("#")).filter(filter).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

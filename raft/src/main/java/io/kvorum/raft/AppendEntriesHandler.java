@@ -24,7 +24,8 @@ final class AppendEntriesHandler {
     if (!log.contains(previous)) {
       long last = Math.min(previous.index(), log.lastIndex());
       return Optional.of(
-          new AppendReply.Conflict(previous.index(), log.lastAtMost(last, previous.term())));
+          new AppendReply.Conflict(
+              previous.index(), log.findConflictByTerm(last, previous.term())));
     }
     if (!append.entries().isEmpty() && state.commits().isBacklogged()) {
       return Optional.empty();
@@ -57,6 +58,6 @@ final class AppendEntriesHandler {
         state.commits().committed());
     state.log().truncateFrom(index);
     state.writes().onTruncated(index);
-    state.held().onTruncated(index - 1);
+    state.heldMessages().onTruncated(index - 1);
   }
 }

@@ -14,7 +14,7 @@ final class CommitTracker {
   private long applyingBytes; // dispatched but not yet applied
   private long committedBytes; // committed but not yet applied
   private boolean isBacklogged;
-  private long installing;
+  private long installingIndex;
 
   CommitTracker(LogView log, RaftOptions.Limits limits, long committed, long applied) {
     this.log = log;
@@ -69,14 +69,14 @@ final class CommitTracker {
     Invariant.check(
         index > committed, "snapshot index %d is not above the commit index %d", index, committed);
     committed = index;
-    installing = index;
+    installingIndex = index;
     applying = index;
     applyingBytes = 0;
     committedBytes = 0;
   }
 
   boolean isInstalling() {
-    return installing > applied;
+    return installingIndex > applied;
   }
 
   /// Returns the next entries to apply. They are committed, locally durable, and bounded by the
@@ -118,13 +118,13 @@ final class CommitTracker {
       applied = index;
       return 0;
     }
-    long freed = 0;
+    long freedBytes = 0;
     for (long i = applied + 1; i <= index; i++) {
-      freed += log.entryAt(i).payloadBytes();
+      freedBytes += log.entryAt(i).payloadBytes();
     }
     applied = index;
-    applyingBytes -= freed;
-    committedBytes -= freed;
-    return freed;
+    applyingBytes -= freedBytes;
+    committedBytes -= freedBytes;
+    return freedBytes;
   }
 }

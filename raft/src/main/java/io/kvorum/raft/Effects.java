@@ -17,7 +17,7 @@ final class Effects {
   private final List<LogRead> logReads = new ArrayList<>();
   private final List<ReadIndexResult> reads = new ArrayList<>();
   private final List<RejectedProposal> rejections = new ArrayList<>();
-  private OptionalLong dropLogTo = OptionalLong.empty();
+  private OptionalLong compactLogTo = OptionalLong.empty();
   private Optional<SnapshotMarker> install = Optional.empty();
 
   void send(Envelope envelope) {
@@ -44,8 +44,8 @@ final class Effects {
     rejections.add(new RejectedProposal(token, rejection));
   }
 
-  void dropLogTo(long index) {
-    dropLogTo = OptionalLong.of(index);
+  void compactLogTo(long index) {
+    compactLogTo = OptionalLong.of(index);
   }
 
   /// Drains all accumulated effects into a `Ready`.
@@ -60,7 +60,7 @@ final class Effects {
             committed,
             reads,
             rejections,
-            dropLogTo,
+            compactLogTo,
             roleChange);
     messages.clear();
     install = Optional.empty();
@@ -68,7 +68,7 @@ final class Effects {
     logReads.clear();
     reads.clear();
     rejections.clear();
-    dropLogTo = OptionalLong.empty();
+    compactLogTo = OptionalLong.empty();
     return ready.isEmpty() ? Ready.EMPTY : ready;
   }
 }

@@ -8,8 +8,8 @@ import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
 import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.Role.Candidate;
-import io.kvorum.raft.Role.Electable;
 import io.kvorum.raft.Role.Follower;
+import io.kvorum.raft.Role.NonLeader;
 import io.kvorum.raft.Role.PreCandidate;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteOutcome;
@@ -44,11 +44,11 @@ final class Elections {
           becomeFollower();
         }
       }
-      case Electable electable -> {
-        electable.timer().tick();
+      case NonLeader nonLeader -> {
+        nonLeader.timer().tick();
         if (state.disk().isStalledOnWrite()) {
-          electable.timer().postpone(); // raft-H4
-        } else if (electable.timer().isExpired() && canCampaign()) {
+          nonLeader.timer().postpone(); // raft-H4
+        } else if (nonLeader.timer().isExpired() && canCampaign()) {
           campaign();
         }
       }
@@ -64,8 +64,8 @@ final class Elections {
   private boolean hasRecentLeaderContact() {
     return switch (role) {
       case Leader leader -> true;
-      case Electable electable ->
-          electable.leader().isPresent() && electable.timer().isWithinElectionTimeout();
+      case NonLeader nonLeader ->
+          nonLeader.leader().isPresent() && nonLeader.timer().isWithinElectionTimeout();
     };
   }
 
@@ -111,13 +111,13 @@ final class Elections {
     }
   }
 
-  /// Handles a leadership transfer to this member (raft-L5). `leaderLast` is the leader's last
+  /// Handles a leadership transfer to this member (raft-L5). `leaderLastEntry` is the leader's last
   /// entry at the time of the request. The request is ignored if the local disk is stalled
   /// (raft-H5).
-  void onTimeoutNow(MemberId leader, EntryId leaderLast) {
+  void onTimeoutNow(MemberId leader, EntryId leaderLastEntry) {
     if (role instanceof Follower follower
         && follower.leader().filter(current -> !current.equals(leader)).isEmpty()
-        && leaderLast.equals(state.log().last())
+        && leaderLastEntry.equals(state.log().last())
         && !state.disk().isStalled()
         && canCampaign()) {
       requestVotes(Cause.TRANSFER);
@@ -240,7 +240,7 @@ final class Elections {
     switch (tally.outcome(state.quorum())) {
       case WON -> requestVotes(Cause.TIMEOUT);
       case LOST -> becomeFollower();
-      case OPEN -> {}
+      case PENDING -> {}
     }
   }
 
@@ -249,8 +249,8 @@ final class Elections {
     boolean isGranted = votePolicy().vote(candidate, request.last()).isGranted();
     if (isGranted) {
       state.voteFor(candidate);
-      if (role instanceof Electable electable) {
-        electable.timer().reset();
+      if (role instanceof NonLeader nonLeader) {
+        nonLeader.timer().reset();
       }
     }
     state.sendWhenDurable(
@@ -266,7 +266,7 @@ final class Elections {
       switch (tally.outcome(state.quorum())) {
         case WON -> become(new Leader(state));
         case LOST -> becomeFollower();
-        case OPEN -> {}
+        case PENDING -> {}
       }
     }
   }
@@ -293,7 +293,7 @@ final class Elections {
     ElectionTimer timer =
         switch (role) {
           case Leader leader -> newTimer();
-          case Electable electable -> electable.timer().withNewTimeout();
+          case NonLeader nonLeader -> nonLeader.timer().withNewTimeout();
         };
     become(new Follower(Optional.empty(), timer));
   }
@@ -301,7 +301,7 @@ final class Elections {
   /// Aborts the reads that are pending under the old role, then switches to the new one (raft-RI5).
   private void become(Role next) {
     switch (role) {
-      case Leader leader -> leader.resign();
+      case Leader leader -> leader.stepDown();
       case Follower follower ->
           follower
               .forwardedReads()

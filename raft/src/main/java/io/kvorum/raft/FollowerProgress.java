@@ -36,7 +36,7 @@ final class FollowerProgress {
   private boolean isExtraAppendAllowed;
   private boolean isReading;
   private long snapshotIndex;
-  private long readingFrom;
+  private long readStartIndex;
   private boolean isRecentlyActive;
 
   FollowerProgress(RaftOptions options, long nextIndex) {
@@ -101,7 +101,7 @@ final class FollowerProgress {
 
   /// Whether the in-flight window has room for entries. Only empty appends can be sent while it is
   /// full.
-  boolean hasRoom() {
+  boolean hasCapacity() {
     return mode != Mode.REPLICATE || !isWindowFull();
   }
 
@@ -117,13 +117,13 @@ final class FollowerProgress {
   /// Pauses replication while the next entries are read from disk.
   void onReadStarted() {
     isReading = true;
-    readingFrom = nextIndex;
+    readStartIndex = nextIndex;
   }
 
   /// Completes the disk read that started at `fromIndex`. Returns whether those entries are still
   /// the next ones to send.
   boolean onReadCompleted(long fromIndex) {
-    if (!isReading || fromIndex != readingFrom) {
+    if (!isReading || fromIndex != readStartIndex) {
       return false;
     }
     isReading = false;

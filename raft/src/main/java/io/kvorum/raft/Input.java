@@ -19,7 +19,8 @@ public sealed interface Input {
   record Propose(long token, ByteString payload) implements Input {}
 
   /// Proposes a membership change. `payload` is the change as encoded in the log.
-  record ProposeChange(long token, ConfigChange change, ByteString payload) implements Input {}
+  record ProposeConfigChange(long token, ConfigChange change, ByteString payload)
+      implements Input {}
 
   /// Requests the read index, which must be applied before a linearizable read starting now can be
   /// served.
@@ -73,8 +74,8 @@ public sealed interface Input {
   record PeerConnected(MemberId peer) implements Input {}
 
   /// A log read has completed. `entries` is empty if they were compacted in the meantime.
-  record LogReadDone(Ready.LogRead read, List<Entry> entries) implements Input {
-    public LogReadDone {
+  record LogReadCompleted(Ready.LogRead read, List<Entry> entries) implements Input {
+    public LogReadCompleted {
       entries = List.copyOf(entries);
     }
   }

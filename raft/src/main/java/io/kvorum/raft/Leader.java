@@ -3,7 +3,7 @@ package io.kvorum.raft;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.HeartbeatReply;
-import io.kvorum.raft.RaftMessage.ReadIndexRefused;
+import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
 import io.kvorum.raft.Ready.ReadIndexResult;
@@ -86,15 +86,15 @@ final class Leader implements Role {
   /// Appends a membership change, or returns the reason for rejecting it (raft-M3, raft-M4).
   Optional<ProposalRejection> propose(ConfigChange change, ByteString payload) {
     if (pendingConfigurationIndex > state.commits().applied()) {
-      return Optional.of(ProposalRejection.CHANGE_PENDING);
+      return Optional.of(ProposalRejection.CONF_CHANGE_PENDING);
     }
     if (ConfigChanger.apply(state.configuration(), change)
-        instanceof ConfigChanger.Outcome.Illegal) {
-      return Optional.of(ProposalRejection.CHANGE_ILLEGAL);
+        instanceof ConfigChanger.Outcome.Invalid) {
+      return Optional.of(ProposalRejection.INVALID_CONF_CHANGE);
     }
     Optional<ProposalRejection> rejection = checkProposal(payload);
     if (rejection.isEmpty()) {
-      appendChange(payload);
+      appendConfigChange(payload);
     }
     return rejection;
   }
@@ -110,7 +110,7 @@ final class Leader implements Role {
     return exceedsLimit ? Optional.of(ProposalRejection.UNCOMMITTED_LIMIT) : Optional.empty();
   }
 
-  private void appendChange(ByteString payload) {
+  private void appendConfigChange(ByteString payload) {
     append(EntryKind.CONFIGURATION, payload);
     pendingConfigurationIndex = state.log().lastIndex();
   }
@@ -122,7 +122,7 @@ final class Leader implements Role {
     if (state.configuration().autoLeave()
         && pendingConfigurationIndex <= state.commits().applied()
         && !transfer.isPending()) {
-      appendChange(ByteString.EMPTY);
+      appendConfigChange(ByteString.EMPTY);
     }
   }
 
@@ -141,7 +141,7 @@ final class Leader implements Role {
 
   /// Starts a leadership transfer to `target`, or returns the reason for rejecting it.
   Optional<ProposalRejection> transferTo(MemberId target) {
-    return transfer.begin(target);
+    return transfer.start(target);
   }
 
   /// Queues a read index request from `origin`, to be completed once a quorum has confirmed
@@ -150,7 +150,7 @@ final class Leader implements Role {
     if (reads.isFull()) {
       abortRead(new ReadIndexQueue.Read(origin, token, 0, 0));
     } else if (hasCommittedInCurrentTerm()) {
-      reads.join(origin, token, state.commits().committed());
+      reads.enqueue(origin, token, state.commits().committed());
     } else {
       reads.park(origin, token);
     }
@@ -234,14 +234,14 @@ final class Leader implements Role {
       replicator.broadcastHeartbeat(reads.lastRound());
     }
     replicator.replicate();
-    long ownRound = reads.lastRound();
+    long localRound = reads.lastRound();
     reads.confirm(
-        state.quorum().quorumValue(member -> replicator.confirmedRound(member, ownRound)),
+        state.quorum().quorumValue(member -> replicator.confirmedRound(member, localRound)),
         this::confirmRead);
   }
 
   /// Aborts all pending reads on stepping down (raft-RI5).
-  void resign() {
+  void stepDown() {
     reads.abort(this::abortRead);
   }
 
@@ -257,7 +257,7 @@ final class Leader implements Role {
     if (read.origin().equals(state.self())) {
       state.effects().completeRead(new ReadIndexResult.Aborted(read.token()));
     } else {
-      state.send(read.origin(), new ReadIndexRefused(read.token()));
+      state.send(read.origin(), new ReadIndexRejected(read.token()));
     }
   }
 }

@@ -30,11 +30,11 @@ final class LeadershipTransfer {
 
   /// Starts a transfer to `successor`, superseding any pending transfer, or returns the reason for
   /// rejecting it.
-  Optional<ProposalRejection> begin(MemberId successor) {
+  Optional<ProposalRejection> start(MemberId successor) {
     if (successor.equals(state.self())
         || !state.configuration().isVoter(successor)
         || replicator.isDiskStalled(successor)) {
-      return Optional.of(ProposalRejection.TRANSFER_TARGET);
+      return Optional.of(ProposalRejection.INVALID_TRANSFER_TARGET);
     }
     if (!successor.equals(target)) {
       target = successor;
@@ -51,20 +51,20 @@ final class LeadershipTransfer {
     if (backoffTicks > 0) {
       backoffTicks--;
     } else if (target == null) {
-      beginIfDiskStalled();
+      startIfDiskStalled();
     }
   }
 
   /// The successor's disk must be at least twice as fast, so that leadership does not flap between
   /// disks that are all close to the timeout. After a failed attempt the leader backs off for one
   /// more election timeout, during which it accepts proposals again.
-  private void beginIfDiskStalled() {
+  private void startIfDiskStalled() {
     int timeoutTicks = state.options().election().timeoutTicks();
     long waitTicks = state.disk().waitTicks();
     if (waitTicks >= timeoutTicks) {
       Optional<MemberId> successor =
           replicator.healthySuccessor(Math.min(timeoutTicks, waitTicks / 2));
-      if (successor.isPresent() && begin(successor.get()).isEmpty()) {
+      if (successor.isPresent() && start(successor.get()).isEmpty()) {
         backoffTicks = 2 * timeoutTicks;
       }
     }

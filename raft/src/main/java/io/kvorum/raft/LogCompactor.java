@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 final class LogCompactor {
   private final MemberState state;
   private OptionalLong markerSequence = OptionalLong.empty();
-  private long dropIndex;
+  private long compactIndex;
 
   LogCompactor(MemberState state) {
     this.state = state;
@@ -22,7 +22,7 @@ final class LogCompactor {
     if (markerSequence.isEmpty()
         && target > log.base().index()
         && target >= state.configurationIndex()) {
-      dropIndex = target;
+      compactIndex = target;
       markerSequence =
           OptionalLong.of(
               state
@@ -34,9 +34,9 @@ final class LogCompactor {
   void onPersisted(long sequence) {
     if (markerSequence.isPresent() && sequence >= markerSequence.getAsLong()) {
       markerSequence = OptionalLong.empty();
-      if (dropIndex > state.log().base().index()) { // else a snapshot has replaced the log
-        state.log().dropTo(dropIndex);
-        state.effects().dropLogTo(dropIndex);
+      if (compactIndex > state.log().base().index()) { // else a snapshot has replaced the log
+        state.log().compactTo(compactIndex);
+        state.effects().compactLogTo(compactIndex);
       }
     }
   }

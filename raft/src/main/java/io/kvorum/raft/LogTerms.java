@@ -9,30 +9,30 @@ import java.util.List;
 /// base is the id of the last compacted entry.
 public final class LogTerms {
   /// The first id of each term, in ascending order. The first element is the base.
-  private final List<EntryId> starts = new ArrayList<>();
+  private final List<EntryId> firstIds = new ArrayList<>();
 
   /// @param termStarts the first id of each term that starts after `base`, in ascending order
   public LogTerms(EntryId base, List<EntryId> termStarts) {
-    starts.add(base);
+    firstIds.add(base);
     termStarts.forEach(this::append);
   }
 
   /// The id of the entry preceding the first retained entry.
   public EntryId base() {
-    return starts.getFirst();
+    return firstIds.getFirst();
   }
 
   /// The term at a retained index or at the base.
   public long termAt(long index) {
-    return starts.get(runOf(index)).term();
+    return firstIds.get(findRun(index)).term();
   }
 
   /// The last entry at or before `index` whose term is at most `term`, or the base if there is
   /// none.
-  EntryId lastAtMost(long index, long term) {
+  EntryId findConflictByTerm(long index, long term) {
     long last = index;
-    for (int run = runOf(index); run >= 0; run--) {
-      EntryId start = starts.get(run);
+    for (int run = findRun(index); run >= 0; run--) {
+      EntryId start = firstIds.get(run);
       if (start.term() <= term) {
         return new EntryId(start.term(), last);
       }
@@ -43,11 +43,11 @@ public final class LogTerms {
 
   /// Adds the id of the next entry.
   public void append(EntryId id) {
-    long last = starts.getLast().term();
+    long last = firstIds.getLast().term();
     Invariant.check(
         id.term() >= last, "entry %s has a lower term than the previous entry's term %d", id, last);
     if (id.term() > last) {
-      starts.add(id);
+      firstIds.add(id);
     }
   }
 
@@ -58,29 +58,29 @@ public final class LogTerms {
         "cannot truncate at index %d: it is at or before the base %s",
         index,
         base());
-    while (starts.size() > 1 && starts.getLast().index() >= index) {
-      starts.removeLast();
+    while (firstIds.size() > 1 && firstIds.getLast().index() >= index) {
+      firstIds.removeLast();
     }
   }
 
   /// Drops the prefix, making `index` the new base.
-  public void dropTo(long index) {
+  public void compactTo(long index) {
     EntryId base = new EntryId(termAt(index), index);
-    while (starts.size() > 1 && starts.get(1).index() <= index) {
-      starts.removeFirst();
+    while (firstIds.size() > 1 && firstIds.get(1).index() <= index) {
+      firstIds.removeFirst();
     }
-    starts.set(0, base);
+    firstIds.set(0, base);
   }
 
   /// The first id of each term that starts after the base, in ascending order.
   public List<EntryId> termStarts() {
-    return List.copyOf(starts.subList(1, starts.size()));
+    return List.copyOf(firstIds.subList(1, firstIds.size()));
   }
 
-  private int runOf(long index) {
+  private int findRun(long index) {
     Invariant.check(index >= base().index(), "index %d precedes the base %s", index, base());
-    int run = starts.size() - 1;
-    while (starts.get(run).index() > index) {
+    int run = firstIds.size() - 1;
+    while (firstIds.get(run).index() > index) {
       run--;
     }
     return run;

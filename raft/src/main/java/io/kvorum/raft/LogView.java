@@ -55,8 +55,8 @@ final class LogView {
 
   /// The last entry at or before `index` whose term is at most `term`. This is the highest possible
   /// match with a peer whose log has `term` at `index` (raft-R7).
-  EntryId lastAtMost(long index, long term) {
-    return terms.lastAtMost(Math.clamp(index, base().index(), lastIndex()), term);
+  EntryId findConflictByTerm(long index, long term) {
+    return terms.findConflictByTerm(Math.clamp(index, base().index(), lastIndex()), term);
   }
 
   void append(Entry entry) {
@@ -77,7 +77,7 @@ final class LogView {
   }
 
   /// Drops all entries and restarts the log after `newBase`.
-  void replaceWith(EntryId newBase) {
+  void resetTo(EntryId newBase) {
     terms = new LogTerms(newBase, List.of());
     window = new EntryWindow(newBase.index() + 1);
     unappliedConfigurations.clear();
@@ -147,15 +147,15 @@ final class LogView {
     return indexes[indexes.length - 2];
   }
 
-  /// Marks entries up to `index` as applied and evicts payloads that exceed the `tail` limits.
-  void onApplied(long index, RaftOptions.Tail tail) {
+  /// Marks entries up to `index` as applied and evicts payloads that exceed the `retention` limits.
+  void onApplied(long index, RaftOptions.Retention retention) {
     while (!unappliedConfigurations.isEmpty() && unappliedConfigurations.getFirst() <= index) {
       unappliedConfigurations.removeFirst();
     }
     while (window.size() > 0
         && window.firstIndex() <= index
-        && (index - window.firstIndex() + 1 > tail.entries()
-            || window.payloadBytes() > tail.bytes())) {
+        && (index - window.firstIndex() + 1 > retention.entries()
+            || window.payloadBytes() > retention.bytes())) {
       window.evictFirst();
     }
   }
@@ -166,12 +166,12 @@ final class LogView {
   }
 
   /// Compacts the log up to and including `index`. Those payloads must already be evicted.
-  void dropTo(long index) {
+  void compactTo(long index) {
     Invariant.check(
         index <= lastEvictedIndex(),
         "cannot compact up to index %d: entries are only evicted up to %d",
         index,
         lastEvictedIndex());
-    terms.dropTo(index);
+    terms.compactTo(index);
   }
 }

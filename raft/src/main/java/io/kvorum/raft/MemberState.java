@@ -16,24 +16,25 @@ final class MemberState {
   private final WriteTracker writes;
   private final DiskLatencyTracker disk;
   private final CommitTracker commits;
-  private final HeldMessages held = new HeldMessages();
+  private final HeldMessages heldMessages = new HeldMessages();
   private final Effects effects = new Effects();
-  private Ballot ballot;
+  private TermAndVote termAndVote;
   private Configuration configuration;
   private Quorum quorum;
   private long configurationIndex;
 
-  MemberState(MemberId self, RaftOptions options, StartState start, LogView log) {
+  MemberState(MemberId self, RaftOptions options, InitialState initialState, LogView log) {
     this.self = self;
     this.options = options;
     this.log = log;
-    long committed = start.commitIndex(log);
-    this.ballot = start.hardState().ballot();
-    this.writes = new WriteTracker(log, ballot, committed, options.limits());
+    long committed = initialState.commitIndex(log);
+    this.termAndVote = initialState.hardState().termAndVote();
+    this.writes = new WriteTracker(log, termAndVote, committed, options.limits());
     this.disk = new DiskLatencyTracker(options.election(), writes);
-    this.commits = new CommitTracker(log, options.limits(), committed, start.applied().index());
-    this.configuration = start.configuration();
-    this.configurationIndex = start.applied().index();
+    this.commits =
+        new CommitTracker(log, options.limits(), committed, initialState.applied().index());
+    this.configuration = initialState.configuration();
+    this.configurationIndex = initialState.applied().index();
     this.quorum = Quorum.of(configuration);
   }
 
@@ -61,8 +62,8 @@ final class MemberState {
     return commits;
   }
 
-  HeldMessages held() {
-    return held;
+  HeldMessages heldMessages() {
+    return heldMessages;
   }
 
   Effects effects() {
@@ -70,29 +71,29 @@ final class MemberState {
   }
 
   long term() {
-    return ballot.term();
+    return termAndVote.term();
   }
 
-  Ballot ballot() {
-    return ballot;
+  TermAndVote ballot() {
+    return termAndVote;
   }
 
   /// Advances to a higher term and clears the vote. A vote never changes within a term (raft-T4).
   void advanceTerm(long term) {
     Invariant.check(
-        term > ballot.term(),
+        term > termAndVote.term(),
         "term %d is not higher than the current term %d",
         term,
-        ballot.term());
-    ballot = new Ballot(term, Optional.empty());
+        termAndVote.term());
+    termAndVote = new TermAndVote(term, Optional.empty());
   }
 
   void voteFor(MemberId candidate) {
     Invariant.check(
-        ballot.vote().isEmpty() || ballot.vote().get().equals(candidate),
+        termAndVote.vote().isEmpty() || termAndVote.vote().get().equals(candidate),
         "already voted for another candidate in term %d",
-        ballot.term());
-    ballot = new Ballot(ballot.term(), Optional.of(candidate));
+        termAndVote.term());
+    termAndVote = new TermAndVote(termAndVote.term(), Optional.of(candidate));
   }
 
   Configuration configuration() {
@@ -109,7 +110,7 @@ final class MemberState {
     return quorum;
   }
 
-  void configure(long index, Configuration applied) {
+  void setConfiguration(long index, Configuration applied) {
     Invariant.check(
         index > configurationIndex,
         "configuration at index %d is not newer than the current one at index %d",
@@ -125,10 +126,10 @@ final class MemberState {
   /// are delivered until the state machine has installed the snapshot (raft-S5, raft-A5).
   long replaceLog(SnapshotMarker snapshot) {
     long index = snapshot.id().index();
-    log.replaceWith(snapshot.id());
-    held.onTruncated(index);
+    log.resetTo(snapshot.id());
+    heldMessages.onTruncated(index);
     commits.install(index);
-    configure(index, snapshot.configuration());
+    setConfiguration(index, snapshot.configuration());
     return writes.onLogReplaced(snapshot);
   }
 
@@ -143,10 +144,10 @@ final class MemberState {
   }
 
   void sendWhenDurable(Envelope envelope) {
-    if (writes.isDirty(ballot)) {
-      held.holdUntilWritten(envelope, log.lastIndex());
+    if (writes.isDirty(termAndVote)) {
+      heldMessages.holdUntilWritten(envelope, log.lastIndex());
     } else if (writes.completedSequence() < writes.lastSequence()) {
-      held.holdUntilCompleted(envelope, writes.lastSequence());
+      heldMessages.holdUntilCompleted(envelope, writes.lastSequence());
     } else {
       effects.send(envelope);
     }

@@ -10,14 +10,14 @@ public enum ProposalRejection {
   /// The total size of proposed but unapplied entries is at its limit (raft-B1).
   UNCOMMITTED_LIMIT,
   /// An earlier membership change has not been applied yet (raft-M3).
-  CHANGE_PENDING,
+  CONF_CHANGE_PENDING,
   /// The membership change would result in an invalid configuration (raft-M1, raft-M4).
-  CHANGE_ILLEGAL,
+  INVALID_CONF_CHANGE,
   /// A leadership transfer is in progress (raft-L2).
   TRANSFERRING,
   /// The transfer target is the leader itself, is not a voter (raft-L1), or has a stalled disk
   /// (raft-H5).
-  TRANSFER_TARGET,
+  INVALID_TRANSFER_TARGET,
   /// The member is shutting down.
   STOPPED
 }

@@ -5,14 +5,14 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.ForwardedProposal;
-import io.kvorum.raft.RaftMessage.ForwardedProposalRefused;
+import io.kvorum.raft.RaftMessage.ForwardedProposalRejected;
 import io.kvorum.raft.RaftMessage.ForwardedTransfer;
-import io.kvorum.raft.RaftMessage.FromLeader;
 import io.kvorum.raft.RaftMessage.Heartbeat;
 import io.kvorum.raft.RaftMessage.HeartbeatReply;
+import io.kvorum.raft.RaftMessage.LeaderMessage;
 import io.kvorum.raft.RaftMessage.PreVoteReply;
 import io.kvorum.raft.RaftMessage.PreVoteRequest;
-import io.kvorum.raft.RaftMessage.ReadIndexRefused;
+import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
@@ -49,8 +49,9 @@ public final class RaftCore {
   ///
   /// @param random used only for election timeouts
   /// @throws RaftRecoveryException if the recovered state is inconsistent
-  public RaftCore(MemberId self, RaftOptions options, StartState start, RandomGenerator random) {
-    this(new MemberState(self, options, start, start.openLog()), random);
+  public RaftCore(
+      MemberId self, RaftOptions options, InitialState initialState, RandomGenerator random) {
+    this(new MemberState(self, options, initialState, initialState.openLog()), random);
   }
 
   RaftCore(MemberState state, RandomGenerator random) {
@@ -71,7 +72,7 @@ public final class RaftCore {
       }
       case Input.Received(var envelope) -> receive(envelope);
       case Input.Propose(var token, var payload) -> propose(token, payload);
-      case Input.ProposeChange change -> proposeChange(change);
+      case Input.ProposeConfigChange change -> proposeConfigChange(change);
       case Input.ReadIndex(var token) -> read(token);
       case Input.Persisted(var sequence) -> onPersisted(sequence);
       case Input.Applied(var index) -> onApplied(index);
@@ -99,7 +100,7 @@ public final class RaftCore {
       }
       case Input.PeerDown(var peer) -> elections.onPeerDown(peer);
       case Input.PeerConnected(var peer) -> elections.onPeerConnected(peer);
-      case Input.LogReadDone(var read, var entries) -> {
+      case Input.LogReadCompleted(var read, var entries) -> {
         if (elections.role() instanceof Leader leader && read.term() == state.term()) {
           leader.onLogRead(read, entries);
         }
@@ -116,7 +117,8 @@ public final class RaftCore {
     }
     Optional<Persist> persist = state.writes().next(state.ballot(), state.commits().committed());
     persist.ifPresent(
-        command -> state.held().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
+        command ->
+            state.heldMessages().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
     List<Entry> committed =
         state
             .commits()
@@ -176,12 +178,12 @@ public final class RaftCore {
     }
     switch (TermDecision.of(state.term(), envelope, elections.isLeaderAlive())) {
       case IGNORE -> {}
-      case REPLY_STALE_TERM -> state.send(envelope.from(), new AppendReply.Outdated());
+      case REPLY_STALE_TERM -> state.send(envelope.from(), new AppendReply.StaleTerm());
       case REJECT_PRE_VOTE -> elections.rejectPreVote(envelope.from());
       case REJECT_PROPOSAL -> {
         if (envelope.message() instanceof ForwardedProposal(var token, var payload)) {
           state.send(
-              envelope.from(), new ForwardedProposalRefused(token, ProposalRejection.NOT_LEADER));
+              envelope.from(), new ForwardedProposalRejected(token, ProposalRejection.NOT_LEADER));
         }
       }
       case UPDATE_COMMIT -> {
@@ -199,7 +201,7 @@ public final class RaftCore {
 
   private void accept(MemberId from, long term, RaftMessage message) {
     switch (message) {
-      case FromLeader fromLeader -> onLeaderMessage(from, fromLeader);
+      case LeaderMessage leaderMessage -> onLeaderMessage(from, leaderMessage);
       case AppendReply reply -> {
         if (elections.role() instanceof Leader leader) {
           leader.onAppendReply(from, reply);
@@ -222,22 +224,24 @@ public final class RaftCore {
       }
       case ForwardedProposal(var token, var payload) ->
           appendProposal(payload)
-              .ifPresent(reason -> state.send(from, new ForwardedProposalRefused(token, reason)));
-      case ForwardedProposalRefused(var token, var reason) -> state.effects().reject(token, reason);
+              .ifPresent(reason -> state.send(from, new ForwardedProposalRejected(token, reason)));
+      case ForwardedProposalRejected(var token, var reason) ->
+          state.effects().reject(token, reason);
       case ReadIndexRequest(var token) -> {
         if (elections.role() instanceof Leader leader) {
           leader.read(from, token);
         } else {
-          state.send(from, new ReadIndexRefused(token));
+          state.send(from, new ReadIndexRejected(token));
         }
       }
       case ReadIndexReply(var token, var index) ->
           completeForwardedRead(new ReadIndexResult.Confirmed(token, index));
-      case ReadIndexRefused(var token) -> completeForwardedRead(new ReadIndexResult.Aborted(token));
+      case ReadIndexRejected(var token) ->
+          completeForwardedRead(new ReadIndexResult.Aborted(token));
     }
   }
 
-  private void onLeaderMessage(MemberId from, FromLeader message) {
+  private void onLeaderMessage(MemberId from, LeaderMessage message) {
     elections.follow(from);
     switch (message) {
       case AppendEntries append ->
@@ -266,7 +270,7 @@ public final class RaftCore {
   private Optional<ProposalRejection> appendProposal(ByteString payload) {
     return switch (elections.role()) {
       case Leader leader -> leader.propose(payload);
-      case Role.Electable other ->
+      case Role.NonLeader other ->
           Optional.of(
               other.leader().isPresent()
                   ? ProposalRejection.NOT_LEADER
@@ -274,11 +278,11 @@ public final class RaftCore {
     };
   }
 
-  private void proposeChange(Input.ProposeChange proposal) {
+  private void proposeConfigChange(Input.ProposeConfigChange proposal) {
     Optional<ProposalRejection> rejection =
         switch (elections.role()) {
           case Leader leader -> leader.propose(proposal.change(), proposal.payload());
-          case Role.Electable electable -> Optional.of(ProposalRejection.NOT_LEADER);
+          case Role.NonLeader nonLeader -> Optional.of(ProposalRejection.NOT_LEADER);
         };
     rejection.ifPresent(reason -> state.effects().reject(proposal.token(), reason));
   }
@@ -286,7 +290,7 @@ public final class RaftCore {
   private Optional<ProposalRejection> transfer(MemberId target) {
     return switch (elections.role()) {
       case Leader leader -> leader.transferTo(target);
-      case Role.Electable other -> {
+      case Role.NonLeader other -> {
         other.leader().ifPresent(leader -> state.send(leader, new ForwardedTransfer(target)));
         yield other.leader().isPresent()
             ? Optional.empty()
@@ -330,7 +334,7 @@ public final class RaftCore {
     state.writes().onCompleted(sequence);
     logCompactor.onPersisted(sequence);
     snapshotInstaller.onPersisted(sequence);
-    state.held().release(sequence, this::release);
+    state.heldMessages().release(sequence, this::release);
     if (elections.role() instanceof Leader leader) {
       leader.advanceCommit();
     }
@@ -355,14 +359,14 @@ public final class RaftCore {
         index,
         state.commits().committed());
     if (!state.commits().isInstalling()) {
-      state.configure(index, configuration);
+      state.setConfiguration(index, configuration);
       elections.onConfigurationChanged();
     }
   }
 
   private void onApplied(long index) {
     long freedBytes = state.commits().applied(index);
-    state.log().onApplied(index, state.options().tail());
+    state.log().onApplied(index, state.options().retention());
     if (elections.role() instanceof Leader leader) {
       leader.onApplied(freedBytes);
     }

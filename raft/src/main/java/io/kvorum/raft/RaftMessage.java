@@ -9,11 +9,11 @@ import java.util.List;
 public sealed interface RaftMessage {
   /// A message sent only by the leader of the envelope's term. Accepting one makes the recipient a
   /// follower of the sender.
-  sealed interface FromLeader extends RaftMessage {}
+  sealed interface LeaderMessage extends RaftMessage {}
 
   /// Replicates the entries after `previous`. An empty append only propagates the commit index.
   record AppendEntries(EntryId previous, List<Entry> entries, long commitIndex)
-      implements FromLeader {
+      implements LeaderMessage {
     public AppendEntries {
       entries = List.copyOf(entries);
     }
@@ -23,7 +23,7 @@ public sealed interface RaftMessage {
   ///
   /// @param commitIndex capped at the recipient's match index (raft-E11)
   /// @param readRound the latest read round, to be confirmed by the reply (raft-RI2)
-  record Heartbeat(long commitIndex, long readRound) implements FromLeader {}
+  record Heartbeat(long commitIndex, long readRound) implements LeaderMessage {}
 
   /// Confirms a read round and reports the sender's disk health.
   ///
@@ -33,13 +33,13 @@ public sealed interface RaftMessage {
   /// Tells the recipient to replace its log with a snapshot. The snapshot files are streamed over a
   /// dedicated connection and are complete and durable before the core sees this message (raft-S3,
   /// raft-S4).
-  record SnapshotOffer(SnapshotMarker marker) implements FromLeader {}
+  record SnapshotOffer(SnapshotMarker marker) implements LeaderMessage {}
 
   /// Tells the target of a leadership transfer to campaign immediately (thesis §3.10).
   ///
-  /// @param leaderLast the leader's last entry. If it differs from the recipient's, the message is
-  ///   premature or stale and is ignored (raft-L5)
-  record TimeoutNow(EntryId leaderLast) implements RaftMessage {}
+  /// @param leaderLastEntry the leader's last entry. If it differs from the recipient's, the
+  ///   message is premature or stale and is ignored (raft-L5)
+  record TimeoutNow(EntryId leaderLastEntry) implements RaftMessage {}
 
   /// A reply to an append or a snapshot.
   sealed interface AppendReply extends RaftMessage {
@@ -49,11 +49,11 @@ public sealed interface RaftMessage {
     /// The sender's log does not contain the append's `previous` entry.
     ///
     /// @param rejectedIndex the index of that entry, used to detect stale rejections (raft-R8)
-    /// @param probeAt the sender's last entry that could still match the leader's log (raft-R7)
-    record Conflict(long rejectedIndex, EntryId probeAt) implements AppendReply {}
+    /// @param hint the sender's last entry that could still match the leader's log (raft-R7)
+    record Conflict(long rejectedIndex, EntryId hint) implements AppendReply {}
 
     /// Notifies a stale leader of the higher term in the envelope (raft-T2).
-    record Outdated() implements AppendReply {}
+    record StaleTerm() implements AppendReply {}
   }
 
   /// Asks whether the recipient would vote for the sender in the envelope's term.
@@ -83,7 +83,8 @@ public sealed interface RaftMessage {
   /// @param token the follower's token, echoed in a rejection
   record ForwardedProposal(long token, ByteString payload) implements RaftMessage {}
 
-  record ForwardedProposalRefused(long token, ProposalRejection rejection) implements RaftMessage {}
+  record ForwardedProposalRejected(long token, ProposalRejection rejection)
+      implements RaftMessage {}
 
   /// Asks the leader to transfer leadership to `target` (raft-L6).
   record ForwardedTransfer(MemberId target) implements RaftMessage {}
@@ -93,5 +94,5 @@ public sealed interface RaftMessage {
 
   record ReadIndexReply(long token, long index) implements RaftMessage {}
 
-  record ReadIndexRefused(long token) implements RaftMessage {}
+  record ReadIndexRejected(long token) implements RaftMessage {}
 }

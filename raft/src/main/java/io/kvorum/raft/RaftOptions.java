@@ -3,25 +3,26 @@ package io.kvorum.raft;
 import io.kvorum.invariant.Invariant;
 
 /// Timeouts and limits for [RaftCore].
-public record RaftOptions(Election election, Replication replication, Limits limits, Tail tail) {
+public record RaftOptions(
+    Election election, Replication replication, Limits limits, Retention retention) {
   public static RaftOptions defaults() {
     return new RaftOptions(
         new Election(10, 1, true, true),
         new Replication(1L << 20, 512, 16L << 20),
         new Limits(256L << 20, 64L << 20, 16 << 10, 8, 16L << 20),
-        new Tail(5_000, 16L << 20));
+        new Retention(5_000, 16L << 20));
   }
 
   public RaftOptions withElection(Election newElection) {
-    return new RaftOptions(newElection, replication, limits, tail);
+    return new RaftOptions(newElection, replication, limits, retention);
   }
 
   public RaftOptions withLimits(Limits newLimits) {
-    return new RaftOptions(election, replication, newLimits, tail);
+    return new RaftOptions(election, replication, newLimits, retention);
   }
 
-  public RaftOptions withTail(Tail newTail) {
-    return new RaftOptions(election, replication, limits, newTail);
+  public RaftOptions withRetention(Retention newRetention) {
+    return new RaftOptions(election, replication, limits, newRetention);
   }
 
   /// Election and heartbeat settings.
@@ -89,8 +90,8 @@ public record RaftOptions(Election election, Replication replication, Limits lim
 
   /// How many applied entries are retained, in memory and on disk, so that a slow follower can
   /// catch up without a snapshot (raft-S10). Both limits apply.
-  public record Tail(int entries, long bytes) {
-    public Tail {
+  public record Retention(int entries, long bytes) {
+    public Retention {
       Invariant.check(entries >= 0 && bytes >= 0, "retention limits must not be negative");
     }
   }

@@ -23,7 +23,7 @@ final class ReadIndexQueue {
 
   private final int limit;
   private final List<Read> parked = new ArrayList<>();
-  private final Deque<Read> joined = new ArrayDeque<>();
+  private final Deque<Read> queued = new ArrayDeque<>();
   private long lastRound;
 
   ReadIndexQueue(int limit) {
@@ -31,7 +31,7 @@ final class ReadIndexQueue {
   }
 
   boolean isFull() {
-    return parked.size() + joined.size() >= limit;
+    return parked.size() + queued.size() >= limit;
   }
 
   /// Parks a read that arrived before the leader's first commit in this term (raft-RI1).
@@ -40,21 +40,21 @@ final class ReadIndexQueue {
   }
 
   /// Adds a read to the next round.
-  void join(MemberId origin, long token, long commitIndex) {
-    joined.addLast(new Read(origin, token, commitIndex, lastRound + 1));
+  void enqueue(MemberId origin, long token, long commitIndex) {
+    queued.addLast(new Read(origin, token, commitIndex, lastRound + 1));
   }
 
   /// Adds all parked reads to the next round (raft-RI3).
   void release(long commitIndex) {
     for (Read read : parked) {
-      join(read.origin(), read.token(), commitIndex);
+      enqueue(read.origin(), read.token(), commitIndex);
     }
     parked.clear();
   }
 
   /// Starts a round covering all reads queued so far, if any of them needs one.
   boolean startRound() {
-    if (joined.isEmpty() || joined.getLast().round() <= lastRound) {
+    if (queued.isEmpty() || queued.getLast().round() <= lastRound) {
       return false;
     }
     lastRound++;
@@ -68,8 +68,8 @@ final class ReadIndexQueue {
 
   /// Completes the reads of all rounds up to `round`, in arrival order.
   void confirm(long round, Consumer<Read> consumer) {
-    while (!joined.isEmpty() && joined.getFirst().round() <= round) {
-      consumer.accept(joined.removeFirst());
+    while (!queued.isEmpty() && queued.getFirst().round() <= round) {
+      consumer.accept(queued.removeFirst());
     }
   }
 
@@ -77,7 +77,7 @@ final class ReadIndexQueue {
   void abort(Consumer<Read> consumer) {
     parked.forEach(consumer);
     parked.clear();
-    joined.forEach(consumer);
-    joined.clear();
+    queued.forEach(consumer);
+    queued.clear();
   }
 }

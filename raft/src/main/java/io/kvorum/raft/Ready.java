@@ -22,7 +22,7 @@ import java.util.OptionalLong;
 /// @param logReads reads of durable entries, which must not run on the `raft` thread
 /// @param committed entries to apply, in index order. Each is delivered once per boot, and only
 ///   after it is durable locally (raft-R12)
-/// @param dropLogTo the index, inclusive, up to which the log can be compacted
+/// @param compactLogTo the index, inclusive, up to which the log can be compacted
 /// @param roleChange the current role, term and leader, if any of them changed
 public record Ready(
     List<Envelope> messages,
@@ -33,7 +33,7 @@ public record Ready(
     List<Entry> committed,
     List<ReadIndexResult> reads,
     List<RejectedProposal> rejections,
-    OptionalLong dropLogTo,
+    OptionalLong compactLogTo,
     Optional<RoleChange> roleChange) {
   public static final Ready EMPTY =
       new Ready(
@@ -66,12 +66,12 @@ public record Ready(
         && committed.isEmpty()
         && reads.isEmpty()
         && rejections.isEmpty()
-        && dropLogTo.isEmpty()
+        && compactLogTo.isEmpty()
         && roleChange.isEmpty();
   }
 
   /// A request to read entries that a follower needs but that are no longer in memory. The caller
-  /// completes each request with `Input.LogReadDone`, in any order.
+  /// completes each request with `Input.LogReadCompleted`, in any order.
   ///
   /// @param term the term of the requesting leader
   /// @param maxBytes the payload limit; at least one entry is always read

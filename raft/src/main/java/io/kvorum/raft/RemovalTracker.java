@@ -15,9 +15,9 @@ import java.util.TreeSet;
 /// 21). The removed member therefore keeps running until a majority of the remaining voters have
 /// rejected it.
 public final class RemovalTracker {
-  private final Set<MemberId> rejecters = new TreeSet<>();
+  private final Set<MemberId> rejectedBy = new TreeSet<>();
   private boolean isRemoved;
-  private boolean isKnownToQuorum;
+  private boolean isConfirmedByQuorum;
 
   /// Called when this member has applied its own removal.
   public void onRemovalApplied() {
@@ -30,10 +30,10 @@ public final class RemovalTracker {
   ///   rejection is sufficient
   public void onRejectedBy(MemberId member, Set<MemberId> voters) {
     isRemoved = true;
-    rejecters.add(member);
-    isKnownToQuorum |=
+    rejectedBy.add(member);
+    isConfirmedByQuorum |=
         voters.isEmpty()
-            || Quorum.of(Configuration.ofVoters(voters)).hasQuorum(rejecters::contains);
+            || Quorum.of(Configuration.ofVoters(voters)).hasQuorum(rejectedBy::contains);
   }
 
   /// Returns whether this member knows that it has been removed.
@@ -43,6 +43,6 @@ public final class RemovalTracker {
 
   /// Returns whether the removed member can exit.
   public boolean canExit() {
-    return isRemoved && isKnownToQuorum;
+    return isRemoved && isConfirmedByQuorum;
   }
 }

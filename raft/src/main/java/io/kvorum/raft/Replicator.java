@@ -4,7 +4,7 @@ import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.AppendReply.Conflict;
 import io.kvorum.raft.RaftMessage.AppendReply.Matched;
-import io.kvorum.raft.RaftMessage.AppendReply.Outdated;
+import io.kvorum.raft.RaftMessage.AppendReply.StaleTerm;
 import io.kvorum.raft.RaftMessage.Heartbeat;
 import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
@@ -64,9 +64,9 @@ final class Replicator {
     return follower == null ? 0 : follower.matchIndex();
   }
 
-  long confirmedRound(MemberId member, long ownRound) {
+  long confirmedRound(MemberId member, long localRound) {
     if (member.equals(state.self())) {
-      return ownRound;
+      return localRound;
     }
     FollowerProgress follower = progress.get(member);
     return follower == null ? 0 : follower.confirmedRound();
@@ -106,7 +106,7 @@ final class Replicator {
           boolean isSent = true;
           while (isSent
               && !follower.isPaused()
-              && ((follower.nextIndex() <= last && follower.hasRoom())
+              && ((follower.nextIndex() <= last && follower.hasCapacity())
                   || follower.needsCommitUpdate(commit))) {
             isSent = sendAppend(member, follower);
           }
@@ -126,11 +126,11 @@ final class Replicator {
       case Matched(var matchIndex) ->
           matchIndex <= state.log().lastIndex()
               && follower.onMatched(matchIndex, state.log().base().index());
-      case Conflict(var rejectedIndex, var probeAt) -> {
-        follower.onRejected(rejectedIndex, findProbeIndex(probeAt));
+      case Conflict(var rejectedIndex, var hint) -> {
+        follower.onRejected(rejectedIndex, findProbeIndex(hint));
         yield false;
       }
-      case Outdated() -> false;
+      case StaleTerm() -> false;
     };
   }
 
@@ -148,15 +148,15 @@ final class Replicator {
     }
   }
 
-  /// Returns the highest index at which this log can match a follower's log that contains `probeAt`
+  /// Returns the highest index at which this log can match a follower's log that contains `hint`
   /// (raft-R7). If every retained entry has a higher term, the logs diverge within the compacted
   /// prefix.
-  private long findProbeIndex(EntryId probeAt) {
+  private long findProbeIndex(EntryId hint) {
     LogView log = state.log();
     EntryId base = log.base();
-    return probeAt.index() < base.index() || probeAt.term() < base.term()
-        ? Math.min(probeAt.index(), base.index() - 1)
-        : log.lastAtMost(probeAt.index(), probeAt.term()).index();
+    return hint.index() < base.index() || hint.term() < base.term()
+        ? Math.min(hint.index(), base.index() - 1)
+        : log.findConflictByTerm(hint.index(), hint.term()).index();
   }
 
   /// Sends entries that were read from disk.
@@ -227,7 +227,7 @@ final class Replicator {
       }
       return false;
     }
-    if (!follower.hasRoom() || next == end) {
+    if (!follower.hasCapacity() || next == end) {
       sendAppend(member, follower, List.of());
       return true;
     }

@@ -15,19 +15,19 @@ import java.util.Set;
 ///     └─────────────────────┴────────────────────────┴────────────────────┘
 ///        higher term, leader discovered, or (Leader) quorum lost or removed
 /// ```
-sealed interface Role permits Leader, Role.Electable {
+sealed interface Role permits Leader, Role.NonLeader {
   RoleKind kind();
 
   /// The leader of the current term, if known.
   Optional<MemberId> leader();
 
   /// A non-leader role, which campaigns when its election timer expires.
-  sealed interface Electable extends Role {
+  sealed interface NonLeader extends Role {
     ElectionTimer timer();
   }
 
   /// Follows the current leader, or waits for one to be elected.
-  final class Follower implements Electable {
+  final class Follower implements NonLeader {
     private final Optional<MemberId> leader;
     private final ElectionTimer timer;
     private final Set<Long> forwardedReads = new LinkedHashSet<>();
@@ -59,7 +59,7 @@ sealed interface Role permits Leader, Role.Electable {
   }
 
   /// Checks whether it could win an election, without changing its term or vote (raft-E3).
-  record PreCandidate(VoteTally tally, ElectionTimer timer) implements Electable {
+  record PreCandidate(VoteTally tally, ElectionTimer timer) implements NonLeader {
     @Override
     public RoleKind kind() {
       return RoleKind.PRE_CANDIDATE;
@@ -72,7 +72,7 @@ sealed interface Role permits Leader, Role.Electable {
   }
 
   /// Requests votes for the current term (raft-E4).
-  record Candidate(VoteTally tally, ElectionTimer timer) implements Electable {
+  record Candidate(VoteTally tally, ElectionTimer timer) implements NonLeader {
     @Override
     public RoleKind kind() {
       return RoleKind.CANDIDATE;

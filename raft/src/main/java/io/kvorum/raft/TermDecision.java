@@ -2,13 +2,13 @@ package io.kvorum.raft;
 
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.ForwardedProposal;
-import io.kvorum.raft.RaftMessage.ForwardedProposalRefused;
+import io.kvorum.raft.RaftMessage.ForwardedProposalRejected;
 import io.kvorum.raft.RaftMessage.ForwardedTransfer;
-import io.kvorum.raft.RaftMessage.FromLeader;
 import io.kvorum.raft.RaftMessage.HeartbeatReply;
+import io.kvorum.raft.RaftMessage.LeaderMessage;
 import io.kvorum.raft.RaftMessage.PreVoteReply;
 import io.kvorum.raft.RaftMessage.PreVoteRequest;
-import io.kvorum.raft.RaftMessage.ReadIndexRefused;
+import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
@@ -41,10 +41,10 @@ enum TermDecision {
     RaftMessage message = envelope.message();
     if (envelope.term() < term) {
       return switch (message) {
-        case FromLeader fromLeader -> REPLY_STALE_TERM;
+        case LeaderMessage leaderMessage -> REPLY_STALE_TERM;
         case PreVoteRequest request -> REJECT_PRE_VOTE;
         case ForwardedProposal proposal -> REJECT_PROPOSAL;
-        case ForwardedProposalRefused refused -> ACCEPT; // valid in any term
+        case ForwardedProposalRejected rejected -> ACCEPT; // valid in any term
         case PreVoteReply reply -> UPDATE_COMMIT;
         case VoteRequest request -> IGNORE;
         case VoteReply reply -> IGNORE;
@@ -54,7 +54,7 @@ enum TermDecision {
         case ForwardedTransfer transfer -> IGNORE;
         case ReadIndexRequest request -> IGNORE;
         case ReadIndexReply reply -> IGNORE;
-        case ReadIndexRefused refused -> IGNORE;
+        case ReadIndexRejected rejected -> IGNORE;
       };
     }
     if (envelope.term() == term) {
@@ -66,17 +66,17 @@ enum TermDecision {
           isLeaderAlive && cause == Cause.TIMEOUT ? IGNORE : ADVANCE_TERM;
       case PreVoteReply(var response, var committed) ->
           response == Response.GRANTED ? ACCEPT : ADVANCE_TERM;
-      case FromLeader fromLeader -> ADVANCE_TERM;
+      case LeaderMessage leaderMessage -> ADVANCE_TERM;
       case AppendReply reply -> ADVANCE_TERM;
       case HeartbeatReply reply -> ADVANCE_TERM;
       case VoteReply reply -> ADVANCE_TERM;
       case TimeoutNow timeoutNow -> ADVANCE_TERM;
       case ForwardedTransfer transfer -> ADVANCE_TERM;
       case ForwardedProposal proposal -> ADVANCE_TERM;
-      case ForwardedProposalRefused refused -> ADVANCE_TERM;
+      case ForwardedProposalRejected rejected -> ADVANCE_TERM;
       case ReadIndexRequest request -> ADVANCE_TERM;
       case ReadIndexReply reply -> ADVANCE_TERM;
-      case ReadIndexRefused refused -> ADVANCE_TERM;
+      case ReadIndexRejected rejected -> ADVANCE_TERM;
     };
   }
 }

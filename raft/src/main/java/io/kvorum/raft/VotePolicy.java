@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /// Decides whether a voter in the given state grants a vote (Raft §5.2, §5.4.1; raft-E5). Requests
 /// that would disrupt a live leader have already been filtered out by `TermDecision` (raft-E7).
-record VotePolicy(Ballot ballot, boolean isLeaderKnown, EntryId last) {
+record VotePolicy(TermAndVote termAndVote, boolean isLeaderKnown, EntryId last) {
   /// The decision and its reason.
   enum Decision {
     GRANTED,
@@ -20,7 +20,7 @@ record VotePolicy(Ballot ballot, boolean isLeaderKnown, EntryId last) {
 
   /// Evaluates a vote request for the voter's current term.
   Decision vote(MemberId candidate, EntryId candidateLast) {
-    Optional<MemberId> vote = ballot.vote();
+    Optional<MemberId> vote = termAndVote.vote();
     if (vote.isPresent() && !vote.get().equals(candidate)) {
       return Decision.ALREADY_VOTED;
     }
@@ -32,7 +32,9 @@ record VotePolicy(Ballot ballot, boolean isLeaderKnown, EntryId last) {
 
   /// Evaluates a pre-vote request for `term`, which must be at least the voter's current term.
   Decision preVote(long term, MemberId candidate, EntryId candidateLast) {
-    return term > ballot.term() ? checkLogUpToDate(candidateLast) : vote(candidate, candidateLast);
+    return term > termAndVote.term()
+        ? checkLogUpToDate(candidateLast)
+        : vote(candidate, candidateLast);
   }
 
   private Decision checkLogUpToDate(EntryId candidateLast) {

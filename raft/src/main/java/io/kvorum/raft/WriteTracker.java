@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 /// command 1 completes        outstanding (2: to 7)            durable 6
 /// ```
 final class WriteTracker {
-  /// An in-flight command. When it completes, the log is durable up to `durableTo` and
+  /// An in-flight command. When it completes, the log is durable up to `lastIndex` and
   /// `commitIndex` is persisted.
-  private record OutstandingWrite(long sequence, long durableTo, long commitIndex) {}
+  private record OutstandingWrite(long sequence, long lastIndex, long commitIndex) {}
 
   private final LogView log;
   private final RaftOptions.Limits limits;
   private final Deque<OutstandingWrite> outstanding = new ArrayDeque<>();
   private long lastSequence;
   private long completedSequence;
-  private Ballot writtenBallot;
+  private TermAndVote writtenTermAndVote;
   private long writtenIndex;
   private long durableIndex;
   private long writtenCommit;
@@ -38,12 +38,12 @@ final class WriteTracker {
   private @Nullable SnapshotMarker marker;
 
   /// Starts from the recovered log, term, vote and commit index, all of which are already durable.
-  WriteTracker(LogView log, Ballot ballot, long commitIndex, RaftOptions.Limits limits) {
+  WriteTracker(LogView log, TermAndVote termAndVote, long commitIndex, RaftOptions.Limits limits) {
     this.log = log;
     this.writtenCommit = commitIndex;
     this.durableCommit = commitIndex;
     this.limits = limits;
-    this.writtenBallot = ballot;
+    this.writtenTermAndVote = termAndVote;
     this.writtenIndex = log.lastIndex();
     this.durableIndex = log.lastIndex();
   }
@@ -72,12 +72,14 @@ final class WriteTracker {
   }
 
   /// Whether any state has not yet been included in a command.
-  boolean isDirty(Ballot ballot) {
-    return writtenIndex < log.lastIndex() || !writtenBallot.equals(ballot) || marker != null;
+  boolean isDirty(TermAndVote termAndVote) {
+    return writtenIndex < log.lastIndex()
+        || !writtenTermAndVote.equals(termAndVote)
+        || marker != null;
   }
 
-  boolean isIdle(Ballot ballot) {
-    return outstanding.isEmpty() && !isDirty(ballot);
+  boolean isIdle(TermAndVote termAndVote) {
+    return outstanding.isEmpty() && !isDirty(termAndVote);
   }
 
   boolean hasOutstanding() {
@@ -112,16 +114,16 @@ final class WriteTracker {
       OutstandingWrite write = outstanding.removeFirst();
       outstanding.addLast(
           new OutstandingWrite(
-              write.sequence(), Math.min(write.durableTo(), index - 1), write.commitIndex()));
+              write.sequence(), Math.min(write.lastIndex(), index - 1), write.commitIndex()));
     }
   }
 
   /// Returns the next command, or empty if there is nothing to write or too many commands are in
   /// flight. The term, vote, commit index and entries are written in one batch (raft-W4). A commit
   /// index change alone triggers a write only if a membership change depends on it (decision 21).
-  Optional<Persist> next(Ballot ballot, long commitIndex) {
-    boolean isChangeWaiting = log.lastConfigurationUpTo(commitIndex) > writtenCommit;
-    boolean isNeeded = isDirty(ballot) || isChangeWaiting || isProbeRequested;
+  Optional<Persist> next(TermAndVote termAndVote, long commitIndex) {
+    boolean hasUnwrittenConfigCommit = log.lastConfigurationUpTo(commitIndex) > writtenCommit;
+    boolean isNeeded = isDirty(termAndVote) || hasUnwrittenConfigCommit || isProbeRequested;
     if (!isNeeded || outstanding.size() >= limits.outstandingWrites()) {
       return Optional.empty();
     }
@@ -129,10 +131,10 @@ final class WriteTracker {
     var entries = log.slice(writtenIndex + 1, log.lastIndex() + 1, limits.writeBytes());
     lastSequence++;
     writtenIndex += entries.size();
-    writtenBallot = ballot;
+    writtenTermAndVote = termAndVote;
     writtenCommit = Math.min(commitIndex, writtenIndex);
     outstanding.addLast(new OutstandingWrite(lastSequence, writtenIndex, writtenCommit));
-    HardState hardState = new HardState(ballot, writtenCommit);
+    HardState hardState = new HardState(termAndVote, writtenCommit);
     Optional<SnapshotMarker> snapshot = Optional.ofNullable(marker);
     marker = null;
     return Optional.of(new Persist(lastSequence, Optional.of(hardState), entries, snapshot));
@@ -148,9 +150,9 @@ final class WriteTracker {
         lastSequence);
     completedSequence = sequence;
     while (!outstanding.isEmpty() && outstanding.getFirst().sequence() <= sequence) {
-      OutstandingWrite done = outstanding.removeFirst();
-      durableIndex = Math.max(durableIndex, done.durableTo());
-      durableCommit = done.commitIndex();
+      OutstandingWrite completed = outstanding.removeFirst();
+      durableIndex = Math.max(durableIndex, completed.lastIndex());
+      durableCommit = completed.commitIndex();
     }
   }
 }

@@ -22,7 +22,7 @@ class ArchitectureTest {
           .importPackages("io.kvorum.raft");
 
   @Test
-  void core_compiled_knowsNoThreadIoLoggerOrRandomSource() {
+  void core_usesNoThreadsIoLoggingOrRandomness() {
     noClasses()
         .that()
         .resideInAnyPackage(PURE)
@@ -48,7 +48,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void everything_compiled_readsNoAmbientClock() {
+  void allClasses_useNoSystemClock() {
     noClasses()
         .should()
         .callMethod(System.class, "nanoTime")
@@ -76,7 +76,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void packages_dependDownOnly() {
+  void packages_respectLayering() {
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
     noClasses()
         .that()
@@ -89,7 +89,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void nettyAndPeerMessages_knownToThePeerTransportOnly() {
+  void nettyAndPeerMessages_areConfinedToPeerTransport() {
     noClasses()
         .that()
         .resideOutsideOfPackages("io.kvorum.raft.peer", "io.kvorum.raft.proto")

@@ -11,8 +11,8 @@ public final class CoreProbe {
   private CoreProbe() {}
 
   /// Creates a core without the usual recovery checks.
-  public static RaftCore unchecked(
-      MemberId self, RaftOptions options, StartState start, RandomGenerator random) {
+  public static RaftCore createUnchecked(
+      MemberId self, RaftOptions options, InitialState start, RandomGenerator random) {
     LogView log = new LogView(start.base(), start.termStarts(), start.applied().index() + 1);
     start.unapplied().forEach(log::append);
     return new RaftCore(new MemberState(self, options, start, log), random);
@@ -20,14 +20,14 @@ public final class CoreProbe {
 
   /// Picks a new random election timeout.
   public static void resetElectionTimeout(RaftCore core) {
-    if (core.role() instanceof Role.Electable waiting) {
+    if (core.role() instanceof Role.NonLeader waiting) {
       waiting.timer().randomizeTimeout();
     }
   }
 
   /// Returns the messages held until storage command `sequence` completes.
   public static List<Envelope> messagesAwaiting(RaftCore core, long sequence) {
-    return core.state().held().waitingFor(sequence);
+    return core.state().heldMessages().waitingFor(sequence);
   }
 
   /// The entries whose payloads are in memory.
@@ -36,7 +36,7 @@ public final class CoreProbe {
     return log.slice(log.lastEvictedIndex() + 1, log.lastIndex() + 1, Long.MAX_VALUE);
   }
 
-  public static Ballot ballot(RaftCore core) {
+  public static TermAndVote termAndVote(RaftCore core) {
     return core.state().ballot();
   }
 
@@ -58,17 +58,17 @@ public final class CoreProbe {
     return core.state().options().election().checkQuorum()
         && switch (core.role()) {
           case Leader _ -> true;
-          case Role.Electable waiting ->
+          case Role.NonLeader waiting ->
               waiting.leader().isPresent() && waiting.timer().isWithinElectionTimeout();
         };
   }
 
-  public static EntryId last(RaftCore core) {
+  public static EntryId lastEntryId(RaftCore core) {
     return core.state().log().last();
   }
 
   /// Whether the log contains this entry or has already compacted it.
-  public static boolean holds(RaftCore core, EntryId id) {
+  public static boolean containsEntry(RaftCore core, EntryId id) {
     LogView log = core.state().log();
     return id.index() < log.base().index() || log.contains(id);
   }

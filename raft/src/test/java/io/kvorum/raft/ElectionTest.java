@@ -39,7 +39,7 @@ class ElectionTest {
 
   /// raft-E3: a pre-vote changes neither term nor vote.
   @Test
-  void timeout_elapses_requestsPreVotesOfTheNextTerm() {
+  void timeout_elapses_requestsPreVotesForNextTerm() {
     tick(2 * ELECTION_TICKS);
 
     assertThat(member.role().role()).isEqualTo(RoleKind.PRE_CANDIDATE);
@@ -68,7 +68,7 @@ class ElectionTest {
 
   /// raft-E3, raft-E6: a member rejected by a majority stays in its term.
   @Test
-  void preVoteRejectedByMost_member_staysFollowerOfItsTerm() {
+  void preVoteRejectedByMajority_staysFollowerInSameTerm() {
     tick(2 * ELECTION_TICKS);
 
     receive(SECOND, 1, new PreVoteReply(Response.REJECTED, BASE));
@@ -130,7 +130,7 @@ class ElectionTest {
 
   /// raft-T4: a member that steps down within a term keeps its vote.
   @Test
-  void candidateThatLost_voteRequestedInTheSameTerm_staysWithItsVote() {
+  void defeatedCandidate_voteRequestedInSameTerm_keepsItsVote() {
     tick(2 * ELECTION_TICKS);
     receive(SECOND, 2, new PreVoteReply(Response.GRANTED, BASE));
     member.syncAll();
@@ -178,7 +178,7 @@ class ElectionTest {
 
   /// raft-E8: a leader that hears from no quorum for an election timeout steps down.
   @Test
-  void leaderWithoutResponses_electionTimeoutTwice_stepsDownInItsTerm() {
+  void leaderWithoutResponses_twoElectionTimeouts_stepsDownInSameTerm() {
     becomeLeader();
 
     tick(2 * ELECTION_TICKS);
@@ -202,21 +202,21 @@ class ElectionTest {
 
   /// raft-RI2, raft-RI4: only a round that started after the read confirms it.
   @Test
-  void leader_readRequested_needsAQuorumOfALaterRound() {
+  void leader_readRequested_needsQuorumInLaterRound() {
     leadAndCommit();
     member.step(new Input.ReadIndex(41));
-    List<Envelope> asked = member.takeSent();
+    List<Envelope> requests = member.takeSent();
     member.step(new Input.ReadIndex(42));
 
     receive(SECOND, 2, new HeartbeatReply(1, 0));
 
-    assertThat(asked).contains(new Envelope(SELF, SECOND, 2, new Heartbeat(2, 1)));
+    assertThat(requests).contains(new Envelope(SELF, SECOND, 2, new Heartbeat(2, 1)));
     assertThat(member.reads).containsExactly(new Confirmed(41, 2));
   }
 
   /// raft-RI5.
   @Test
-  void openRead_higherTermSeen_isAborted() {
+  void pendingRead_higherTermSeen_isAborted() {
     leadAndCommit();
     member.step(new Input.ReadIndex(41));
 
@@ -234,30 +234,30 @@ class ElectionTest {
 
     member.step(new Input.ReadIndex(41));
     member.step(new Input.ReadIndex(42));
-    List<Envelope> asked = member.takeSent();
+    List<Envelope> requests = member.takeSent();
     receive(SECOND, 2, new ReadIndexReply(41, 17));
     receive(SECOND, 2, new ReadIndexReply(41, 18));
     receive(THIRD, 3, new Heartbeat(1, 0));
     receive(THIRD, 3, new ReadIndexReply(42, 19));
 
-    assertThat(asked).contains(new Envelope(SELF, SECOND, 2, new ReadIndexRequest(41)));
+    assertThat(requests).contains(new Envelope(SELF, SECOND, 2, new ReadIndexRequest(41)));
     assertThat(member.reads).containsExactly(new Confirmed(41, 17), new Aborted(42));
   }
 
   /// raft-B2.
   @Test
-  void follower_proposal_isForwardedOnceAndRejectedWhenRejected() {
+  void follower_proposal_isForwardedOnceAndRejectionIsReported() {
     receive(SECOND, 2, new Heartbeat(1, 0));
     member.takeSent();
 
     member.propose(17, "x");
-    List<Envelope> asked = member.takeSent();
+    List<Envelope> requests = member.takeSent();
     receive(
         SECOND,
         2,
-        new RaftMessage.ForwardedProposalRefused(17, ProposalRejection.UNCOMMITTED_LIMIT));
+        new RaftMessage.ForwardedProposalRejected(17, ProposalRejection.UNCOMMITTED_LIMIT));
 
-    assertThat(asked)
+    assertThat(requests)
         .containsExactly(
             new Envelope(SELF, SECOND, 2, new ForwardedProposal(17, ByteString.copyFromUtf8("x"))));
     assertThat(member.rejections)
@@ -273,7 +273,7 @@ class ElectionTest {
             RaftOptions.defaults(),
             Configuration.ofVoters(List.of(SELF, SECOND, THIRD)),
             List.of(new Entry(new EntryId(2, 2), EntryKind.NORMAL, ByteString.EMPTY)),
-            new HardState(new Ballot(2, Optional.empty()), 1));
+            new HardState(new TermAndVote(2, Optional.empty()), 1));
 
     behind.step(
         new Input.Received(
@@ -296,7 +296,7 @@ class ElectionTest {
             RaftOptions.defaults(),
             Configuration.ofVoters(List.of(SELF, SECOND, THIRD)),
             List.of(new Entry(new EntryId(2, 2), EntryKind.NORMAL, ByteString.EMPTY)),
-            new HardState(new Ballot(3, Optional.empty()), 1));
+            new HardState(new TermAndVote(3, Optional.empty()), 1));
 
     unaware.step(
         new Input.Received(

@@ -23,7 +23,7 @@ class EntryIdTest {
   }
 
   @Test
-  void memberIdAboveTheSignedRange_comparedAndShown_isUnsigned() {
+  void memberIdAboveSignedRange_comparedAndFormatted_isUnsigned() {
     MemberId high = new MemberId(0x8e9e05c52164694dL);
 
     assertThat(high).isGreaterThan(new MemberId(17)).hasToString("8e9e05c52164694d");

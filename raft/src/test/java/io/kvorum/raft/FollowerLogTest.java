@@ -7,7 +7,7 @@ import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.AppendReply.Conflict;
 import io.kvorum.raft.RaftMessage.AppendReply.Matched;
-import io.kvorum.raft.RaftMessage.AppendReply.Outdated;
+import io.kvorum.raft.RaftMessage.AppendReply.StaleTerm;
 import io.kvorum.raft.RaftMessage.Heartbeat;
 import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class FollowerLogTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId LEADER = new MemberId(2);
-  private static final Configuration THREE =
+  private static final Configuration THREE_VOTERS =
       Configuration.ofVoters(List.of(SELF, LEADER, new MemberId(3)));
 
   /// The log is 2/2 3/3 3/4 5/5, committed up to 2.
@@ -30,9 +30,9 @@ class FollowerLogTest {
       new SimulatedMember(
           SELF,
           RaftOptions.defaults(),
-          THREE,
+          THREE_VOTERS,
           List.of(entry(2, 2), entry(3, 3), entry(3, 4), entry(5, 5)),
-          new HardState(new Ballot(5, Optional.empty()), 2));
+          new HardState(new TermAndVote(5, Optional.empty()), 2));
 
   /// spec/raft.md §3.2: the acknowledgement waits for the disk.
   @Test
@@ -48,7 +48,7 @@ class FollowerLogTest {
 
   /// raft-H6
   @Test
-  void stalledDisk_appendsKeepArriving_holdsOnlyTheLatestReplies() {
+  void stalledDisk_appendsKeepArriving_buffersOnlyLatestReplies() {
     append(5, new AppendEntries(new EntryId(5, 5), List.of(entry(5, 6)), 5));
     for (int i = 0; i < HeldMessages.MAX_MESSAGES; i++) {
       append(5, new AppendEntries(new EntryId(5, 6), List.of(), 5));
@@ -84,7 +84,7 @@ class FollowerLogTest {
     follower.syncAll();
 
     assertThat(follower.core().lastIndex()).isEqualTo(4);
-    assertThat(follower.holdsDurably(entry(7, 4))).isTrue();
+    assertThat(follower.isDurable(entry(7, 4))).isTrue();
     assertThat(replies()).containsExactly(new Matched(4));
   }
 
@@ -111,12 +111,12 @@ class FollowerLogTest {
     append(7, new AppendEntries(new EntryId(3, 4), List.of(entry(7, 5)), 4));
 
     assertThat(replies()).containsExactly(new Matched(5));
-    assertThat(follower.holdsDurably(entry(5, 5))).isTrue();
+    assertThat(follower.isDurable(entry(5, 5))).isTrue();
   }
 
   /// raft-R6: everything up to the commit index is known to match.
   @Test
-  void appendBeforeTheCommit_acksTheCommit() {
+  void appendBelowCommitIndex_acksCommitIndex() {
     append(5, new AppendEntries(new EntryId(1, 1), List.of(entry(2, 2)), 2));
 
     assertThat(replies()).containsExactly(new Matched(2));
@@ -124,14 +124,14 @@ class FollowerLogTest {
 
   /// raft-R7: the hint skips all entries with a higher term than the leader's entry.
   @Test
-  void previousOfAnEarlierTerm_appended_isRejectedWithTheLastEntryThatMayMatch() {
+  void previousEntryFromEarlierTerm_isRejectedWithConflictHint() {
     append(7, new AppendEntries(new EntryId(4, 5), List.of(entry(7, 6)), 2));
 
     assertThat(replies()).containsExactly(new Conflict(5, new EntryId(3, 4)));
   }
 
   @Test
-  void previousBeyondTheLog_appended_isRejectedWithTheEnd() {
+  void previousIndexBeyondLog_isRejectedWithLastEntry() {
     append(7, new AppendEntries(new EntryId(6, 40), List.of(entry(7, 41)), 2));
     follower.syncAll();
 
@@ -165,7 +165,7 @@ class FollowerLogTest {
     follower.step(new Input.Received(new Envelope(new MemberId(3), SELF, 6, new Heartbeat(2, 4))));
 
     assertThat(follower.takeSent())
-        .containsExactly(new Envelope(SELF, new MemberId(3), 7, new Outdated()));
+        .containsExactly(new Envelope(SELF, new MemberId(3), 7, new StaleTerm()));
   }
 
   /// raft-E11, raft-RI2: the reply to a heartbeat does not wait for the disk.
@@ -178,7 +178,7 @@ class FollowerLogTest {
     assertThat(follower.core().commitIndex()).isEqualTo(4);
   }
 
-  private void append(long term, RaftMessage.FromLeader append) {
+  private void append(long term, RaftMessage.LeaderMessage append) {
     follower.step(new Input.Received(new Envelope(LEADER, SELF, term, append)));
   }
 

@@ -14,7 +14,7 @@ class LogTermsTest {
   /// raft-R7: "the largest index at most `index` whose term is at most `term`", or the base if
   /// everything retained is of later terms.
   @Test
-  void randomLogs_lastAtMost_isTheLargestIndexOfATermAtMost() {
+  void randomLogs_findConflictByTerm_matchesLinearSearch() {
     for (int run = 0; run < 5_000; run++) {
       List<EntryId> ids = randomLog();
       EntryId base = ids.getFirst();
@@ -29,7 +29,7 @@ class LogTermsTest {
                   .reduce((first, second) -> second)
                   .orElse(base);
 
-          assertThat(runs.lastAtMost(from.index(), term))
+          assertThat(runs.findConflictByTerm(from.index(), term))
               .as("%s from %d, term %d", ids, from.index(), term)
               .isEqualTo(expected);
         }
@@ -39,7 +39,7 @@ class LogTermsTest {
 
   /// Dropping a prefix and truncating a suffix leave the terms of the rest as they were.
   @Test
-  void randomLogs_dropAndTruncate_keepTheTermsBetween() {
+  void randomLogs_compactAndTruncate_preserveRemainingTerms() {
     for (int run = 0; run < 5_000; run++) {
       List<EntryId> ids = randomLog();
       LogTerms runs = new LogTerms(ids.getFirst(), List.of());
@@ -50,7 +50,7 @@ class LogTermsTest {
       if (end < ids.size()) {
         runs.truncateFrom(ids.get(end).index());
       }
-      runs.dropTo(ids.get(first).index());
+      runs.compactTo(ids.get(first).index());
 
       assertThat(runs.base()).isEqualTo(ids.get(first));
       for (EntryId id : ids.subList(first, end)) {

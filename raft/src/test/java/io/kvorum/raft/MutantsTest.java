@@ -29,14 +29,14 @@ class MutantsTest {
         if (part.startsWith("--- a/raft/")) {
           source = Files.readString(Path.of(part.lines().findFirst().orElseThrow().substring(11)));
         } else if (part.startsWith("@@ ")) {
-          assertThat(source).as("%s", mutant.getFileName()).contains(before(part));
+          assertThat(source).as("%s", mutant.getFileName()).contains(originalLines(part));
         }
       }
     }
   }
 
   /// The lines that a hunk expects in the file.
-  private static String before(String hunk) {
+  private static String originalLines(String hunk) {
     return hunk.lines()
         .skip(1)
         .filter(line -> !line.startsWith("+"))

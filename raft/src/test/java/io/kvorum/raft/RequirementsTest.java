@@ -23,11 +23,11 @@ class RequirementsTest {
   private final Map<String, Path> sources = new TreeMap<>();
 
   @Test
-  void everyRequirement_inTheTable_isCitedByTheTestsThatProveIt() throws IOException {
+  void everyRequirement_isCitedByItsListedTests() throws IOException {
     collect(ROOT.resolve("raft/src"));
     collect(ROOT.resolve("replica/src"));
     collect(ROOT.resolve("kvserver/src"));
-    List<String> wrong = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
     int rows = 0;
     for (String line : Files.readAllLines(ROOT.resolve("docs/internals/raft.md"))) {
       var row = ROW.matcher(line);
@@ -35,18 +35,18 @@ class RequirementsTest {
         rows++;
         for (String file : row.group(2).split(", ", -1)) {
           if (!sources.containsKey(file)) {
-            wrong.add(row.group(1) + ": no file " + file);
+            problems.add(row.group(1) + ": no file " + file);
           }
         }
         for (String test : row.group(3).split(", ", -1)) {
           if (!cites(test, row.group(1))) {
-            wrong.add(row.group(1) + ": not cited by " + test);
+            problems.add(row.group(1) + ": not cited by " + test);
           }
         }
       }
     }
 
-    assertThat(wrong).isEmpty();
+    assertThat(problems).isEmpty();
     assertThat(rows).isGreaterThan(90);
   }
 

@@ -42,7 +42,12 @@ final class SimulatedMember {
 
   /// Creates an initial member, whose log starts after the synthetic entry 1 of term 1 (raft-M14).
   SimulatedMember(MemberId id, RaftOptions options, Configuration configuration) {
-    this(id, options, configuration, List.of(), new HardState(new Ballot(1, Optional.empty()), 1));
+    this(
+        id,
+        options,
+        configuration,
+        List.of(),
+        new HardState(new TermAndVote(1, Optional.empty()), 1));
   }
 
   SimulatedMember(
@@ -67,11 +72,11 @@ final class SimulatedMember {
     unapplied.clear();
     logReads.clear();
     applied = flushed;
-    core = new RaftCore(id, options, startState(), new SplittableRandom(31 * id.value() + boot));
+    core = new RaftCore(id, options, initialState(), new SplittableRandom(31 * id.value() + boot));
     drain();
   }
 
-  private StartState startState() {
+  private InitialState initialState() {
     List<EntryId> runStarts = new ArrayList<>();
     long term = base.term();
     for (Entry entry : durableLog.headMap(flushed.index(), true).values()) {
@@ -80,7 +85,7 @@ final class SimulatedMember {
         term = entry.term();
       }
     }
-    return new StartState(
+    return new InitialState(
         durableState,
         base,
         runStarts,
@@ -95,7 +100,7 @@ final class SimulatedMember {
     drain();
   }
 
-  void stepTogether(List<Input> inputs) {
+  void stepBatch(List<Input> inputs) {
     inputs.forEach(core::step);
     drain();
   }
@@ -113,11 +118,11 @@ final class SimulatedMember {
       unapplied.addAll(ready.committed());
       reads.addAll(ready.reads());
       rejections.addAll(ready.rejections());
-      ready.dropLogTo().ifPresent(this::dropLog);
+      ready.compactLogTo().ifPresent(this::compactLog);
     }
   }
 
-  private void dropLog(long index) {
+  private void compactLog(long index) {
     NavigableMap<Long, Entry> dropped = durableLog.headMap(index, true);
     base = List.copyOf(dropped.values()).getLast().id();
     dropped.clear();
@@ -160,7 +165,7 @@ final class SimulatedMember {
         }
         entries.add(entry);
       }
-      step(new Input.LogReadDone(read, entries));
+      step(new Input.LogReadCompleted(read, entries));
     }
   }
 
@@ -182,7 +187,7 @@ final class SimulatedMember {
   }
 
   /// Flushes the state machine, and lets the log drop its prefix.
-  void flushAndDrop() {
+  void flushAndCompact() {
     flush();
     step(new Input.StateDurable(flushed.index()));
   }
@@ -234,7 +239,7 @@ final class SimulatedMember {
     return flushed;
   }
 
-  boolean holdsDurably(Entry entry) {
+  boolean isDurable(Entry entry) {
     return entry.index() <= base.index() || entry.equals(durableLog.get(entry.index()));
   }
 }

@@ -41,7 +41,7 @@ class SingleVoterPropertyTest {
 
   /// raft-I23: the same seed gives the same effects.
   @Test
-  void sameSeed_runTwice_leavesTheSameTrace() {
+  void sameSeed_runTwice_producesSameTrace() {
     for (long seed = 1; seed <= 20; seed++) {
       List<List<Persist>> first = trace(seed);
 
@@ -64,7 +64,7 @@ class SingleVoterPropertyTest {
     private final SplittableRandom random;
     private final SimulatedMember member;
     private final NavigableMap<Long, Entry> acknowledged = new TreeMap<>();
-    private final Map<Long, Long> readsFrom = new TreeMap<>();
+    private final Map<Long, Long> minReadIndexes = new TreeMap<>();
     private long nextToApply = 2;
     private long highestTerm = 1;
     private long tokens;
@@ -81,7 +81,8 @@ class SingleVoterPropertyTest {
                       random.nextInt(1, 10),
                       random.nextInt(1, 5),
                       random.nextInt(1, 40)))
-              .withTail(new RaftOptions.Tail(random.nextInt(0, 8), random.nextInt(0, 60)));
+              .withRetention(
+                  new RaftOptions.Retention(random.nextInt(0, 8), random.nextInt(0, 60)));
       member = new SimulatedMember(SELF, options, Configuration.ofVoters(List.of(SELF)));
     }
 
@@ -91,9 +92,9 @@ class SingleVoterPropertyTest {
         case 5, 6 -> read();
         case 7, 8, 9 -> member.sync(random.nextInt(1, 4));
         case 10, 11 -> member.apply(random.nextInt(1, 6));
-        case 12 -> member.flushAndDrop();
+        case 12 -> member.flushAndCompact();
         case 13, 14 -> member.step(new Input.Tick());
-        default -> crashSometimes();
+        default -> maybeCrash();
       }
       check();
     }
@@ -117,16 +118,16 @@ class SingleVoterPropertyTest {
         String text = "x".repeat(random.nextInt(12));
         inputs.add(new Input.Propose(++tokens, ByteString.copyFromUtf8(text)));
       }
-      member.stepTogether(inputs);
+      member.stepBatch(inputs);
     }
 
     private void read() {
       long token = ++tokens;
-      readsFrom.put(token, acknowledged.isEmpty() ? 1 : acknowledged.lastKey());
+      minReadIndexes.put(token, acknowledged.isEmpty() ? 1 : acknowledged.lastKey());
       member.step(new Input.ReadIndex(token));
     }
 
-    private void crashSometimes() {
+    private void maybeCrash() {
       if (random.nextInt(3) == 0) {
         check();
         member.crash();
@@ -138,24 +139,24 @@ class SingleVoterPropertyTest {
       for (Entry entry : member.committed) {
         assertThat(entry.index()).as("gapless, seed %d", seed).isEqualTo(nextToApply);
         nextToApply++;
-        assertThat(member.holdsDurably(entry)).as("durable %s, seed %d", entry, seed).isTrue();
-        Entry known = acknowledged.putIfAbsent(entry.index(), entry);
-        assertThat(known == null || known.equals(entry))
-            .as("entry %s was acknowledged as %s, seed %d", entry, known, seed)
+        assertThat(member.isDurable(entry)).as("durable %s, seed %d", entry, seed).isTrue();
+        Entry previous = acknowledged.putIfAbsent(entry.index(), entry);
+        assertThat(previous == null || previous.equals(entry))
+            .as("entry %s was acknowledged as %s, seed %d", entry, previous, seed)
             .isTrue();
       }
       member.committed.clear();
-      for (Ready.ReadIndexResult verdict : member.reads) {
-        if (verdict instanceof Confirmed(var token, var index)) {
+      for (Ready.ReadIndexResult result : member.reads) {
+        if (result instanceof Confirmed(var token, var index)) {
           assertThat(index)
               .as("read %d, seed %d", token, seed)
-              .isGreaterThanOrEqualTo(readsFrom.getOrDefault(token, Long.MAX_VALUE));
+              .isGreaterThanOrEqualTo(minReadIndexes.getOrDefault(token, Long.MAX_VALUE));
         }
       }
       member.reads.clear();
       assertThat(member.role().term()).as("term, seed %d", seed).isGreaterThanOrEqualTo(1);
-      highestTerm = Math.max(highestTerm, member.durableState().ballot().term());
-      assertThat(member.durableState().ballot().term())
+      highestTerm = Math.max(highestTerm, member.durableState().termAndVote().term());
+      assertThat(member.durableState().termAndVote().term())
           .as("durable term, seed %d", seed)
           .isEqualTo(highestTerm);
     }

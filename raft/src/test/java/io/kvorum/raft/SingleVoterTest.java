@@ -33,7 +33,7 @@ class SingleVoterTest {
     assertThat(member.role().role()).isEqualTo(RoleKind.CANDIDATE);
     assertThat(member.unsynced()).hasSize(1);
     assertThat(member.unsynced().getFirst().hardState().orElseThrow())
-        .isEqualTo(new HardState(new Ballot(2, Optional.of(SELF)), 1));
+        .isEqualTo(new HardState(new TermAndVote(2, Optional.of(SELF)), 1));
 
     member.sync(1);
 
@@ -60,7 +60,7 @@ class SingleVoterTest {
   void leader_severalProposalsInOneDrain_becomeOneCommand() {
     becomeLeader();
 
-    member.stepTogether(List.of(proposal(1, "a"), proposal(2, "b"), proposal(3, "c")));
+    member.stepBatch(List.of(proposal(1, "a"), proposal(2, "b"), proposal(3, "c")));
 
     assertThat(member.unsynced()).hasSize(1);
     assertThat(member.unsynced().getFirst().entries())
@@ -108,7 +108,7 @@ class SingleVoterTest {
     SimulatedMember narrow = new SimulatedMember(SELF, withWriteBytes(10), SINGLE_VOTER);
     narrow.syncAll();
 
-    narrow.stepTogether(List.of(proposal(1, "aaaaaaa"), proposal(2, "bbbbbbb"), proposal(3, "c")));
+    narrow.stepBatch(List.of(proposal(1, "aaaaaaa"), proposal(2, "bbbbbbb"), proposal(3, "c")));
 
     assertThat(narrow.unsynced())
         .extracting(command -> command.entries().size())
@@ -203,7 +203,7 @@ class SingleVoterTest {
     tight.applyAll();
     tight.committed.clear();
 
-    tight.stepTogether(List.of(proposal(1, "1234567890"), proposal(2, "abcd"), proposal(3, "efg")));
+    tight.stepBatch(List.of(proposal(1, "1234567890"), proposal(2, "abcd"), proposal(3, "efg")));
     tight.syncAll();
     int first = tight.committed.size();
     tight.applyAll();
@@ -227,7 +227,7 @@ class SingleVoterTest {
     becomeLeader();
     member.applyAll();
     member.flush();
-    member.stepTogether(List.of(proposal(1, "a"), proposal(2, "b")));
+    member.stepBatch(List.of(proposal(1, "a"), proposal(2, "b")));
     member.syncAll();
     member.propose(3, "carries the commit index of b");
     member.syncAll();
@@ -240,7 +240,7 @@ class SingleVoterTest {
 
   /// raft-D2: after a restart, a read sees acknowledged writes beyond the recorded commit index.
   @Test
-  void restart_readRequested_seesWhatWasAcknowledgedBefore() {
+  void restart_readRequested_seesPreviouslyAcknowledgedWrites() {
     becomeLeader();
     member.propose(1, "acknowledged");
     member.syncAll();
@@ -279,7 +279,7 @@ class SingleVoterTest {
             OPTIONS,
             SINGLE_VOTER,
             entries,
-            new HardState(new Ballot(2, Optional.of(SELF)), 3));
+            new HardState(new TermAndVote(2, Optional.of(SELF)), 3));
     for (int i = 0; i < 3 * OPTIONS.election().timeoutTicks(); i++) {
       restarted.step(new Input.Tick());
     }
@@ -306,7 +306,7 @@ class SingleVoterTest {
             OPTIONS,
             SINGLE_VOTER,
             entries,
-            new HardState(new Ballot(2, Optional.of(SELF)), 1));
+            new HardState(new TermAndVote(2, Optional.of(SELF)), 1));
 
     assertThat(restarted.core().commitIndex()).isEqualTo(2);
   }
@@ -320,19 +320,19 @@ class SingleVoterTest {
         new Alter(List.of(new ConfigChange.Step.AddLearner(new MemberId(8))), Transition.AUTOMATIC);
     member.applyAll();
 
-    member.step(new Input.ProposeChange(2, learner, ByteString.copyFromUtf8("first")));
-    member.step(new Input.ProposeChange(3, learner, ByteString.copyFromUtf8("second")));
+    member.step(new Input.ProposeConfigChange(2, learner, ByteString.copyFromUtf8("first")));
+    member.step(new Input.ProposeConfigChange(3, learner, ByteString.copyFromUtf8("second")));
     member.syncAll();
     member.step(
         new Input.ConfigurationApplied(
             3, Configuration.of(List.of(SELF), List.of(new MemberId(8)))));
     member.applyAll();
-    member.step(new Input.ProposeChange(4, new ConfigChange.LeaveJoint(), ByteString.EMPTY));
+    member.step(new Input.ProposeConfigChange(4, new ConfigChange.LeaveJoint(), ByteString.EMPTY));
 
     assertThat(member.rejections)
         .containsExactly(
-            new RejectedProposal(3, ProposalRejection.CHANGE_PENDING),
-            new RejectedProposal(4, ProposalRejection.CHANGE_ILLEGAL));
+            new RejectedProposal(3, ProposalRejection.CONF_CHANGE_PENDING),
+            new RejectedProposal(4, ProposalRejection.INVALID_CONF_CHANGE));
   }
 
   /// raft-R9: with a second voter in force, the member's own disk is not enough to commit.
@@ -341,7 +341,7 @@ class SingleVoterTest {
     becomeLeader();
     member.applyAll();
     ConfigChange change = new Alter(List.of(new AddVoter(new MemberId(8))), Transition.AUTOMATIC);
-    member.step(new Input.ProposeChange(1, change, ByteString.copyFromUtf8("add")));
+    member.step(new Input.ProposeConfigChange(1, change, ByteString.copyFromUtf8("add")));
     member.syncAll();
     member.step(
         new Input.ConfigurationApplied(3, Configuration.ofVoters(List.of(SELF, new MemberId(8)))));
@@ -356,9 +356,10 @@ class SingleVoterTest {
   /// raft-S10, spec/raft.md §3.2: the marker is durable before the prefix is dropped, and the tail
   /// is retained.
   @Test
-  void stateDurable_markerSynced_dropsThePrefixBeforeTheTail() {
+  void stateDurable_markerSynced_compactsLogUpToRetainedTail() {
     SimulatedMember small =
-        new SimulatedMember(SELF, OPTIONS.withTail(new RaftOptions.Tail(4, 1 << 20)), SINGLE_VOTER);
+        new SimulatedMember(
+            SELF, OPTIONS.withRetention(new RaftOptions.Retention(4, 1 << 20)), SINGLE_VOTER);
     small.syncAll();
     for (int i = 0; i < 20; i++) {
       small.propose(i, "v" + i);
@@ -366,7 +367,7 @@ class SingleVoterTest {
     small.syncAll();
     small.applyAll();
 
-    small.flushAndDrop();
+    small.flushAndCompact();
     EntryId beforeTheMarker = small.base();
     small.syncAll();
 
@@ -378,10 +379,10 @@ class SingleVoterTest {
 
   /// raft-RC2: what was committed or applied must still be there.
   @Test
-  void logEndsBeforeTheCommit_start_isRejected() {
-    StartState lost =
-        new StartState(
-            new HardState(new Ballot(3, Optional.empty()), 9),
+  void logEndsBeforeCommitIndex_start_isRejected() {
+    InitialState lost =
+        new InitialState(
+            new HardState(new TermAndVote(3, Optional.empty()), 9),
             new EntryId(1, 1),
             List.of(),
             new EntryId(1, 1),
@@ -393,10 +394,10 @@ class SingleVoterTest {
   }
 
   @Test
-  void logEndsBeforeTheState_start_isRejected() {
-    StartState lost =
-        new StartState(
-            new HardState(new Ballot(3, Optional.empty()), 1),
+  void logEndsBeforeAppliedIndex_start_isRejected() {
+    InitialState lost =
+        new InitialState(
+            new HardState(new TermAndVote(3, Optional.empty()), 1),
             new EntryId(1, 1),
             List.of(),
             new EntryId(1, 1),
@@ -408,10 +409,10 @@ class SingleVoterTest {
   }
 
   @Test
-  void stateFromAnotherHistory_start_isRejected() {
-    StartState foreign =
-        new StartState(
-            new HardState(new Ballot(5, Optional.empty()), 1),
+  void stateFromDivergentHistory_start_isRejected() {
+    InitialState foreign =
+        new InitialState(
+            new HardState(new TermAndVote(5, Optional.empty()), 1),
             new EntryId(1, 1),
             List.of(new EntryId(3, 2)),
             new EntryId(3, 2),
@@ -423,10 +424,10 @@ class SingleVoterTest {
   }
 
   @Test
-  void logBeginsAfterTheState_start_isRejected() {
-    StartState gap =
-        new StartState(
-            new HardState(new Ballot(3, Optional.empty()), 1),
+  void logStartsAfterAppliedIndex_start_isRejected() {
+    InitialState gap =
+        new InitialState(
+            new HardState(new TermAndVote(3, Optional.empty()), 1),
             new EntryId(2, 30),
             List.of(),
             new EntryId(2, 30),
@@ -439,10 +440,10 @@ class SingleVoterTest {
 
   /// raft-RC3.
   @Test
-  void termBehindTheLog_start_isRejected() {
-    StartState forgotten =
-        new StartState(
-            new HardState(new Ballot(2, Optional.empty()), 1),
+  void termLowerThanLastLogTerm_start_isRejected() {
+    InitialState forgotten =
+        new InitialState(
+            new HardState(new TermAndVote(2, Optional.empty()), 1),
             new EntryId(1, 1),
             List.of(),
             new EntryId(3, 2),
@@ -479,7 +480,7 @@ class SingleVoterTest {
     assertThat(member.isLeader()).isTrue();
   }
 
-  private static void assertStartFails(StartState start, String reason) {
+  private static void assertStartFails(InitialState start, String reason) {
     assertThatThrownBy(() -> new RaftCore(SELF, OPTIONS, start, new java.util.SplittableRandom(1)))
         .isInstanceOf(RaftRecoveryException.class)
         .hasMessageContaining(reason);

@@ -13,17 +13,17 @@ class VotePolicyTest {
   private static final MemberId CANDIDATE = new MemberId(2);
   private static final List<Optional<MemberId>> VOTES =
       List.of(Optional.empty(), Optional.of(CANDIDATE), Optional.of(new MemberId(3)));
-  private static final List<Boolean> BOTH = List.of(false, true);
-  private static final List<EntryId> LASTS =
+  private static final List<Boolean> BOOLEANS = List.of(false, true);
+  private static final List<EntryId> LAST_ENTRY_IDS =
       List.of(id(1, 1), id(2, 9), id(3, 2), id(3, 3), id(3, 4), id(4, 2), id(4, 9));
 
   @Test
   void everyCombination_vote_followsTheRule() {
     for (Optional<MemberId> vote : VOTES) {
-      for (boolean isLeaderKnown : BOTH) {
-        for (EntryId localLast : LASTS) {
-          for (EntryId candidateLast : LASTS) {
-            VotePolicy rule = new VotePolicy(new Ballot(TERM, vote), isLeaderKnown, localLast);
+      for (boolean isLeaderKnown : BOOLEANS) {
+        for (EntryId localLast : LAST_ENTRY_IDS) {
+          for (EntryId candidateLast : LAST_ENTRY_IDS) {
+            VotePolicy rule = new VotePolicy(new TermAndVote(TERM, vote), isLeaderKnown, localLast);
 
             assertThat(rule.vote(CANDIDATE, candidateLast).isGranted())
                 .as("%s, candidate's last entry %s", rule, candidateLast)
@@ -38,10 +38,10 @@ class VotePolicyTest {
   @Test
   void everyCombination_preVote_followsTheRule() {
     for (Optional<MemberId> vote : VOTES) {
-      for (boolean isLeaderKnown : BOTH) {
-        for (EntryId localLast : LASTS) {
-          for (EntryId candidateLast : LASTS) {
-            VotePolicy rule = new VotePolicy(new Ballot(TERM, vote), isLeaderKnown, localLast);
+      for (boolean isLeaderKnown : BOOLEANS) {
+        for (EntryId localLast : LAST_ENTRY_IDS) {
+          for (EntryId candidateLast : LAST_ENTRY_IDS) {
+            VotePolicy rule = new VotePolicy(new TermAndVote(TERM, vote), isLeaderKnown, localLast);
             boolean isNew = isUpToDate(candidateLast, localLast);
 
             assertThat(rule.preVote(TERM + 1, CANDIDATE, candidateLast).isGranted())

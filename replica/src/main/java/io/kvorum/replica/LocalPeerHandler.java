@@ -50,7 +50,8 @@ public final class LocalPeerHandler implements PeerHandler {
   }
 
   @Override
-  public void change(ByteString command, Executor replyExecutor, Reply<PeerResponse.Change> reply) {
+  public void proposeChange(
+      ByteString command, Executor replyExecutor, Reply<PeerResponse.Change> reply) {
     changes.propose(command, replyExecutor, reply);
   }
 
@@ -76,11 +77,11 @@ public final class LocalPeerHandler implements PeerHandler {
     replyExecutor.execute(() -> reply.respond(version));
   }
 
-  private static <T, A extends PeerResponse> Lessor.Callback<T> replyCallback(
-      Reply<A> reply, Function<T, A> toResponse) {
+  private static <T, RespT extends PeerResponse> Lessor.Callback<T> replyCallback(
+      Reply<RespT> reply, Function<T, RespT> toResponse) {
     return new Lessor.Callback<>() {
       @Override
-      public void answered(T response) {
+      public void onSuccess(T response) {
         reply.respond(toResponse.apply(response));
       }
 

@@ -18,24 +18,24 @@ public final class FakeRaftStatus implements Supplier<RaftStatus> {
   }
 
   /// Makes this member the leader.
-  public void lead(long term) {
+  public void becomeLeader(long term) {
     current = status(RoleKind.LEADER, term, Optional.of(self));
   }
 
   /// Makes this member the leader, with its log applied up to `lastIndex`.
-  public void leadWithLog(long term, long lastIndex) {
+  public void becomeLeaderWithLog(long term, long lastIndex) {
     current =
         new RaftStatus(
             self, RoleKind.LEADER, term, Optional.of(self), lastIndex, lastIndex, lastIndex);
   }
 
   /// Makes another member the leader.
-  public void follow(MemberId leader, long term) {
+  public void becomeFollower(MemberId leader, long term) {
     current = status(RoleKind.FOLLOWER, term, Optional.of(leader));
   }
 
   /// Clears the known leader.
-  public void loseLeader(long term) {
+  public void clearLeader(long term) {
     current = status(RoleKind.FOLLOWER, term, Optional.empty());
   }
 

@@ -71,7 +71,7 @@ public final class BackupBenchmark {
   private BackupBenchmark(int keys, History history, Path directory) throws IOException {
     this.history = history;
     this.benchmarkKeys = BenchmarkKeys.of(keys);
-    add(ServerKind.KVORUM, ServerKind.restore(), directory);
+    add(ServerKind.KVORUM, ServerKind.restoreCommand(), directory);
     add(ServerKind.ETCD, List.of(findBinary("etcdutl"), "snapshot", "restore"), directory);
   }
 
@@ -184,12 +184,12 @@ public final class BackupBenchmark {
     long pid = candidate.cluster().member(0).pid();
     ProcessUsage.resetPeak(pid);
     long before = ProcessUsage.of(pid).residentBytes();
-    double save = seconds(() -> save(candidate));
+    double save = timeSeconds(() -> save(candidate));
     double memory = (ProcessUsage.of(pid).peakBytes() - before) / (double) (1 << 20);
     try (Cluster restored =
         singleMember(candidate.kind(), candidate.directory().resolve("restored"))) {
-      double restore = seconds(() -> restore(candidate, restored.member(0)));
-      double start = seconds(restored::start);
+      double restore = timeSeconds(() -> restore(candidate, restored.member(0)));
+      double start = timeSeconds(restored::start);
       restored.member(0).wipe();
       return List.of(save, memory, restore, start);
     }
@@ -197,13 +197,13 @@ public final class BackupBenchmark {
 
   /// A task to time.
   @FunctionalInterface
-  private interface Work {
+  private interface Task {
     void run() throws IOException, InterruptedException;
   }
 
-  private static double seconds(Work work) throws IOException, InterruptedException {
+  private static double timeSeconds(Task task) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    work.run();
+    task.run();
     return (System.nanoTime() - startNanos) / 1e9;
   }
 

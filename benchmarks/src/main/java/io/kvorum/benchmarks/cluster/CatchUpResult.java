@@ -26,8 +26,8 @@ record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
     long revision = RevisionPoller.revisionOf(leader);
 
     ProcessUsage.resetPeak(leader.pid());
-    double leaderBefore = ProcessUsage.of(leader.pid()).cpuSeconds();
-    double joinerBefore = joiner.isRunning() ? ProcessUsage.of(joiner.pid()).cpuSeconds() : 0;
+    double leaderCpuBefore = ProcessUsage.of(leader.pid()).cpuSeconds();
+    double joinerCpuBefore = joiner.isRunning() ? ProcessUsage.of(joiner.pid()).cpuSeconds() : 0;
     long startNanos = System.nanoTime();
     starter.run();
     RevisionPoller.await(joiner, revision, TIMEOUT);
@@ -35,8 +35,8 @@ record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
     Thread.sleep(SETTLE_TIME);
     return new CatchUpResult(
         time,
-        ProcessUsage.of(leader.pid()).since(leaderBefore),
-        ProcessUsage.of(joiner.pid()).since(joinerBefore));
+        ProcessUsage.of(leader.pid()).since(leaderCpuBefore),
+        ProcessUsage.of(joiner.pid()).since(joinerCpuBefore));
   }
 
   /// Formats this result as a row of the [CatchUpReport] table, without the leading columns.
@@ -45,12 +45,12 @@ record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
         Locale.ROOT, "%.2f | %s | %s", time.toMillis() / 1e3, row(joiner), row(leader));
   }
 
-  private static String row(ProcessUsage cost) {
+  private static String row(ProcessUsage usage) {
     return String.format(
         Locale.ROOT,
         "%.1f | %d | %d",
-        cost.cpuSeconds(),
-        cost.peakBytes() >> 20,
-        cost.residentBytes() >> 20);
+        usage.cpuSeconds(),
+        usage.peakBytes() >> 20,
+        usage.residentBytes() >> 20);
   }
 }

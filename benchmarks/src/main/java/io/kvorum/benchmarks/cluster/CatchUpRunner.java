@@ -58,9 +58,9 @@ final class CatchUpRunner {
   ///
   /// @param flags additional flags for all members
   void add(String name, ServerKind kind, List<String> flags) throws IOException {
-    Path groupDirectory = directory.resolve(name.replaceAll("\\W+", "-"));
+    Path clusterDirectory = directory.resolve(name.replaceAll("\\W+", "-"));
     candidates.add(
-        new Candidate(name, Cluster.builder(groupDirectory).server(kind).flags(flags).build()));
+        new Candidate(name, Cluster.builder(clusterDirectory).server(kind).flags(flags).build()));
   }
 
   /// Runs all rounds and compares each cluster with the last one added.
@@ -72,8 +72,8 @@ final class CatchUpRunner {
       for (Candidate candidate : candidates) {
         populator.populate(candidate);
       }
-      String line = String.join(" ", command, String.join(" ", arguments)).strip();
-      CatchUpReport report = new CatchUpReport(System.out, line, description);
+      String commandLine = String.join(" ", command, String.join(" ", arguments)).strip();
+      CatchUpReport report = new CatchUpReport(System.out, commandLine, description);
       for (int round = 1; round <= rounds(); round++) {
         for (Candidate candidate : candidates) {
           report.add(round, candidate.name(), measurement.measure(candidate));

@@ -14,19 +14,19 @@ final class DataDirectories {
 
   static void save(Cluster cluster) throws IOException {
     for (ClusterMember member : cluster.members()) {
-      Directories.copy(member.dataDirectory(), saved(member));
+      Directories.copy(member.dataDirectory(), backupDirectory(member));
     }
   }
 
   /// Also flushes the page cache, which would otherwise delay the members' own fsyncs.
   static void restore(Cluster cluster) throws IOException {
     for (ClusterMember member : cluster.members()) {
-      Directories.copy(saved(member), member.dataDirectory());
+      Directories.copy(backupDirectory(member), member.dataDirectory());
     }
     Processes.run("sync");
   }
 
-  private static Path saved(ClusterMember member) {
+  private static Path backupDirectory(ClusterMember member) {
     return member.directory().resolve("saved");
   }
 }

@@ -22,14 +22,14 @@ import java.util.Locale;
 public final class FailoverBenchmark {
   private static final Duration WRITE_INTERVAL = Duration.ofMillis(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration LEAD_TIME = Duration.ofMillis(500);
+  private static final Duration WARM_UP_TIME = Duration.ofMillis(500);
   private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
 
   private FailoverBenchmark() {}
 
   /// A cluster under test and its results.
   private record Candidate(
-      ServerKind kind, Cluster cluster, List<Duration> killed, List<Duration> stopped)
+      ServerKind kind, Cluster cluster, List<Duration> killDowntimes, List<Duration> stopDowntimes)
       implements AutoCloseable {
     static Candidate start(ServerKind kind, Path directory) throws IOException {
       Path serverDirectory = Files.createDirectories(directory.resolve(kind.name()));
@@ -41,8 +41,8 @@ public final class FailoverBenchmark {
     }
 
     void measure() throws Exception {
-      killed.add(killLeader(cluster));
-      stopped.add(stopLeader(cluster));
+      killDowntimes.add(killLeader(cluster));
+      stopDowntimes.add(stopLeader(cluster));
     }
 
     @Override
@@ -71,7 +71,7 @@ public final class FailoverBenchmark {
     ClusterMember leader = cluster.leader();
     try (FixedRateWriters writers =
         FixedRateWriters.start(survivors(cluster, leader), WRITE_INTERVAL)) {
-      Thread.sleep(LEAD_TIME);
+      Thread.sleep(WARM_UP_TIME);
       long startNanos = System.nanoTime();
       leader.kill();
       Duration gap = writers.awaitFirstAckAfter(startNanos, TIMEOUT);
@@ -84,7 +84,7 @@ public final class FailoverBenchmark {
     ClusterMember leader = cluster.leader();
     try (FixedRateWriters writers =
         FixedRateWriters.start(survivors(cluster, leader), WRITE_INTERVAL)) {
-      Thread.sleep(LEAD_TIME);
+      Thread.sleep(WARM_UP_TIME);
       long startNanos = System.nanoTime();
       boolean _ = leader.process().terminate(TIMEOUT);
       Thread.sleep(SETTLE_TIME);
@@ -109,14 +109,14 @@ public final class FailoverBenchmark {
     out.println("| leader | server | median ms | min | max | rounds |");
     out.println("|---|---|---|---|---|---|");
     for (Candidate candidate : List.of(kvorum, etcd)) {
-      print(out, "killed: time to first write", candidate.kind(), candidate.killed());
-      print(out, "stopped: longest write gap", candidate.kind(), candidate.stopped());
+      print(out, "killed: time to first write", candidate.kind(), candidate.killDowntimes());
+      print(out, "stopped: longest write gap", candidate.kind(), candidate.stopDowntimes());
     }
     out.printf(
         Locale.ROOT,
         "ratio of medians, Kvorum to etcd: killed %.2f, stopped %.2f%n",
-        (double) median(kvorum.killed()) / median(etcd.killed()),
-        (double) median(kvorum.stopped()) / median(etcd.stopped()));
+        (double) median(kvorum.killDowntimes()) / median(etcd.killDowntimes()),
+        (double) median(kvorum.stopDowntimes()) / median(etcd.stopDowntimes()));
   }
 
   private static void print(

@@ -81,8 +81,8 @@ final class FixedRateWriters implements AutoCloseable {
     while (System.nanoTime() - nanos < timeout.toNanos()) {
       var first =
           acks.stream()
-              .filter(write -> write.startNanos() > nanos)
-              .mapToLong(write -> write.endNanos() - nanos)
+              .filter(ack -> ack.startNanos() > nanos)
+              .mapToLong(ack -> ack.endNanos() - nanos)
               .min();
       if (first.isPresent()) {
         return Duration.ofNanos(first.getAsLong());
@@ -94,16 +94,16 @@ final class FixedRateWriters implements AutoCloseable {
 
   /// Returns the longest gap between consecutive acknowledgments that ends after `nanos`.
   Duration maxGapSince(long nanos) {
-    List<Long> ends = new ArrayList<>();
-    acks.forEach(write -> ends.add(write.endNanos() - nanos));
-    ends.sort(Long::compare);
-    long longest = 0;
-    for (int i = 1; i < ends.size(); i++) {
-      if (ends.get(i) > 0) {
-        longest = Math.max(longest, ends.get(i) - ends.get(i - 1));
+    List<Long> ackTimes = new ArrayList<>();
+    acks.forEach(ack -> ackTimes.add(ack.endNanos() - nanos));
+    ackTimes.sort(Long::compare);
+    long maxGap = 0;
+    for (int i = 1; i < ackTimes.size(); i++) {
+      if (ackTimes.get(i) > 0) {
+        maxGap = Math.max(maxGap, ackTimes.get(i) - ackTimes.get(i - 1));
       }
     }
-    return Duration.ofNanos(longest);
+    return Duration.ofNanos(maxGap);
   }
 
   @Override

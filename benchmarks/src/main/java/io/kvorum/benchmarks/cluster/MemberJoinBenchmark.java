@@ -50,11 +50,11 @@ public final class MemberJoinBenchmark {
       throws IOException, InterruptedException {
     Cluster cluster = candidate.cluster();
     cluster.start();
-    ClusterMember added = cluster.addMember("n4");
-    CatchUpResult result = CatchUpResult.measure(cluster.leader(), added, added::start);
-    added.stop();
-    cluster.removeMember(added);
-    added.wipe();
+    ClusterMember newMember = cluster.addMember("n4");
+    CatchUpResult result = CatchUpResult.measure(cluster.leader(), newMember, newMember::start);
+    newMember.stop();
+    cluster.removeMember(newMember);
+    newMember.wipe();
     cluster.stop();
     return result;
   }

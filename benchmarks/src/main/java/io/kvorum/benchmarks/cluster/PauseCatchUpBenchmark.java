@@ -27,12 +27,12 @@ public final class PauseCatchUpBenchmark {
     CatchUpRunner runner = new CatchUpRunner("cutoff", arguments);
     runner.add("Kvorum", ServerKind.KVORUM, List.of());
     runner.add("etcd", ServerKind.ETCD, List.of());
-    int missed = runner.datasetSize();
+    int missedRevisions = runner.datasetSize();
     runner.run(
         "A member that was paused for %,d revisions, values of 256 B under %,d keys of 40 B."
-            .formatted(missed, KEYS.count()),
+            .formatted(missedRevisions, KEYS.count()),
         PauseCatchUpBenchmark::bootstrap,
-        candidate -> measure(candidate, missed));
+        candidate -> measure(candidate, missedRevisions));
   }
 
   private static void bootstrap(Candidate candidate) throws IOException, InterruptedException {
@@ -43,7 +43,7 @@ public final class PauseCatchUpBenchmark {
   }
 
   /// Measures one round. Every round starts from the same data directories.
-  private static CatchUpResult measure(Candidate candidate, int missed)
+  private static CatchUpResult measure(Candidate candidate, int missedRevisions)
       throws IOException, InterruptedException {
     Cluster cluster = candidate.cluster();
     DataDirectories.restore(cluster);
@@ -51,7 +51,7 @@ public final class PauseCatchUpBenchmark {
     ClusterMember leader = cluster.leader();
     ClusterMember paused = cluster.followers().getFirst();
     paused.pause();
-    new BulkWriter(candidate.name(), leader.endpoint(), VALUES).write(KEYS, missed, 1);
+    new BulkWriter(candidate.name(), leader.endpoint(), VALUES).write(KEYS, missedRevisions, 1);
     CatchUpResult result = CatchUpResult.measure(cluster.leader(), paused, paused::resume);
     cluster.stop();
     return result;

@@ -24,22 +24,22 @@ public final class RestartCatchUpBenchmark {
   /// @param arguments the number of missed revisions in thousands, and the number of rounds
   public static void main(String[] arguments) throws Exception {
     CatchUpRunner runner = new CatchUpRunner("catchup", arguments);
-    int missed = runner.datasetSize();
+    int missedRevisions = runner.datasetSize();
     runner.add("Kvorum", ServerKind.KVORUM, List.of());
     runner.add(
         "Kvorum, whole log",
         ServerKind.KVORUM,
-        List.of("--snapshot-catchup-entries=" + 2 * missed));
+        List.of("--snapshot-catchup-entries=" + 2 * missedRevisions));
     runner.add("etcd", ServerKind.ETCD, List.of());
     runner.run(
         "A member that missed %,d revisions, values of 256 B under %,d keys of 40 B."
-            .formatted(missed, KEYS.count()),
-        candidate -> populate(candidate, missed),
+            .formatted(missedRevisions, KEYS.count()),
+        candidate -> populate(candidate, missedRevisions),
         RestartCatchUpBenchmark::measure);
   }
 
   /// Stops the last member, then writes the revisions that it will miss.
-  private static void populate(Candidate candidate, int missed)
+  private static void populate(Candidate candidate, int missedRevisions)
       throws IOException, InterruptedException {
     Cluster cluster = candidate.cluster();
     cluster.start();
@@ -47,7 +47,8 @@ public final class RestartCatchUpBenchmark {
         .write(KEYS, 1000, 1);
     cluster.members().getLast().stop();
 
-    new BulkWriter(candidate.name(), cluster.leader().endpoint(), VALUES).write(KEYS, missed, 1);
+    new BulkWriter(candidate.name(), cluster.leader().endpoint(), VALUES)
+        .write(KEYS, missedRevisions, 1);
     cluster.stop();
     DataDirectories.save(cluster);
   }

@@ -45,12 +45,12 @@ final class RevisionPoller {
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (!isListening(member)) { // a gRPC channel would back off after each failed attempt
-      pause(member, deadline);
+      awaitNextPoll(member, deadline);
     }
     ManagedChannel channel = FixedRateWriters.channel(member.endpoint());
     try {
       while (!hasReached(channel, revision)) {
-        pause(member, deadline);
+        awaitNextPoll(member, deadline);
       }
     } finally {
       channel.shutdownNow();
@@ -73,7 +73,7 @@ final class RevisionPoller {
     }
   }
 
-  private static void pause(ClusterMember member, long deadline)
+  private static void awaitNextPoll(ClusterMember member, long deadline)
       throws IOException, InterruptedException {
     if (!member.isRunning()) {
       throw new IOException(member.name() + " has exited; see " + member.logFile());

@@ -22,11 +22,11 @@ import java.util.List;
 /// Enables auth on a member and creates two users with read-write access to all keys. Closing it
 /// disables auth and deletes all users.
 final class AuthFixture implements AutoCloseable {
-  private static final String NAME = "bench";
+  private static final String USER = "bench";
   private static final String PASSWORD = "benchmark-password";
   private static final String NEIGHBOR = "neighbor";
   private static final String ROOT = "root";
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  private static final ByteString NUL = ByteString.copyFrom(new byte[1]);
 
   private final ManagedChannel channel;
   private final AuthBlockingStub auth;
@@ -35,29 +35,29 @@ final class AuthFixture implements AutoCloseable {
   AuthFixture(ClusterMember member) {
     channel = member.process().newChannel();
     auth = AuthGrpc.newBlockingStub(channel);
-    var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(NAME).build());
+    var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(USER).build());
     var _ =
         auth.roleGrantPermission(
             AuthRoleGrantPermissionRequest.newBuilder()
-                .setName(NAME)
+                .setName(USER)
                 .setPerm(
                     Permission.newBuilder()
                         .setPermType(Permission.Type.READWRITE)
-                        .setKey(ZERO)
-                        .setRangeEnd(ZERO))
+                        .setKey(NUL)
+                        .setRangeEnd(NUL))
                 .build());
-    for (String name : List.of(ROOT, NAME, NEIGHBOR)) {
+    for (String name : List.of(ROOT, USER, NEIGHBOR)) {
       var _ =
           auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
       var _ =
           auth.userGrantRole(
               AuthUserGrantRoleRequest.newBuilder()
                   .setUser(name)
-                  .setRole(name.equals(ROOT) ? ROOT : NAME)
+                  .setRole(name.equals(ROOT) ? ROOT : USER)
                   .build());
     }
     var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
-    token = authenticate(NAME);
+    token = authenticate(USER);
   }
 
   private String authenticate(String name) {
@@ -83,10 +83,10 @@ final class AuthFixture implements AutoCloseable {
     var _ =
         auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(rootHeaders))
             .authDisable(AuthDisableRequest.getDefaultInstance());
-    for (String name : List.of(ROOT, NAME, NEIGHBOR)) {
+    for (String name : List.of(ROOT, USER, NEIGHBOR)) {
       var _ = auth.userDelete(AuthUserDeleteRequest.newBuilder().setName(name).build());
     }
-    var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(NAME).build());
+    var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(USER).build());
     channel.shutdownNow();
   }
 }

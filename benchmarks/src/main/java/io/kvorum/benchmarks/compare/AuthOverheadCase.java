@@ -23,23 +23,23 @@ record AuthOverheadCase(LoadCase load) implements BenchmarkCase {
   }
 
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration time)
+  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    Duration half = time.dividedBy(2);
+    Duration half = duration.dividedBy(2);
     var _ = load.warmUp(cluster, half);
-    try (AuthFixture user = new AuthFixture(cluster.member(0))) {
-      return load.withToken(user.token()).warmUp(cluster, half);
+    try (AuthFixture auth = new AuthFixture(cluster.member(0))) {
+      return load.withToken(auth.token()).warmUp(cluster, half);
     }
   }
 
   @Override
-  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    Duration half = time.dividedBy(2);
+    Duration half = duration.dividedBy(2);
     double before = cpu(load.measure(cluster, half));
     Map<BenchmarkMetric, Double> metrics;
-    try (AuthFixture user = new AuthFixture(cluster.member(0))) {
-      metrics = new EnumMap<>(load.withToken(user.token()).measure(cluster, time));
+    try (AuthFixture auth = new AuthFixture(cluster.member(0))) {
+      metrics = new EnumMap<>(load.withToken(auth.token()).measure(cluster, duration));
     }
     double after = cpu(load.measure(cluster, half));
     metrics.put(BenchmarkMetric.ADDED_CPU, cpu(metrics) - (before + after) / 2);

@@ -17,12 +17,12 @@ interface BenchmarkCase {
   /// Warms up a server by running the same workload before the measurement.
   ///
   /// @return the per-second results
-  default List<SecondStats> warmUp(Cluster cluster, Duration time)
+  default List<SecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     return List.of();
   }
 
   /// Runs the case once against one server.
-  Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException;
 }

@@ -18,26 +18,26 @@ import java.util.Map;
 /// Measures the first 30 seconds of a single member that starts with an empty data directory and is
 /// put under load immediately.
 record ColdStartCase(
-    String name, Workload load, int connections, int inFlight, List<Threshold> thresholds)
+    String name, Workload workload, int connections, int inFlight, List<Threshold> thresholds)
     implements BenchmarkCase {
   private static final Duration FIRST_PHASE = Duration.ofSeconds(10);
   private static final Duration SECOND_PHASE = Duration.ofSeconds(20);
 
   ColdStartCase(
-      String name, Workload load, int connections, int inFlight, Threshold... thresholds) {
-    this(name, load, connections, inFlight, List.of(thresholds));
+      String name, Workload workload, int connections, int inFlight, Threshold... thresholds) {
+    this(name, workload, connections, inFlight, List.of(thresholds));
   }
 
   /// Warms up only the load generator. The member under test must be cold.
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration time)
+  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    var _ = run(cluster.member(0), Duration.ZERO, time);
+    var _ = run(cluster.member(0), Duration.ZERO, duration);
     return List.of();
   }
 
   @Override
-  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     ClusterMember member = cluster.member(0);
     member.wipe();
@@ -49,8 +49,9 @@ record ColdStartCase(
     double startCpu = ProcessUsage.of(pid).cpuSeconds();
     double startJitCpu = jitCpuSeconds(ProcessUsage.threads(pid));
     LoadResult result = run(member, FIRST_PHASE, SECOND_PHASE);
-    double firstCpu = ProcessUsage.of(pid).cpuSeconds() - startCpu - result.servers().cpuSeconds();
-    double firstJitCpu =
+    double firstPhaseCpu =
+        ProcessUsage.of(pid).cpuSeconds() - startCpu - result.servers().cpuSeconds();
+    double firstPhaseJitCpu =
         jitCpuSeconds(ProcessUsage.threads(pid))
             - startJitCpu
             - jitCpuSeconds(result.serverThreads());
@@ -65,8 +66,8 @@ record ColdStartCase(
     metrics.put(BenchmarkMetric.SECOND_3, (double) timeline.get(2).operations());
     metrics.put(BenchmarkMetric.SECOND_5, (double) timeline.get(4).operations());
     metrics.put(BenchmarkMetric.SECOND_20, (double) timeline.get(19).operations());
-    metrics.put(BenchmarkMetric.CPU, firstCpu * 1e6 / operations(timeline, 10));
-    metrics.put(BenchmarkMetric.COMPILING, firstJitCpu);
+    metrics.put(BenchmarkMetric.CPU, firstPhaseCpu * 1e6 / operations(timeline, 10));
+    metrics.put(BenchmarkMetric.COMPILING, firstPhaseJitCpu);
     metrics.put(BenchmarkMetric.RESIDENT, result.servers().peakBytes() / (double) (1 << 20));
     return metrics;
   }
@@ -83,14 +84,14 @@ record ColdStartCase(
         .sum();
   }
 
-  private LoadResult run(ClusterMember member, Duration warmUpTime, Duration time)
+  private LoadResult run(ClusterMember member, Duration warmUpTime, Duration duration)
       throws IOException, InterruptedException {
     LoadPlan plan =
         LoadPlan.closedLoop(List.of(member.endpoint()), connections, inFlight)
-            .withDurations(warmUpTime, time)
+            .withDurations(warmUpTime, duration)
             .withServerPids(List.of(member.pid()));
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
-      return generator.run(load);
+      return generator.run(workload);
     }
   }
 }

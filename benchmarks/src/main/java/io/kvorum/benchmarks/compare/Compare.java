@@ -85,7 +85,7 @@ public final class Compare implements Callable<Integer> {
       names = "--only",
       description = "run only cases whose names contain this text",
       defaultValue = "")
-  private String only = "";
+  private String nameFilter = "";
 
   @Option(names = "--results", description = "output directory (benchmarks/results)")
   private @Nullable Path results;
@@ -135,7 +135,7 @@ public final class Compare implements Callable<Integer> {
     for (Stage stage : stages(suite, directory)) {
       List<BenchmarkCase> cases =
           stage.cases().stream()
-              .filter(benchmarkCase -> benchmarkCase.name().contains(only))
+              .filter(benchmarkCase -> benchmarkCase.name().contains(nameFilter))
               .toList();
       if (!cases.isEmpty()) {
         run(stage, cases, directory.resolve(stage.name().replace(' ', '-')), comparison);
@@ -177,9 +177,9 @@ public final class Compare implements Callable<Integer> {
   private List<Stage> stages(Suite suite, Path directory) throws IOException {
     return switch (suite) {
       case ONE_MEMBER, THREE_MEMBERS -> Stage.of(members);
-      case COLD -> Stage.cold();
+      case COLD -> Stage.coldStart();
       case AUTH -> Stage.auth();
-      case NEIGHBORS -> Stage.neighbors();
+      case NEIGHBORS -> Stage.noisyNeighbors();
       case VALUES -> Stage.valueSizes();
       case TLS -> {
         CertificateFiles files =
@@ -215,7 +215,7 @@ public final class Compare implements Callable<Integer> {
     Map<ServerKind, Cluster> clusters = new EnumMap<>(ServerKind.class);
     try {
       for (ServerKind kind : ServerKind.values()) {
-        List<String> serverCommand = new ArrayList<>(stage.wrapper());
+        List<String> serverCommand = new ArrayList<>(stage.commandPrefix());
         serverCommand.addAll(kind.command());
         ClusterBuilder builder =
             Cluster.builder(directory.resolve(kind.name()))

@@ -16,12 +16,12 @@ final class Comparison {
   /// The results of one server in one case.
   ///
   /// @param warmUp the per-second results of the warm-up
-  /// @param rounds one map per round
-  record ServerResults(List<SecondStats> warmUp, List<Map<BenchmarkMetric, Double>> rounds) {
+  /// @param metrics one map per round
+  record ServerResults(List<SecondStats> warmUp, List<Map<BenchmarkMetric, Double>> metrics) {
     /// Returns the median of a metric across rounds, or NaN if the case does not report it.
     double median(BenchmarkMetric metric) {
       return Median.of(
-          rounds.stream().map(round -> round.getOrDefault(metric, Double.NaN)).toList());
+          metrics.stream().map(round -> round.getOrDefault(metric, Double.NaN)).toList());
     }
   }
 
@@ -32,8 +32,8 @@ final class Comparison {
   }
 
   void recordRound(
-      BenchmarkCase benchmarkCase, ServerKind server, Map<BenchmarkMetric, Double> rounds) {
-    results(benchmarkCase, server).rounds().add(rounds);
+      BenchmarkCase benchmarkCase, ServerKind server, Map<BenchmarkMetric, Double> metrics) {
+    results(benchmarkCase, server).metrics().add(metrics);
   }
 
   List<BenchmarkCase> cases() {
@@ -51,8 +51,8 @@ final class Comparison {
   boolean has(BenchmarkMetric metric) {
     return cases.values().stream()
         .flatMap(servers -> servers.values().stream())
-        .flatMap(results -> results.rounds().stream())
-        .anyMatch(rounds -> rounds.containsKey(metric));
+        .flatMap(results -> results.metrics().stream())
+        .anyMatch(metrics -> metrics.containsKey(metric));
   }
 
   double median(BenchmarkCase benchmarkCase, ServerKind server, BenchmarkMetric metric) {

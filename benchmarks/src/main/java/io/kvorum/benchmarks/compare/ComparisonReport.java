@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// Writes a comparison as Markdown tables, a plot and a CSV file of raw results.
 final class ComparisonReport {
   /// The warm-up seconds shown in the cold-start table.
-  private static final int[] COLD_SECONDS = {1, 2, 3, 5, 10, 20};
+  private static final int[] COLD_START_SECONDS = {1, 2, 3, 5, 10, 20};
 
   private final Comparison comparison;
   private final String command;
@@ -38,11 +38,11 @@ final class ComparisonReport {
 
   /// Writes `name.md`, `name.svg` and `name.csv`, overwriting earlier results.
   void write(Path directory, String name) throws IOException {
-    List<String> page = new ArrayList<>(lines());
-    page.add("");
-    page.add("![ratios](%s.svg)".formatted(name));
+    List<String> markdown = new ArrayList<>(lines());
+    markdown.add("");
+    markdown.add("![ratios](%s.svg)".formatted(name));
     var _ = Files.createDirectories(directory);
-    var _ = Files.write(directory.resolve(name + ".md"), page);
+    var _ = Files.write(directory.resolve(name + ".md"), markdown);
     var _ = Files.write(directory.resolve(name + ".csv"), csvLines());
     var _ =
         Files.writeString(
@@ -74,17 +74,18 @@ final class ComparisonReport {
                 .formatted(benchmarkCase.name(), server, medians(benchmarkCase, server)));
       }
     }
-    lines.addAll(coldLines());
+    lines.addAll(coldStartLines());
     return lines;
   }
 
-  private List<String> coldLines() {
+  private List<String> coldStartLines() {
     List<String> rows = new ArrayList<>();
     for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (ServerKind server : ServerKind.values()) {
         List<SecondStats> cold = comparison.results(benchmarkCase, server).warmUp();
         if (!cold.isEmpty()) {
-          rows.add("| %s | %s | %s |".formatted(benchmarkCase.name(), server, cold(cold)));
+          rows.add(
+              "| %s | %s | %s |".formatted(benchmarkCase.name(), server, coldStartCells(cold)));
         }
       }
     }
@@ -95,8 +96,8 @@ final class ComparisonReport {
               "",
               "Cold start: operations in the given second of the warm-up.",
               "",
-              "| case | server | " + coldHeader() + " |",
-              "|---|---|" + "---|".repeat(COLD_SECONDS.length)));
+              "| case | server | " + coldStartHeader() + " |",
+              "|---|---|" + "---|".repeat(COLD_START_SECONDS.length)));
     }
     return rows;
   }
@@ -132,17 +133,17 @@ final class ComparisonReport {
         .collect(Collectors.joining(" | "));
   }
 
-  private static String coldHeader() {
+  private static String coldStartHeader() {
     List<String> names = new ArrayList<>();
-    for (int second : COLD_SECONDS) {
+    for (int second : COLD_START_SECONDS) {
       names.add(second + " s");
     }
     return String.join(" | ", names);
   }
 
-  private static String cold(List<SecondStats> seconds) {
+  private static String coldStartCells(List<SecondStats> seconds) {
     List<String> counts = new ArrayList<>();
-    for (int second : COLD_SECONDS) {
+    for (int second : COLD_START_SECONDS) {
       counts.add(
           second <= seconds.size()
               ? String.format(Locale.ROOT, "%,d", seconds.get(second - 1).operations())
@@ -158,7 +159,7 @@ final class ComparisonReport {
     for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (ServerKind server : ServerKind.values()) {
         List<Map<BenchmarkMetric, Double>> rounds =
-            comparison.results(benchmarkCase, server).rounds();
+            comparison.results(benchmarkCase, server).metrics();
         for (int round = 1; round <= rounds.size(); round++) {
           for (Map.Entry<BenchmarkMetric, Double> metric :
               new TreeMap<>(rounds.get(round - 1)).entrySet()) {
@@ -197,10 +198,10 @@ final class ComparisonReport {
     if (value == 0) {
       return "0";
     }
-    double size = Math.abs(value);
+    double magnitude = Math.abs(value);
     return String.format(
         Locale.ROOT,
-        size >= 100 ? "%,.0f" : size >= 10 ? "%.1f" : size >= 1 ? "%.2f" : "%.3f",
+        magnitude >= 100 ? "%,.0f" : magnitude >= 10 ? "%.1f" : magnitude >= 1 ? "%.2f" : "%.3f",
         value);
   }
 }

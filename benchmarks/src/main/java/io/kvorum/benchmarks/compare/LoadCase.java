@@ -24,7 +24,7 @@ import java.util.Map;
 /// @param target the members that receive the requests
 record LoadCase(
     String name,
-    Workload load,
+    Workload workload,
     int connections,
     int inFlight,
     Target target,
@@ -39,27 +39,27 @@ record LoadCase(
     FOLLOWER
   }
 
-  LoadCase(String name, Workload load, int connections, int inFlight, Threshold... thresholds) {
+  LoadCase(String name, Workload workload, int connections, int inFlight, Threshold... thresholds) {
     this(
         name,
-        load,
+        workload,
         connections,
         inFlight,
         Target.ALL_MEMBERS,
-        ConnectionSecurity.PLAIN,
+        ConnectionSecurity.PLAINTEXT,
         List.of(thresholds));
   }
 
   LoadCase onFollower() {
     return new LoadCase(
-        name, load, connections, inFlight, Target.FOLLOWER, connectionSecurity, thresholds);
+        name, workload, connections, inFlight, Target.FOLLOWER, connectionSecurity, thresholds);
   }
 
   /// Returns a copy of this case that uses TLS.
   LoadCase withTls(SslContext sslContext) {
     return new LoadCase(
         name + " over TLS",
-        load,
+        workload,
         connections,
         inFlight,
         target,
@@ -70,22 +70,28 @@ record LoadCase(
   /// Returns a copy of this case that authenticates its calls.
   LoadCase withToken(String token) {
     return new LoadCase(
-        name, load, connections, inFlight, target, ConnectionSecurity.withToken(token), thresholds);
+        name,
+        workload,
+        connections,
+        inFlight,
+        target,
+        ConnectionSecurity.withToken(token),
+        thresholds);
   }
 
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration time)
+  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    return run(cluster, Duration.ZERO, time).timeline();
+    return run(cluster, Duration.ZERO, duration).timeline();
   }
 
   @Override
-  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     if (connectionSecurity.token().isEmpty()) { // compaction requires root
       MaintenanceOps.compact(cluster.leader());
     }
-    LoadResult result = run(cluster, SETTLE_TIME, time);
+    LoadResult result = run(cluster, SETTLE_TIME, duration);
     Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
     metrics.put(BenchmarkMetric.THROUGHPUT, result.operationsPerSecond());
     metrics.put(BenchmarkMetric.EVENTS, result.unitsPerSecond());
@@ -96,19 +102,19 @@ record LoadCase(
     return metrics;
   }
 
-  private LoadResult run(Cluster cluster, Duration warmUpTime, Duration time)
+  private LoadResult run(Cluster cluster, Duration warmUpTime, Duration duration)
       throws IOException, InterruptedException {
-    List<Long> servers = new ArrayList<>();
+    List<Long> serverPids = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
-      servers.add(member.pid());
+      serverPids.add(member.pid());
     }
     LoadPlan plan =
         LoadPlan.closedLoop(endpoints(cluster), connections, inFlight)
             .withSecurity(connectionSecurity)
-            .withDurations(warmUpTime, time)
-            .withServerPids(servers);
+            .withDurations(warmUpTime, duration)
+            .withServerPids(serverPids);
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
-      LoadResult result = generator.run(load);
+      LoadResult result = generator.run(workload);
       if (result.total().failed() > 0) {
         throw new IOException(name + ": operations failed: " + result.total().failures());
       }

@@ -18,11 +18,11 @@ import java.util.Optional;
 /// Measures the median latency of a well-behaved client alongside a greedy one. Auth is enabled,
 /// and they run as different users.
 ///
-/// @param load the greedy client's workload; empty for the baseline
-record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> load)
+/// @param workload the greedy client's workload; empty for the baseline
+record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
     implements BenchmarkCase {
-  private static final int PER_SECOND = 20;
-  private static final int WARM_UP_PER_SECOND = 2_000;
+  private static final int PROBE_RATE = 20;
+  private static final int WARM_UP_PROBE_RATE = 2_000;
   private static final int TARGET_MILLIS = 25;
   private static final Duration PUT_WARM_UP = Duration.ofSeconds(20);
   private static final Duration RAMP_UP = Duration.ofSeconds(1);
@@ -33,7 +33,7 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> load)
 
   @Override
   public String name() {
-    return load.map(greedyWorkload -> "beside " + greedyWorkload.description()).orElse("alone");
+    return workload.map(greedyWorkload -> "beside " + greedyWorkload.description()).orElse("alone");
   }
 
   @Override
@@ -46,40 +46,40 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> load)
   /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,
   /// because a single request can take etcd many seconds.
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration time)
+  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    if (load.equals(Optional.of(GreedyWorkload.PUTS))) {
+    if (workload.equals(Optional.of(GreedyWorkload.PUTS))) {
       var _ = measure(cluster, PUT_WARM_UP);
     }
-    try (AuthFixture user = new AuthFixture(cluster.member(0));
-        LatencyProbe probe = probe(cluster.member(0), user)) {
-      var _ = probe.run(WARM_UP_PER_SECOND, time);
+    try (AuthFixture auth = new AuthFixture(cluster.member(0));
+        LatencyProbe probe = probe(cluster.member(0), auth)) {
+      var _ = probe.run(WARM_UP_PROBE_RATE, duration);
     }
     return List.of();
   }
 
   @Override
-  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     ClusterMember member = cluster.member(0);
     Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
-    try (AuthFixture user = new AuthFixture(member);
-        LatencyProbe probe = probe(member, user)) {
-      if (load.isPresent()) {
-        String token = user.neighborToken();
+    try (AuthFixture auth = new AuthFixture(member);
+        LatencyProbe probe = probe(member, auth)) {
+      if (workload.isPresent()) {
+        String token = auth.neighborToken();
         awaitIdle(member);
-        greedy.start(load.get(), member.endpoint(), token);
+        greedy.start(workload.get(), member.endpoint(), token);
         Thread.sleep(RAMP_UP);
       }
-      LatencyProbe.Result latencies = probe.run(PER_SECOND, time);
+      LatencyProbe.Result latencies = probe.run(PROBE_RATE, duration);
       metrics.put(BenchmarkMetric.LIST, latencies.lists().median());
       metrics.put(BenchmarkMetric.KEEP_ALIVE, latencies.keepAlives().median());
       metrics.put(BenchmarkMetric.FAILED_LISTS, latencies.lists().failedPercent());
       metrics.put(BenchmarkMetric.FAILED_KEEP_ALIVES, latencies.keepAlives().failedPercent());
-      if (load.isPresent()) {
-        GreedyClient.Result achieved = greedy.stop();
-        metrics.put(BenchmarkMetric.GREEDY_THROUGHPUT, achieved.operationsPerSecond());
-        metrics.put(BenchmarkMetric.GREEDY_ERRORS, (double) achieved.errors());
+      if (workload.isPresent()) {
+        GreedyClient.Result greedyResult = greedy.stop();
+        metrics.put(BenchmarkMetric.GREEDY_THROUGHPUT, greedyResult.operationsPerSecond());
+        metrics.put(BenchmarkMetric.GREEDY_ERRORS, (double) greedyResult.errors());
         probe.awaitWritable(IDLE_TIMEOUT);
       }
       awaitIdle(member);
@@ -87,9 +87,9 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> load)
     return metrics;
   }
 
-  private static LatencyProbe probe(ClusterMember member, AuthFixture user) {
+  private static LatencyProbe probe(ClusterMember member, AuthFixture auth) {
     return new LatencyProbe(
-        member.endpoint(), ConnectionSecurity.withToken(user.token()), GreedyWorkload.KEYS);
+        member.endpoint(), ConnectionSecurity.withToken(auth.token()), GreedyWorkload.KEYS);
   }
 
   /// Waits until the server has finished its background work. In particular, it may keep working on

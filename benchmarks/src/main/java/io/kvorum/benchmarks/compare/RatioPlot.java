@@ -42,7 +42,7 @@ final class RatioPlot {
       element(
           "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\"/>",
           x(factor), x(factor), TOP - 5, TOP + rows * ROW_HEIGHT, factor == 1 ? "#444" : "#ddd");
-      text(x(factor), TOP + rows * ROW_HEIGHT + 16, "middle", number(factor) + "×");
+      text(x(factor), TOP + rows * ROW_HEIGHT + 16, "middle", formatNumber(factor) + "×");
     }
     int y = TOP;
     for (BenchmarkCase benchmarkCase : comparison.cases()) {
@@ -70,8 +70,8 @@ final class RatioPlot {
         Math.abs(x(factor) - x(1)),
         ROW_HEIGHT - 8,
         comparison.isMet(benchmarkCase, threshold) ? "#5a9" : "#d66");
-    mark(improvement(threshold, threshold.limit()), y, "#222");
-    mark(improvement(threshold, threshold.goal()), y, "#999");
+    marker(improvement(threshold, threshold.limit()), y, "#222");
+    marker(improvement(threshold, threshold.goal()), y, "#999");
     text(Math.max(x(1), x(factor)) + 6, y + 15, "start", "%.2f".formatted(factor));
   }
 
@@ -79,7 +79,7 @@ final class RatioPlot {
     return threshold.metric().higherIsBetter ? ratio : 1 / ratio;
   }
 
-  private void mark(double factor, int y, String color) {
+  private void marker(double factor, int y, String color) {
     if (Double.isNaN(factor)) { // the target is not a ratio
       return;
     }
@@ -101,7 +101,7 @@ final class RatioPlot {
         x, y, anchor, label.replace("&", "&amp;").replace("<", "&lt;"));
   }
 
-  private static String number(double value) {
+  private static String formatNumber(double value) {
     return value == Math.rint(value) ? Long.toString(Math.round(value)) : Double.toString(value);
   }
 

@@ -18,21 +18,21 @@ import java.util.concurrent.Executor;
 /// Restarts a single member. Measures the time until it reports healthy, which involves a
 /// linearizable read on both servers, and its memory shortly afterward.
 ///
-/// @param load the workload during which the member is killed; if empty, the idle member is stopped
-///   gracefully
-record RestartCase(String name, List<Workload> load, List<Threshold> thresholds)
+/// @param workload the workload during which the member is killed; if empty, the idle member is
+///   stopped gracefully
+record RestartCase(String name, List<Workload> workload, List<Threshold> thresholds)
     implements BenchmarkCase {
   private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
   private static final Executor THREAD_PER_TASK = task -> Thread.ofPlatform().daemon().start(task);
 
   @Override
-  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     ClusterMember member = cluster.member(0);
-    if (load.isEmpty()) {
+    if (workload.isEmpty()) {
       member.stop();
     } else {
-      killUnderLoad(member, time);
+      killUnderLoad(member, duration);
     }
     long startNanos = System.nanoTime();
     cluster.start();
@@ -42,15 +42,15 @@ record RestartCase(String name, List<Workload> load, List<Threshold> thresholds)
     return Map.of(BenchmarkMetric.SECONDS, seconds, BenchmarkMetric.RESIDENT, resident);
   }
 
-  private void killUnderLoad(ClusterMember member, Duration time)
+  private void killUnderLoad(ClusterMember member, Duration duration)
       throws IOException, InterruptedException {
     LoadPlan plan =
         LoadPlan.closedLoop(List.of(member.endpoint()), 4, 16)
-            .withDurations(Duration.ZERO, time.plusSeconds(1));
+            .withDurations(Duration.ZERO, duration.plusSeconds(1));
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       CompletableFuture<Void> running =
           CompletableFuture.runAsync(() -> run(generator), THREAD_PER_TASK);
-      Thread.sleep(time);
+      Thread.sleep(duration);
       if (running.isDone()) {
         throw new IOException("the workload finished before the server was killed");
       }
@@ -63,7 +63,7 @@ record RestartCase(String name, List<Workload> load, List<Threshold> thresholds)
 
   private void run(LoadGenerator generator) {
     try {
-      var _ = generator.run(load.getFirst());
+      var _ = generator.run(workload.getFirst());
     } catch (IOException | InterruptedException e) {
       throw new CompletionException(e);
     }

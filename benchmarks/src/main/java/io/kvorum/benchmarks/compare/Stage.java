@@ -23,9 +23,10 @@ import java.util.Optional;
 /// A group of cases that share servers. Each stage starts fresh servers.
 ///
 /// @param preloadedKeys the number of keys written before the first case
-/// @param wrapper a command prefix for the servers, for example to restrict their cores; can be
-///   empty
-record Stage(String name, int preloadedKeys, List<String> wrapper, List<BenchmarkCase> cases) {
+/// @param commandPrefix a command prefix for the servers, for example to restrict their cores; can
+///   be empty
+record Stage(
+    String name, int preloadedKeys, List<String> commandPrefix, List<BenchmarkCase> cases) {
   private static final ValueGenerator VALUES = new ValueGenerator(256);
   private static final BenchmarkKeys SMALL_KEYSPACE = BenchmarkKeys.of(10_000);
   private static final BenchmarkKeys MILLION_KEYS = BenchmarkKeys.of(1_000_000);
@@ -35,7 +36,7 @@ record Stage(String name, int preloadedKeys, List<String> wrapper, List<Benchmar
   }
 
   /// Cold-start cases, on all cores and on one.
-  static List<Stage> cold() {
+  static List<Stage> coldStart() {
     PutWorkload puts = new PutWorkload(SMALL_KEYSPACE, VALUES);
     return List.of(
         new Stage(
@@ -95,24 +96,24 @@ record Stage(String name, int preloadedKeys, List<String> wrapper, List<Benchmar
   /// Cases that measure auth overhead by running the same workloads with and without it.
   static List<Stage> auth() {
     PutWorkload puts = new PutWorkload(SMALL_KEYSPACE, VALUES);
-    Threshold added = new Threshold(BenchmarkMetric.ADDED_CPU, 1, 0.5);
+    Threshold addedCpu = new Threshold(BenchmarkMetric.ADDED_CPU, 1, 0.5);
     return List.of(
         new Stage(
             "users",
             SMALL_KEYSPACE.count(),
             List.of(
-                new AuthOverheadCase(new LoadCase("put 16×16", puts, 16, 16, added)),
+                new AuthOverheadCase(new LoadCase("put 16×16", puts, 16, 16, addedCpu)),
                 new AuthOverheadCase(
                     new LoadCase(
                         "get 16×4",
                         new RangeWorkload(SMALL_KEYSPACE, Shape.KEY, 1, false),
                         16,
                         4,
-                        added)))));
+                        addedCpu)))));
   }
 
   /// Cases that measure how well a server isolates a well-behaved client from a greedy one.
-  static List<Stage> neighbors() throws IOException {
+  static List<Stage> noisyNeighbors() throws IOException {
     GreedyClient greedy = new GreedyClient();
     List<BenchmarkCase> cases = new ArrayList<>();
     cases.add(new NoisyNeighborCase(greedy, Optional.empty()));
@@ -148,7 +149,7 @@ record Stage(String name, int preloadedKeys, List<String> wrapper, List<Benchmar
   /// The standard cases for a cluster of the given size.
   static List<Stage> of(int members) {
     return members == 1
-        ? List.of(writes(), reads(), watches(), kubernetes(), million())
+        ? List.of(writes(), reads(), watches(), kubernetes(), millionKeys())
         : List.of(cluster());
   }
 
@@ -242,7 +243,7 @@ record Stage(String name, int preloadedKeys, List<String> wrapper, List<Benchmar
                 new Threshold(BenchmarkMetric.THROUGHPUT, 1.8, 3))));
   }
 
-  private static Stage million() {
+  private static Stage millionKeys() {
     return new Stage(
         "a million keys",
         MILLION_KEYS.count(),

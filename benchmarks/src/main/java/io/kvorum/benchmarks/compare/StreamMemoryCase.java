@@ -19,23 +19,25 @@ record StreamMemoryCase(
     implements BenchmarkCase {
 
   @Override
-  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration time)
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     ClusterMember member = cluster.member(0);
     member.stop();
     cluster.start();
-    double before = residentAfter(member, baseline, time);
-    double after = residentAfter(member, fanOut, time);
+    double before = residentAfter(member, baseline, duration);
+    double after = residentAfter(member, fanOut, duration);
     return Map.of(BenchmarkMetric.ADDED_MEMORY, after - before);
   }
 
-  private static double residentAfter(ClusterMember member, FanOutWorkload load, Duration time)
+  private static double residentAfter(
+      ClusterMember member, FanOutWorkload workload, Duration duration)
       throws IOException, InterruptedException {
     LoadPlan plan =
-        LoadPlan.closedLoop(List.of(member.endpoint()), 1, 1).withDurations(Duration.ZERO, time);
+        LoadPlan.closedLoop(List.of(member.endpoint()), 1, 1)
+            .withDurations(Duration.ZERO, duration);
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
-      if (generator.run(load).total().operations() == 0) {
-        throw new IOException("no events were delivered to " + load.watchers() + " watchers");
+      if (generator.run(workload).total().operations() == 0) {
+        throw new IOException("no events were delivered to " + workload.watchers() + " watchers");
       }
       return ProcessUsage.of(member.pid()).residentBytes() / (double) (1 << 20);
     }

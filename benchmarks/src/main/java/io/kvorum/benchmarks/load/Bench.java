@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
     name = "kvorum bench",
     description = "Benchmarks any server that implements the etcd v3 API.",
     subcommands = {
-      PutCommand.class,
+      PutLoadCommand.class,
       RangeCommand.class,
       TxnPutCommand.class,
       TxnMixedCommand.class,

@@ -26,15 +26,15 @@ public record BenchmarkKeys(String prefix, int count) {
 
   /// Returns the key with the given number. Passing `count` yields the exclusive range end.
   public ByteString key(long number) {
-    byte[] start = prefix.getBytes(StandardCharsets.US_ASCII);
-    byte[] name = new byte[start.length + DIGITS];
-    System.arraycopy(start, 0, name, 0, start.length);
-    long rest = number;
-    for (int i = name.length - 1; i >= start.length; i--) {
-      name[i] = (byte) ('0' + rest % 10);
-      rest /= 10;
+    byte[] prefixBytes = prefix.getBytes(StandardCharsets.US_ASCII);
+    byte[] bytes = new byte[prefixBytes.length + DIGITS];
+    System.arraycopy(prefixBytes, 0, bytes, 0, prefixBytes.length);
+    long remaining = number;
+    for (int i = bytes.length - 1; i >= prefixBytes.length; i--) {
+      bytes[i] = (byte) ('0' + remaining % 10);
+      remaining /= 10;
     }
-    return UnsafeByteOperations.unsafeWrap(name);
+    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   public ByteString first() {

@@ -121,12 +121,12 @@ public final class BulkWriter {
         .build();
   }
 
-  private void printProgress(int done, int puts, long startNanos) {
+  private void printProgress(int written, int puts, long startNanos) {
     System.out.printf(
         Locale.ROOT,
         "%s: %,d of %,d puts, %d s%n",
         label,
-        done,
+        written,
         puts,
         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
   }
@@ -147,11 +147,11 @@ public final class BulkWriter {
         public void onNext(T handler) {}
 
         @Override
-        public void onError(Throwable reason) {
-          if (Status.fromThrowable(reason).getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+        public void onError(Throwable error) {
+          if (Status.fromThrowable(error).getCode() == Status.Code.RESOURCE_EXHAUSTED) {
             RETRY_EXECUTOR.execute(() -> send(puts, call));
           } else {
-            failure.compareAndSet(null, reason);
+            failure.compareAndSet(null, error);
             permits.release(puts);
           }
         }

@@ -21,7 +21,7 @@ final class CasTxns {
   /// @param modRevision the expected mod revision, or 0 if the key must not exist
   /// @param lease the lease to attach, or 0 for none
   static TxnRequest put(ByteString key, ByteString value, long modRevision, long lease) {
-    return change(
+    return ifUnchanged(
         key,
         modRevision,
         RequestOp.newBuilder()
@@ -29,13 +29,14 @@ final class CasTxns {
   }
 
   static TxnRequest delete(ByteString key, long modRevision) {
-    return change(
+    return ifUnchanged(
         key,
         modRevision,
         RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)));
   }
 
-  private static TxnRequest change(ByteString key, long modRevision, RequestOp.Builder change) {
+  private static TxnRequest ifUnchanged(
+      ByteString key, long modRevision, RequestOp.Builder operation) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
@@ -43,7 +44,7 @@ final class CasTxns {
                 .setTarget(Compare.CompareTarget.MOD)
                 .setResult(Compare.CompareResult.EQUAL)
                 .setModRevision(modRevision))
-        .addSuccess(change)
+        .addSuccess(operation)
         .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
         .build();
   }

@@ -8,11 +8,11 @@ import picocli.CommandLine.Mixin;
     description = "Writes keys only if they have not changed.",
     sortOptions = false)
 final class CompareAndPutCommand extends LoadCommand {
-  @Mixin private KeyOptions data = new KeyOptions();
+  @Mixin private KeyOptions keyOptions = new KeyOptions();
 
   @Override
   Workload workload() {
-    return new CompareAndPutWorkload(data.keys(), data.values());
+    return new CompareAndPutWorkload(keyOptions.keys(), keyOptions.values());
   }
 
   @Override

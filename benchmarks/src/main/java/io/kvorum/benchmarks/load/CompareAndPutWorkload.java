@@ -18,21 +18,21 @@ public record CompareAndPutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
     long[] modRevisions = new long[KEYS_PER_WORKER];
-    return done -> {
+    return callback -> {
       int keyIndex = random.nextInt(KEYS_PER_WORKER);
       ByteString key =
           benchmarkKeys.key((index * (long) KEYS_PER_WORKER + keyIndex) % benchmarkKeys.count());
       connection.call(
           TXN,
           CasTxns.put(key, valueGenerator.next(random), modRevisions[keyIndex], 0),
-          done::onFailure,
+          callback::onFailure,
           response -> {
-            if (RawResponses.number(response, TxnResponse.SUCCEEDED_FIELD_NUMBER) == 1) {
+            if (RawResponses.readVarint(response, TxnResponse.SUCCEEDED_FIELD_NUMBER) == 1) {
               modRevisions[keyIndex] = RawResponses.revision(response);
-              done.onSuccess("compare-and-put", 1);
+              callback.onSuccess("compare-and-put", 1);
             } else {
               modRevisions[keyIndex] = CasTxns.currentModRevision(response);
-              done.onSuccess("refused", 0);
+              callback.onSuccess("refused", 0);
             }
           });
     };

@@ -19,9 +19,9 @@ public record Connection(ManagedChannel channel, EventLoop loop, StatsRecorder r
   ///
   /// @param onFailure called if the call fails
   /// @param onResponse called with the serialized response
-  <Q> void call(
-      MethodDescriptor<Q, byte[]> method,
-      Q request,
+  <ReqT> void call(
+      MethodDescriptor<ReqT, byte[]> method,
+      ReqT request,
       Consumer<Status> onFailure,
       Consumer<byte[]> onResponse) {
     stream(
@@ -50,19 +50,21 @@ public record Connection(ManagedChannel channel, EventLoop loop, StatsRecorder r
   }
 
   /// Makes a server-streaming call.
-  <Q> void stream(
-      MethodDescriptor<Q, byte[]> method, Q request, ClientCall.Listener<byte[]> listener) {
+  <ReqT> void stream(
+      MethodDescriptor<ReqT, byte[]> method, ReqT request, ClientCall.Listener<byte[]> listener) {
     open(method, request, listener).halfClose();
   }
 
   /// Opens a bidirectional stream. Requests all responses up front, so the listener needs no flow
   /// control.
-  <Q> ClientCall<Q, byte[]> open(
-      MethodDescriptor<Q, byte[]> method, Q first, ClientCall.Listener<byte[]> listener) {
-    ClientCall<Q, byte[]> call = channel.newCall(method, CallOptions.DEFAULT);
+  <ReqT> ClientCall<ReqT, byte[]> open(
+      MethodDescriptor<ReqT, byte[]> method,
+      ReqT firstRequest,
+      ClientCall.Listener<byte[]> listener) {
+    ClientCall<ReqT, byte[]> call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(listener, new Metadata());
     call.request(Integer.MAX_VALUE);
-    call.sendMessage(first);
+    call.sendMessage(firstRequest);
     return call;
   }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// @param token the auth token; empty if auth is disabled
 public record ConnectionSecurity(Optional<SslContext> sslContext, Optional<String> token) {
   /// Plaintext and unauthenticated.
-  public static final ConnectionSecurity PLAIN =
+  public static final ConnectionSecurity PLAINTEXT =
       new ConnectionSecurity(Optional.empty(), Optional.empty());
 
   private static final Metadata.Key<String> TOKEN =
@@ -26,13 +26,13 @@ public record ConnectionSecurity(Optional<SslContext> sslContext, Optional<Strin
     return new ConnectionSecurity(Optional.empty(), Optional.of(token));
   }
 
-  void configure(NettyChannelBuilder connection) {
-    sslContext.ifPresentOrElse(connection::sslContext, connection::usePlaintext);
+  void configure(NettyChannelBuilder builder) {
+    sslContext.ifPresentOrElse(builder::sslContext, builder::usePlaintext);
     token.ifPresent(
         value -> {
           Metadata headers = new Metadata();
           headers.put(TOKEN, value);
-          connection.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+          builder.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
         });
   }
 }

@@ -55,12 +55,12 @@ public record FanOutWorkload(
     }
 
     @Override
-    public void startOperation(OperationCallback done) {
+    public void startOperation(OperationCallback callback) {
       if (failure != null) {
-        done.onFailure(failure);
+        callback.onFailure(failure);
         return;
       }
-      pending = done;
+      pending = callback;
       if (opened) {
         put();
         return;
@@ -97,7 +97,7 @@ public record FanOutWorkload(
     }
 
     private void onWatchResponse(byte[] response) {
-      if (RawResponses.number(response, WatchResponse.CREATED_FIELD_NUMBER) == 0) {
+      if (RawResponses.readVarint(response, WatchResponse.CREATED_FIELD_NUMBER) == 0) {
         countDown(RawResponses.count(response, WatchResponse.EVENTS_FIELD_NUMBER));
       } else if (++created == watchers) {
         put();
@@ -115,19 +115,19 @@ public record FanOutWorkload(
 
     private void countDown(int count) {
       outstanding -= count;
-      OperationCallback done = pending;
-      if (outstanding == 0 && done != null) {
+      OperationCallback callback = pending;
+      if (outstanding == 0 && callback != null) {
         pending = null;
-        done.onSuccess("event", watchers);
+        callback.onSuccess("event", watchers);
       }
     }
 
     private void fail(Status status) {
       failure = status;
-      OperationCallback done = pending;
-      if (done != null) {
+      OperationCallback callback = pending;
+      if (callback != null) {
         pending = null;
-        done.onFailure(status);
+        callback.onFailure(status);
       }
     }
   }

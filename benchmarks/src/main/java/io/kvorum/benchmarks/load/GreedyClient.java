@@ -39,8 +39,9 @@ public final class GreedyClient {
   }
 
   /// Starts the workload and returns once it is running.
-  public void start(GreedyWorkload load, String endpoint, String token) throws IOException {
-    var _ = send(load + " " + endpoint + " " + token);
+  public void start(GreedyWorkload greedyWorkload, String endpoint, String token)
+      throws IOException {
+    var _ = send(greedyWorkload + " " + endpoint + " " + token);
   }
 
   /// Stops the workload and waits for in-flight requests.
@@ -65,10 +66,13 @@ public final class GreedyClient {
     int status = 1;
     try {
       for (String line = commands.readLine(); line != null; line = commands.readLine()) {
-        String[] words = line.split(" ", -1);
-        GreedyWorkload load = GreedyWorkload.valueOf(words[0]);
-        LoadPlan plan = LoadPlan.closedLoop(List.of(words[1]), 1, load.inFlight());
-        run(plan.withSecurity(ConnectionSecurity.withToken(words[2])), load.workload(), commands);
+        String[] tokens = line.split(" ", -1);
+        GreedyWorkload greedyWorkload = GreedyWorkload.valueOf(tokens[0]);
+        LoadPlan plan = LoadPlan.closedLoop(List.of(tokens[1]), 1, greedyWorkload.inFlight());
+        run(
+            plan.withSecurity(ConnectionSecurity.withToken(tokens[2])),
+            greedyWorkload.workload(),
+            commands);
       }
       status = 0;
     } catch (IOException | InterruptedException | RuntimeException e) {

@@ -85,8 +85,8 @@ public enum GreedyWorkload {
     return TxnRequest.newBuilder().addAllCompare(Collections.nCopies(COMPARES, allExist));
   }
 
-  private static <Q> Workload repeat(MethodDescriptor<Q, ?> method, Q request) {
-    MethodDescriptor<Q, byte[]> discarding = RawResponses.discarded(method);
+  private static <ReqT> Workload repeat(MethodDescriptor<ReqT, ?> method, ReqT request) {
+    MethodDescriptor<ReqT, byte[]> discarding = RawResponses.discarded(method);
     return (connection, _, _) ->
         done ->
             connection.call(discarding, request, done::onFailure, _ -> done.onSuccess("call", 1));

@@ -35,15 +35,16 @@ public record KeepAliveWorkload(Duration ttl) implements Workload {
     }
 
     @Override
-    public void startOperation(OperationCallback done) {
-      pending = done;
+    public void startOperation(OperationCallback callback) {
+      pending = callback;
       ClientCall<LeaseKeepAliveRequest, byte[]> open = stream;
       if (open == null) {
         connection.call(
             GRANT,
             LeaseGrantRequest.newBuilder().setTTL(ttl.toSeconds()).build(),
             this::fail,
-            response -> open(RawResponses.number(response, LeaseGrantResponse.ID_FIELD_NUMBER)));
+            response ->
+                open(RawResponses.readVarint(response, LeaseGrantResponse.ID_FIELD_NUMBER)));
       } else {
         open.sendMessage(request);
       }
@@ -58,10 +59,10 @@ public record KeepAliveWorkload(Duration ttl) implements Workload {
               new ClientCall.Listener<>() {
                 @Override
                 public void onMessage(byte[] response) {
-                  OperationCallback done = pending;
-                  if (done != null) {
+                  OperationCallback callback = pending;
+                  if (callback != null) {
                     pending = null;
-                    done.onSuccess("keep-alive", 1);
+                    callback.onSuccess("keep-alive", 1);
                   }
                 }
 
@@ -74,10 +75,10 @@ public record KeepAliveWorkload(Duration ttl) implements Workload {
 
     private void fail(Status status) {
       stream = null;
-      OperationCallback done = pending;
-      if (done != null) {
+      OperationCallback callback = pending;
+      if (callback != null) {
         pending = null;
-        done.onFailure(status);
+        callback.onFailure(status);
       }
     }
   }

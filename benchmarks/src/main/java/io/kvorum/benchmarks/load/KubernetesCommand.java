@@ -22,7 +22,7 @@ final class KubernetesCommand extends LoadCommand {
       names = "--page",
       defaultValue = "500",
       description = "objects per page when listing (${DEFAULT-VALUE})")
-  private int page;
+  private int pageSize;
 
   @Option(
       names = "--value-size",
@@ -32,7 +32,7 @@ final class KubernetesCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new KubernetesWorkload(new ValueGenerator(valueSize), objects, page);
+    return new KubernetesWorkload(new ValueGenerator(valueSize), objects, pageSize);
   }
 
   @Override

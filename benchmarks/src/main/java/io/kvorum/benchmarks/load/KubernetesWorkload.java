@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// first operation, each worker also watches its prefix with previous values.
 ///
 /// @param objects the maximum number of objects per worker
-/// @param page the page size for lists
-public record KubernetesWorkload(ValueGenerator valueGenerator, int objects, int page)
+/// @param pageSize the page size for lists
+public record KubernetesWorkload(ValueGenerator valueGenerator, int objects, int pageSize)
     implements Workload {
   private static final MethodDescriptor<TxnRequest, byte[]> TXN =
       RawResponses.of(KVGrpc.getTxnMethod());
@@ -38,19 +38,19 @@ public record KubernetesWorkload(ValueGenerator valueGenerator, int objects, int
       RawResponses.of(WatchGrpc.getWatchMethod());
   private static final MethodDescriptor<LeaseGrantRequest, byte[]> GRANT =
       RawResponses.of(LeaseGrpc.getLeaseGrantMethod());
-  private static final long LEASE_SECONDS = 3600;
+  private static final long LEASE_TTL_SECONDS = 3600;
 
   /// The operation mix in percent. The remainder are updates.
-  private static final int GETS = 30;
+  private static final int GET_PERCENT = 30;
 
-  private static final int LISTS = 2;
-  private static final int CREATES_OR_DELETES = 18;
+  private static final int LIST_PERCENT = 2;
+  private static final int CREATE_OR_DELETE_PERCENT = 18;
 
   private static final int ABSENT = 0;
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  private static final ByteString NUL = ByteString.copyFrom(new byte[1]);
 
   public KubernetesWorkload {
-    if (objects < 1 || page < 1) {
+    if (objects < 1 || pageSize < 1) {
       throw new IllegalArgumentException("objects and page size must be positive");
     }
   }
@@ -84,97 +84,100 @@ public record KubernetesWorkload(ValueGenerator valueGenerator, int objects, int
     }
 
     @Override
-    public void startOperation(OperationCallback done) {
+    public void startOperation(OperationCallback callback) {
       if (watchFailure != null) {
-        done.onFailure(watchFailure);
+        callback.onFailure(watchFailure);
       } else if (lease == 0) {
         watch();
         connection.call(
             GRANT,
-            LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build(),
-            done::onFailure,
+            LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL_SECONDS).build(),
+            callback::onFailure,
             response -> {
-              lease = RawResponses.number(response, LeaseGrantResponse.ID_FIELD_NUMBER);
-              done.onSuccess("grant", 0);
+              lease = RawResponses.readVarint(response, LeaseGrantResponse.ID_FIELD_NUMBER);
+              callback.onSuccess("grant", 0);
             });
       } else {
-        runOperation(random.nextInt(100), random.nextInt(objects), done);
+        runOperation(random.nextInt(100), random.nextInt(objects), callback);
       }
     }
 
-    private void runOperation(int roll, int object, OperationCallback done) {
-      if (roll < LISTS) {
-        list(benchmarkKeys.first(), 0, done);
+    private void runOperation(int roll, int object, OperationCallback callback) {
+      if (roll < LIST_PERCENT) {
+        list(benchmarkKeys.first(), 0, callback);
       } else if (revisions[object] == ABSENT) {
-        write("create", object, done);
-      } else if (roll < LISTS + GETS) {
-        get(object, done);
-      } else if (roll < LISTS + GETS + CREATES_OR_DELETES) {
-        change(
-            "delete", CasTxns.delete(benchmarkKeys.key(object), revisions[object]), object, done);
+        write("create", object, callback);
+      } else if (roll < LIST_PERCENT + GET_PERCENT) {
+        get(object, callback);
+      } else if (roll < LIST_PERCENT + GET_PERCENT + CREATE_OR_DELETE_PERCENT) {
+        sendTxn(
+            "delete",
+            CasTxns.delete(benchmarkKeys.key(object), revisions[object]),
+            object,
+            callback);
       } else {
-        write("update", object, done);
+        write("update", object, callback);
       }
     }
 
-    private void write(String kind, int object, OperationCallback done) {
+    private void write(String kind, int object, OperationCallback callback) {
       ByteString value = valueGenerator.next(random);
       long leaseId = object % 10 == 0 ? lease : 0;
-      change(
+      sendTxn(
           kind,
           CasTxns.put(benchmarkKeys.key(object), value, revisions[object], leaseId),
           object,
-          done);
+          callback);
     }
 
-    private void change(String kind, TxnRequest txn, int object, OperationCallback done) {
+    private void sendTxn(String kind, TxnRequest txn, int object, OperationCallback callback) {
       connection.call(
           TXN,
           txn,
-          done::onFailure,
+          callback::onFailure,
           response -> {
             boolean succeeded =
-                RawResponses.number(response, TxnResponse.SUCCEEDED_FIELD_NUMBER) == 1;
+                RawResponses.readVarint(response, TxnResponse.SUCCEEDED_FIELD_NUMBER) == 1;
             if (!succeeded) {
               revisions[object] =
                   CasTxns.currentModRevision(response); // left over from an earlier run
-              done.onSuccess("refused", 0);
+              callback.onSuccess("refused", 0);
               return;
             }
             revisions[object] = kind.equals("delete") ? ABSENT : RawResponses.revision(response);
-            done.onSuccess(kind, 0);
+            callback.onSuccess(kind, 0);
           });
     }
 
-    private void get(int object, OperationCallback done) {
+    private void get(int object, OperationCallback callback) {
       connection.call(
           RANGE,
           RangeRequest.newBuilder().setKey(benchmarkKeys.key(object)).build(),
-          done::onFailure,
-          _ -> done.onSuccess("get", 1));
+          callback::onFailure,
+          _ -> callback.onSuccess("get", 1));
     }
 
     /// All pages of a list count as one operation.
-    private void list(ByteString from, long revision, OperationCallback done) {
+    private void list(ByteString from, long revision, OperationCallback callback) {
       connection.call(
           RANGE,
           RangeRequest.newBuilder()
               .setKey(from)
               .setRangeEnd(benchmarkKeys.end())
-              .setLimit(page)
+              .setLimit(pageSize)
               .setRevision(revision)
               .build(),
-          done::onFailure,
-          response -> onPage(parse(response), revision, done));
+          callback::onFailure,
+          response -> onPage(parse(response), revision, callback));
     }
 
-    private void onPage(RangeResponse response, long revision, OperationCallback done) {
+    private void onPage(RangeResponse response, long revision, OperationCallback callback) {
       if (response.getMore()) {
         ByteString last = response.getKvs(response.getKvsCount() - 1).getKey();
         long listRevision = revision == 0 ? response.getHeader().getRevision() : revision;
-        list(last.concat(ZERO), listRevision, done);
+        list(last.concat(NUL), listRevision, callback);
       } else {
-        done.onSuccess("list", 0);
+        callback.onSuccess("list", 0);
       }
     }
 

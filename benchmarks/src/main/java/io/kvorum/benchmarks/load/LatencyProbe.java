@@ -100,30 +100,31 @@ public final class LatencyProbe implements AutoCloseable {
 
   /// Alternates lists and keep-alives, then waits for each to complete or time out.
   ///
-  /// @param perSecond the rate of each request type
-  public Result run(int perSecond, Duration time) throws InterruptedException {
-    long intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
+  /// @param rate the rate of each request type
+  public Result run(int rate, Duration duration) throws InterruptedException {
+    long intervalNanos = TimeUnit.SECONDS.toNanos(1) / rate;
     List<CompletableFuture<Double>> lists = new ArrayList<>();
     List<CompletableFuture<Double>> keepAlives = new ArrayList<>();
     long startNanos = System.nanoTime();
-    for (long offset = 0; offset < time.toNanos(); offset += intervalNanos) {
+    for (long offset = 0; offset < duration.toNanos(); offset += intervalNanos) {
       lists.add(listAt(startNanos + offset));
       keepAlives.add(keepAliveAt(startNanos + offset + intervalNanos / 2));
     }
     return new Result(await(lists), await(keepAlives));
   }
 
-  private CompletableFuture<Double> listAt(long dueNanos) throws InterruptedException {
-    TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
+  private CompletableFuture<Double> listAt(long scheduledNanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(scheduledNanos - System.nanoTime());
     Timer<RangeResponse> timer =
-        new Timer<>(dueNanos, response -> response.getKvsCount() == LISTED_KEYS);
+        new Timer<>(scheduledNanos, response -> response.getKvsCount() == LISTED_KEYS);
     KVGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).range(list, timer);
     return timer.millis;
   }
 
-  private CompletableFuture<Double> keepAliveAt(long dueNanos) throws InterruptedException {
-    TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
-    Timer<LeaseKeepAliveResponse> timer = new Timer<>(dueNanos, response -> response.getTTL() > 0);
+  private CompletableFuture<Double> keepAliveAt(long scheduledNanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(scheduledNanos - System.nanoTime());
+    Timer<LeaseKeepAliveResponse> timer =
+        new Timer<>(scheduledNanos, response -> response.getTTL() > 0);
     StreamObserver<LeaseKeepAliveRequest> stream =
         LeaseGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).leaseKeepAlive(timer);
     stream.onNext(keepAlive);
@@ -143,18 +144,18 @@ public final class LatencyProbe implements AutoCloseable {
   /// Times one call, up to its first response.
   private static final class Timer<R> implements StreamObserver<R> {
     private final CompletableFuture<Double> millis = new CompletableFuture<>();
-    private final long dueNanos;
+    private final long scheduledNanos;
     private final Predicate<R> isCorrect;
 
-    Timer(long dueNanos, Predicate<R> isCorrect) {
-      this.dueNanos = dueNanos;
+    Timer(long scheduledNanos, Predicate<R> isCorrect) {
+      this.scheduledNanos = scheduledNanos;
       this.isCorrect = isCorrect;
     }
 
     @Override
     public void onNext(R response) {
       if (isCorrect.test(response)) {
-        millis.complete((System.nanoTime() - dueNanos) / 1e6);
+        millis.complete((System.nanoTime() - scheduledNanos) / 1e6);
       }
     }
 

@@ -62,7 +62,7 @@ abstract class LoadCommand implements Callable<Integer> {
       names = "--pid",
       split = ",",
       description = "PIDs of local server processes whose CPU time and memory to measure")
-  private List<Long> servers = List.of();
+  private List<Long> serverPids = List.of();
 
   @Option(names = "--help", usageHelp = true, description = "print this help and exit")
   @SuppressWarnings("UnusedVariable") // read by picocli
@@ -87,14 +87,14 @@ abstract class LoadCommand implements Callable<Integer> {
     LoadPlan plan =
         new LoadPlan(
             endpoints,
-            ConnectionSecurity.PLAIN,
+            ConnectionSecurity.PLAINTEXT,
             connections,
             inFlight,
             loops,
             Duration.ofSeconds(warmUpSeconds),
             Duration.ofSeconds(seconds),
             rate,
-            servers);
+            serverPids);
     Workload workload = workload();
     LoadResult result;
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.onTerminal())) {
@@ -112,7 +112,7 @@ abstract class LoadCommand implements Callable<Integer> {
   }
 
   /// Writes every key once.
-  final void fill(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator)
+  final void preload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator)
       throws IOException, InterruptedException {
     new BulkWriter("fill", endpoints.getFirst(), valueGenerator)
         .write(benchmarkKeys, benchmarkKeys.count(), PUTS_PER_TXN);

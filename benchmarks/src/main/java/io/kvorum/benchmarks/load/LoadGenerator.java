@@ -66,23 +66,23 @@ public final class LoadGenerator implements AutoCloseable {
   public LoadResult run(Workload workload) throws IOException, InterruptedException {
     RunningWorkload runningWorkload = start(workload);
     List<LoadResult.SecondStats> timeline = new ArrayList<>();
-    long next = System.nanoTime();
+    long nextTickNanos = System.nanoTime();
     for (long second = 1; second <= plan.warmUp().toSeconds(); second++) {
-      next += TimeUnit.SECONDS.toNanos(1);
-      timeline.add(LoadResult.SecondStats.of(collectStatsAt(next)));
+      nextTickNanos += TimeUnit.SECONDS.toNanos(1);
+      timeline.add(LoadResult.SecondStats.of(collectStatsAt(nextTickNanos)));
       progressBar.showWarmUp(second, plan, timeline.getLast());
     }
     for (long pid : plan.serverPids()) {
       ProcessUsage.resetPeak(pid);
     }
-    ProcessUsage clientBefore = ProcessUsage.of(ownPid());
+    ProcessUsage clientBefore = ProcessUsage.of(currentPid());
     ProcessUsage serversBefore = ProcessUsage.of(plan.serverPids());
     Map<String, Double> threadsBefore = serverThreads();
     long startNanos = System.nanoTime();
     LoadStats total = LoadStats.empty();
     for (long second = 1; second <= plan.duration().toSeconds(); second++) {
-      next += TimeUnit.SECONDS.toNanos(1);
-      LoadStats stats = collectStatsAt(next);
+      nextTickNanos += TimeUnit.SECONDS.toNanos(1);
+      LoadStats stats = collectStatsAt(nextTickNanos);
       total = total.plus(stats);
       timeline.add(LoadResult.SecondStats.of(stats));
       progressBar.showMeasurement(second, plan, timeline.getLast());
@@ -94,14 +94,14 @@ public final class LoadGenerator implements AutoCloseable {
             seconds,
             total,
             timeline,
-            ProcessUsage.of(ownPid()).since(clientBefore.cpuSeconds()),
+            ProcessUsage.of(currentPid()).since(clientBefore.cpuSeconds()),
             ProcessUsage.of(plan.serverPids()).since(serversBefore.cpuSeconds()),
-            since(threadsBefore, serverThreads()));
+            difference(threadsBefore, serverThreads()));
     long unfinished = runningWorkload.stop();
     if (unfinished > 0) {
       throw new IOException(unfinished + " operations did not finish");
     }
-    progressBar.done();
+    progressBar.clear();
     return result;
   }
 
@@ -164,13 +164,14 @@ public final class LoadGenerator implements AutoCloseable {
     return all;
   }
 
-  private static Map<String, Double> since(Map<String, Double> before, Map<String, Double> now) {
-    Map<String, Double> spent = new HashMap<>();
-    now.forEach((name, seconds) -> spent.put(name, seconds - before.getOrDefault(name, 0.0)));
-    return spent;
+  private static Map<String, Double> difference(
+      Map<String, Double> before, Map<String, Double> now) {
+    Map<String, Double> delta = new HashMap<>();
+    now.forEach((name, seconds) -> delta.put(name, seconds - before.getOrDefault(name, 0.0)));
+    return delta;
   }
 
-  private static long ownPid() {
+  private static long currentPid() {
     return ProcessHandle.current().pid();
   }
 

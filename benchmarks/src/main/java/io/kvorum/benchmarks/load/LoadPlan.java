@@ -41,7 +41,7 @@ public record LoadPlan(
   public static LoadPlan closedLoop(List<String> endpoints, int connections, int inFlight) {
     return new LoadPlan(
         endpoints,
-        ConnectionSecurity.PLAIN,
+        ConnectionSecurity.PLAINTEXT,
         connections,
         inFlight,
         1,
@@ -69,9 +69,9 @@ public record LoadPlan(
         serverPids);
   }
 
-  public LoadPlan withServerPids(List<Long> newServers) {
+  public LoadPlan withServerPids(List<Long> newServerPids) {
     return new LoadPlan(
-        endpoints, security, connections, inFlight, loops, warmUp, duration, rate, newServers);
+        endpoints, security, connections, inFlight, loops, warmUp, duration, rate, newServerPids);
   }
 
   public LoadPlan withRate(double newRate) {

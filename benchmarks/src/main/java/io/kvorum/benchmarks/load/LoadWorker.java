@@ -4,5 +4,5 @@ package io.kvorum.benchmarks.load;
 @FunctionalInterface
 interface LoadWorker {
   /// Starts the next operation. Called only after the previous one has completed.
-  void startOperation(OperationCallback done);
+  void startOperation(OperationCallback callback);
 }

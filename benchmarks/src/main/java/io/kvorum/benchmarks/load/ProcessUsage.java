@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /// @param peakBytes the peak RSS since the last [#resetPeak] or process start
 public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes) {
   private static final double TICKS_PER_SECOND = 100; // USER_HZ, which is 100 on all common systems
-  private static final int USER_TICKS = 11; // index in `stat`, after the command name
-  private static final int SYSTEM_TICKS = 12;
+  private static final int UTIME_INDEX = 11; // index in `stat`, after the command name
+  private static final int STIME_INDEX = 12;
 
   public static ProcessUsage of(long pid) throws IOException {
     Path procDirectory = Path.of("/proc", Long.toString(pid));
@@ -50,7 +50,7 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
 
   private static double cpuSeconds(String stat) {
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-    return (Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]))
+    return (Long.parseLong(fields[UTIME_INDEX]) + Long.parseLong(fields[STIME_INDEX]))
         / TICKS_PER_SECOND;
   }
 
@@ -83,14 +83,14 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
 
   /// Returns the combined usage of several processes.
   public static ProcessUsage of(List<Long> pids) {
-    ProcessUsage all = new ProcessUsage(0, 0, 0);
+    ProcessUsage total = new ProcessUsage(0, 0, 0);
     for (long pid : pids) {
       try {
-        all = all.plus(of(pid));
+        total = total.plus(of(pid));
       } catch (IOException e) {
         throw new UncheckedIOException("process " + pid + " cannot be measured", e);
       }
     }
-    return all;
+    return total;
   }
 }

@@ -37,13 +37,13 @@ public final class ProgressBar {
 
   private void show(String phase, long second, long seconds, LoadResult.SecondStats last) {
     if (enabled) {
-      int full = (int) (WIDTH * second / seconds);
+      int filled = (int) (WIDTH * second / seconds);
       out.printf(
           Locale.ROOT,
           "\r%s [%s%s] %d/%d s  %,d op/s  p99 %.2f ms ",
           phase,
-          "#".repeat(full),
-          ".".repeat(WIDTH - full),
+          "#".repeat(filled),
+          ".".repeat(WIDTH - filled),
           second,
           seconds,
           last.operations(),
@@ -52,7 +52,7 @@ public final class ProgressBar {
     }
   }
 
-  void done() {
+  void clear() {
     if (enabled) {
       out.print("\r" + " ".repeat(WIDTH * 3) + "\r");
       out.flush();

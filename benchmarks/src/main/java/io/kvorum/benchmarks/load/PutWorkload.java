@@ -13,8 +13,9 @@ public record PutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGener
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return done ->
-        connection.call(PUT, request(random), done::onFailure, _ -> done.onSuccess("put", 1));
+    return callback ->
+        connection.call(
+            PUT, request(random), callback::onFailure, _ -> callback.onSuccess("put", 1));
   }
 
   private PutRequest request(SplittableRandom random) {

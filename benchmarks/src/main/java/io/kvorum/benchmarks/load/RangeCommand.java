@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
     description = "Reads single keys, ranges, or all keys page by page.",
     sortOptions = false)
 final class RangeCommand extends LoadCommand {
-  @Mixin private KeyOptions data = new KeyOptions();
+  @Mixin private KeyOptions keyOptions = new KeyOptions();
 
   @Parameters(
       paramLabel = "SHAPE",
@@ -36,13 +36,13 @@ final class RangeCommand extends LoadCommand {
 
   @Override
   Workload workload() throws IOException, InterruptedException {
-    RangeWorkload load =
+    RangeWorkload rangeWorkload =
         new RangeWorkload(
-            data.keys(), shape, shape == RangeWorkload.Shape.KEY ? 1 : size, serializable);
+            keyOptions.keys(), shape, shape == RangeWorkload.Shape.KEY ? 1 : size, serializable);
     if (fill) {
-      fill(load.benchmarkKeys(), data.values());
+      preload(rangeWorkload.benchmarkKeys(), keyOptions.values());
     }
-    return load;
+    return rangeWorkload;
   }
 
   @Override

@@ -44,10 +44,10 @@ public record RangeWorkload(
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
     return switch (shape) {
-      case KEY -> done -> send(connection, singleKey(random), done);
-      case SPAN -> done -> send(connection, span(random), done);
+      case KEY -> callback -> send(connection, singleKey(random), callback);
+      case SPAN -> callback -> send(connection, span(random), callback);
       case PAGE -> new Paginator(connection, random.nextInt(benchmarkKeys.count()));
-      case STREAM -> done -> stream(connection, span(random), done);
+      case STREAM -> callback -> stream(connection, span(random), callback);
     };
   }
 
@@ -67,16 +67,16 @@ public record RangeWorkload(
         .build();
   }
 
-  private void send(Connection connection, RangeRequest request, OperationCallback done) {
+  private void send(Connection connection, RangeRequest request, OperationCallback callback) {
     connection.call(
-        RANGE, request, done::onFailure, response -> complete(countKeys(response), done));
+        RANGE, request, callback::onFailure, response -> complete(countKeys(response), callback));
   }
 
-  private void complete(int found, OperationCallback done) {
-    if (found == size) {
-      done.onSuccess("range", found);
+  private void complete(int keyCount, OperationCallback callback) {
+    if (keyCount == size) {
+      callback.onSuccess("range", keyCount);
     } else {
-      done.onFailure(Status.NOT_FOUND); // the keys were not preloaded, or the response is wrong
+      callback.onFailure(Status.NOT_FOUND); // the keys were not preloaded, or the response is wrong
     }
   }
 
@@ -84,16 +84,16 @@ public record RangeWorkload(
     return RawResponses.count(response, RangeResponse.KVS_FIELD_NUMBER);
   }
 
-  private void stream(Connection connection, RangeRequest request, OperationCallback done) {
+  private void stream(Connection connection, RangeRequest request, OperationCallback callback) {
     connection.stream(
         STREAM,
         request,
         new ClientCall.Listener<>() {
-          private int found;
+          private int keyCount;
 
           @Override
           public void onMessage(byte[] chunk) {
-            found +=
+            keyCount +=
                 RawResponses.count(
                     chunk,
                     RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER,
@@ -103,9 +103,9 @@ public record RangeWorkload(
           @Override
           public void onClose(Status status, Metadata trailers) {
             if (status.isOk()) {
-              complete(found, done);
+              complete(keyCount, callback);
             } else {
-              done.onFailure(status);
+              callback.onFailure(status);
             }
           }
         });
@@ -123,7 +123,7 @@ public record RangeWorkload(
     }
 
     @Override
-    public void startOperation(OperationCallback done) {
+    public void startOperation(OperationCallback callback) {
       RangeRequest page =
           RangeRequest.newBuilder()
               .setKey(benchmarkKeys.key(next))
@@ -132,24 +132,24 @@ public record RangeWorkload(
               .setRevision(revision)
               .setSerializable(serializable)
               .build();
-      connection.call(RANGE, page, done::onFailure, response -> onPage(response, done));
+      connection.call(RANGE, page, callback::onFailure, response -> onPage(response, callback));
     }
 
-    private void onPage(byte[] response, OperationCallback done) {
-      int found = countKeys(response);
-      if (found == 0) {
+    private void onPage(byte[] response, OperationCallback callback) {
+      int keyCount = countKeys(response);
+      if (keyCount == 0) {
         next = 0;
         revision = 0;
-        done.onFailure(Status.NOT_FOUND);
+        callback.onFailure(Status.NOT_FOUND);
         return;
       }
-      next += found;
+      next += keyCount;
       revision = revision == 0 ? RawResponses.revision(response) : revision;
       if (next >= benchmarkKeys.count()) {
         next = 0;
         revision = 0;
       }
-      done.onSuccess("page", found);
+      callback.onSuccess("page", keyCount);
     }
   }
 }

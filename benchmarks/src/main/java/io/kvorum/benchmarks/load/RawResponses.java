@@ -51,25 +51,25 @@ final class RawResponses {
   private RawResponses() {}
 
   /// Returns a descriptor that yields responses as raw bytes.
-  static <Q> MethodDescriptor<Q, byte[]> of(MethodDescriptor<Q, ?> method) {
+  static <ReqT> MethodDescriptor<ReqT, byte[]> of(MethodDescriptor<ReqT, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), BYTES).build();
   }
 
   /// Returns a descriptor whose responses are received in full but never copied to the heap.
-  static <Q> MethodDescriptor<Q, byte[]> discarded(MethodDescriptor<Q, ?> method) {
+  static <ReqT> MethodDescriptor<ReqT, byte[]> discarded(MethodDescriptor<ReqT, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), DISCARD).build();
   }
 
   /// Returns the revision in the response header, or 0 if it is missing.
   static long revision(byte[] response) {
-    return number(response, HEADER, HEADER_REVISION);
+    return readVarint(response, HEADER, HEADER_REVISION);
   }
 
   /// Returns an integer or boolean field, or 0 if it is missing.
   ///
   /// @param path field numbers from the outermost message inward; a repeated field resolves to its
   ///   first element
-  static long number(byte[] response, int... path) {
+  static long readVarint(byte[] response, int... path) {
     try {
       CodedInputStream in = CodedInputStream.newInstance(response);
       for (int i = 0; i < path.length - 1; i++) {

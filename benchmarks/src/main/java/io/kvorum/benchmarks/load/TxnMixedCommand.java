@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
     description = "Sends transactions that check whether a key exists and then read or write it.",
     sortOptions = false)
 final class TxnMixedCommand extends LoadCommand {
-  @Mixin private KeyOptions data = new KeyOptions();
+  @Mixin private KeyOptions keyOptions = new KeyOptions();
 
   @Option(
       names = "--read-share",
@@ -19,7 +19,7 @@ final class TxnMixedCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new TxnMixedWorkload(data.keys(), data.values(), readRatio);
+    return new TxnMixedWorkload(keyOptions.keys(), keyOptions.values(), readRatio);
   }
 
   @Override

@@ -27,11 +27,11 @@ public record TxnMixedWorkload(
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return done -> {
-      boolean reads = random.nextDouble() < readRatio;
+    return callback -> {
+      boolean isRead = random.nextDouble() < readRatio;
       ByteString key = benchmarkKeys.key(random.nextInt(benchmarkKeys.count()));
       RequestOp.Builder op = RequestOp.newBuilder();
-      if (reads) {
+      if (isRead) {
         op.setRequestRange(RangeRequest.newBuilder().setKey(key));
       } else {
         op.setRequestPut(PutRequest.newBuilder().setKey(key).setValue(valueGenerator.next(random)));
@@ -48,7 +48,10 @@ public record TxnMixedWorkload(
               .addFailure(op)
               .build();
       connection.call(
-          TXN, txn, done::onFailure, _ -> done.onSuccess(reads ? "txn-read" : "txn-write", 1));
+          TXN,
+          txn,
+          callback::onFailure,
+          _ -> callback.onSuccess(isRead ? "txn-read" : "txn-write", 1));
     };
   }
 }

@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
     description = "Writes several keys in each transaction.",
     sortOptions = false)
 final class TxnPutCommand extends LoadCommand {
-  @Mixin private KeyOptions data = new KeyOptions();
+  @Mixin private KeyOptions keyOptions = new KeyOptions();
 
   @Option(
       names = "--puts",
@@ -19,7 +19,7 @@ final class TxnPutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new TxnPutWorkload(data.keys(), data.values(), puts);
+    return new TxnPutWorkload(keyOptions.keys(), keyOptions.values(), puts);
   }
 
   @Override

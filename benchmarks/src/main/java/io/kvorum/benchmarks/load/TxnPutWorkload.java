@@ -24,9 +24,9 @@ public record TxnPutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGe
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return done ->
+    return callback ->
         connection.call(
-            TXN, request(random), done::onFailure, _ -> done.onSuccess("txn-put", puts));
+            TXN, request(random), callback::onFailure, _ -> callback.onSuccess("txn-put", puts));
   }
 
   private TxnRequest request(SplittableRandom random) {

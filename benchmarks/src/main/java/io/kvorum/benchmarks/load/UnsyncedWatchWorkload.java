@@ -20,19 +20,19 @@ public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevisi
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return done -> new WatchCall(connection, done).open();
+    return callback -> new WatchCall(connection, callback).open();
   }
 
   private final class WatchCall extends ClientCall.Listener<byte[]> {
     private final Connection connection;
-    private final OperationCallback done;
+    private final OperationCallback callback;
     private @Nullable ClientCall<WatchRequest, byte[]> call;
     private int received;
     private boolean finished;
 
-    WatchCall(Connection connection, OperationCallback done) {
+    WatchCall(Connection connection, OperationCallback callback) {
       this.connection = connection;
-      this.done = done;
+      this.callback = callback;
     }
 
     void open() {
@@ -53,7 +53,7 @@ public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevisi
       if (received >= events && open != null && !finished) {
         finished = true;
         open.cancel("all events have been received", null);
-        done.onSuccess("unsynced watch", received);
+        callback.onSuccess("unsynced watch", received);
       }
     }
 
@@ -61,7 +61,7 @@ public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevisi
     public void onClose(Status status, Metadata trailers) {
       if (!finished) {
         finished = true;
-        done.onFailure(status);
+        callback.onFailure(status);
       }
     }
   }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
     },
     sortOptions = false)
 final class WatchFanOutCommand extends LoadCommand {
-  @Mixin private KeyOptions data = new KeyOptions();
+  @Mixin private KeyOptions keyOptions = new KeyOptions();
 
   @Option(
       names = "--watchers",
@@ -28,7 +28,7 @@ final class WatchFanOutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new FanOutWorkload(data.keys(), data.values(), watchers, streams);
+    return new FanOutWorkload(keyOptions.keys(), keyOptions.values(), watchers, streams);
   }
 
   @Override

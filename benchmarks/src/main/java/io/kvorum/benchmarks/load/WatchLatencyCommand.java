@@ -10,11 +10,11 @@ import picocli.CommandLine.Mixin;
             + " have arrived. Use it with --rate.",
     sortOptions = false)
 final class WatchLatencyCommand extends LoadCommand {
-  @Mixin private KeyOptions data = new KeyOptions();
+  @Mixin private KeyOptions keyOptions = new KeyOptions();
 
   @Override
   Workload workload() {
-    return new FanOutWorkload(data.keys(), data.values(), 1, 1);
+    return new FanOutWorkload(keyOptions.keys(), keyOptions.values(), 1, 1);
   }
 
   @Override

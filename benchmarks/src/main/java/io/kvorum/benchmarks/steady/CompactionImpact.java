@@ -28,8 +28,8 @@ final class CompactionImpact {
     StringBuilder details = new StringBuilder("p99 before → during the compaction, ms:");
     for (int round = 0; round < ROUNDS; round++) {
       server.fill(SingleMemberFixture.SMALL_KEYSPACE, OLD_VERSIONS);
-      double before = puts(server, () -> 0L).p99();
-      Window during = puts(server, () -> compact(server));
+      double before = measurePuts(server, () -> 0L).p99();
+      Window during = measurePuts(server, () -> compact(server));
       ratios.add(during.p99() / before);
       details.append(
           String.format(
@@ -52,7 +52,7 @@ final class CompactionImpact {
   }
 
   /// Runs puts and starts the task partway through the measurement.
-  private static Window puts(SingleMemberFixture server, Task task)
+  private static Window measurePuts(SingleMemberFixture server, Task task)
       throws IOException, InterruptedException {
     CompletableFuture<LoadResult> running =
         CompletableFuture.supplyAsync(

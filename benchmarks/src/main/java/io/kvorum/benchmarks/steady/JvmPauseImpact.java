@@ -20,7 +20,7 @@ final class JvmPauseImpact {
   private static final double LIMIT_MILLIS = 50;
 
   /// Matches the duration in a `-Xlog:safepoint` line.
-  private static final Pattern NANOS = Pattern.compile("Total: +(\\d+) ns");
+  private static final Pattern PAUSE_PATTERN = Pattern.compile("Total: +(\\d+) ns");
 
   private JvmPauseImpact() {}
 
@@ -68,9 +68,9 @@ final class JvmPauseImpact {
   /// The duration of each pause in milliseconds.
   private static List<Double> pauses(Path log) throws IOException {
     return Files.readAllLines(log).stream()
-        .map(NANOS::matcher)
+        .map(PAUSE_PATTERN::matcher)
         .filter(Matcher::find)
-        .map(found -> Long.parseLong(found.group(1)) / 1e6)
+        .map(match -> Long.parseLong(match.group(1)) / 1e6)
         .toList();
   }
 }

@@ -27,7 +27,8 @@ final class KeyCountScaling {
   private static final double MAX_HEAP_RATIO = 1.1;
 
   /// Matches the usage of a heap generation in the output of `jcmd GC.heap_info`.
-  private static final Pattern USED = Pattern.compile("(?:DefNew|Tenured) .*used (\\d+)K");
+  private static final Pattern HEAP_USED_PATTERN =
+      Pattern.compile("(?:DefNew|Tenured) .*used (\\d+)K");
 
   private KeyCountScaling() {}
 
@@ -69,21 +70,21 @@ final class KeyCountScaling {
   private static Sample sample(SingleMemberFixture server, BenchmarkKeys benchmarkKeys)
       throws IOException, InterruptedException {
     return new Sample(
-        micros(server, new PutWorkload(benchmarkKeys, SingleMemberFixture.VALUES)),
-        micros(server, new RangeWorkload(benchmarkKeys, Shape.KEY, 1, false)),
+        cpuMicrosPerOperation(server, new PutWorkload(benchmarkKeys, SingleMemberFixture.VALUES)),
+        cpuMicrosPerOperation(server, new RangeWorkload(benchmarkKeys, Shape.KEY, 1, false)),
         heap(server.member().pid()));
   }
 
-  private static double micros(SingleMemberFixture server, Workload load)
+  private static double cpuMicrosPerOperation(SingleMemberFixture server, Workload workload)
       throws IOException, InterruptedException {
-    LoadResult result = server.run(load, SETTLE_TIME, DURATION);
+    LoadResult result = server.run(workload, SETTLE_TIME, DURATION);
     return result.serverMicrosPerOperation();
   }
 
   private static double heap(long pid) throws IOException, InterruptedException {
     var _ = jcmd(pid, "GC.run");
-    Matcher used = USED.matcher(jcmd(pid, "GC.heap_info"));
-    long kibibytes = used.results().mapToLong(found -> Long.parseLong(found.group(1))).sum();
+    Matcher used = HEAP_USED_PATTERN.matcher(jcmd(pid, "GC.heap_info"));
+    long kibibytes = used.results().mapToLong(match -> Long.parseLong(match.group(1))).sum();
     if (kibibytes == 0) {
       throw new IOException("jcmd reported no heap usage");
     }

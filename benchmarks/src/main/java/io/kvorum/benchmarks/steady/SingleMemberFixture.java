@@ -70,14 +70,14 @@ final class SingleMemberFixture implements AutoCloseable {
     new BulkWriter("filling", member().endpoint(), VALUES).write(benchmarkKeys, puts, putsPerTxn);
   }
 
-  LoadResult run(Workload load, Duration warmUp, Duration duration)
+  LoadResult run(Workload workload, Duration warmUp, Duration duration)
       throws IOException, InterruptedException {
-    return run(load, plan(warmUp, duration));
+    return run(workload, plan(warmUp, duration));
   }
 
-  LoadResult runAt(double rate, Workload load, Duration warmUp, Duration duration)
+  LoadResult runAt(double rate, Workload workload, Duration warmUp, Duration duration)
       throws IOException, InterruptedException {
-    return run(load, plan(warmUp, duration).withRate(rate));
+    return run(workload, plan(warmUp, duration).withRate(rate));
   }
 
   private LoadPlan plan(Duration warmUp, Duration duration) throws IOException {
@@ -86,10 +86,10 @@ final class SingleMemberFixture implements AutoCloseable {
         .withServerPids(List.of(member().pid()));
   }
 
-  private static LoadResult run(Workload load, LoadPlan plan)
+  private static LoadResult run(Workload workload, LoadPlan plan)
       throws IOException, InterruptedException {
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
-      LoadResult result = generator.run(load);
+      LoadResult result = generator.run(workload);
       if (result.total().failed() > 0) {
         throw new IOException("operations failed: " + result.total().failures());
       }

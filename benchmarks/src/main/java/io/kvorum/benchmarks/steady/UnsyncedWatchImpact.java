@@ -27,29 +27,29 @@ final class UnsyncedWatchImpact {
 
   static List<MeasurementResult> measure(SingleMemberFixture server)
       throws IOException, InterruptedException {
-    long from = server.revision() + 1;
+    long fromRevision = server.revision() + 1;
     server.fill(SingleMemberFixture.SMALL_KEYSPACE, LAG_REVISIONS, 1);
     return List.of(
-        measure(server, from, server.halfLoad(), "at half load"),
-        measure(server, from, 0, "at full load, where puts and watchers share the cores"));
+        measure(server, fromRevision, server.halfLoad(), "at half load"),
+        measure(server, fromRevision, 0, "at full load, where puts and watchers share the cores"));
   }
 
   /// Measures at one rate.
   ///
   /// @param rate puts per second, or 0 for a closed loop
   private static MeasurementResult measure(
-      SingleMemberFixture server, long from, double rate, String loadLevel)
+      SingleMemberFixture server, long fromRevision, double rate, String loadLevel)
       throws IOException, InterruptedException {
-    List<Double> rates = new ArrayList<>();
+    List<Double> ratios = new ArrayList<>();
     StringBuilder details = new StringBuilder("puts per s, p50 ms, result is the median:");
     for (int round = 0; round < ROUNDS; round++) {
-      LoadResult baseline = puts(server, rate);
+      LoadResult baseline = measurePuts(server, rate);
       CompletableFuture<LoadResult> watching =
           CompletableFuture.supplyAsync(
-              () -> watch(server, from), SingleMemberFixture.THREAD_PER_TASK);
-      LoadResult withWatchers = puts(server, rate);
+              () -> watch(server, fromRevision), SingleMemberFixture.THREAD_PER_TASK);
+      LoadResult withWatchers = measurePuts(server, rate);
       LoadResult watchResult = watching.join();
-      rates.add(baseline.operationsPerSecond() / withWatchers.operationsPerSecond());
+      ratios.add(baseline.operationsPerSecond() / withWatchers.operationsPerSecond());
       details.append(
           String.format(
               Locale.ROOT,
@@ -64,12 +64,12 @@ final class UnsyncedWatchImpact {
     return new MeasurementResult(
         "put slowdown while watchers replay 500,000 revisions, %s".formatted(loadLevel),
         details.toString(),
-        Median.of(rates),
+        Median.of(ratios),
         1.1,
         "×");
   }
 
-  private static LoadResult puts(SingleMemberFixture server, double rate)
+  private static LoadResult measurePuts(SingleMemberFixture server, double rate)
       throws IOException, InterruptedException {
     return server.runAt(
         rate,
@@ -78,13 +78,14 @@ final class UnsyncedWatchImpact {
         WINDOW);
   }
 
-  private static LoadResult watch(SingleMemberFixture server, long from) {
+  private static LoadResult watch(SingleMemberFixture server, long fromRevision) {
     LoadPlan plan =
         LoadPlan.closedLoop(List.of(server.member().endpoint()), 1, 1)
             .withDurations(SETTLE_TIME, WINDOW);
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       return generator.run(
-          new UnsyncedWatchWorkload(SingleMemberFixture.SMALL_KEYSPACE, from, LAG_REVISIONS));
+          new UnsyncedWatchWorkload(
+              SingleMemberFixture.SMALL_KEYSPACE, fromRevision, LAG_REVISIONS));
     } catch (IOException | InterruptedException e) {
       throw new CompletionException(e);
     }

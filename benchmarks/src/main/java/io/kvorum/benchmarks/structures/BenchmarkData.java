@@ -15,9 +15,9 @@ final class BenchmarkData {
 
   static ByteString key(int number) {
     byte[] key = FIRST_KEY.clone();
-    int at = key.length;
-    for (int rest = number; rest > 0; rest /= 10) {
-      key[--at] += (byte) (rest % 10);
+    int position = key.length;
+    for (int remaining = number; remaining > 0; remaining /= 10) {
+      key[--position] += (byte) (remaining % 10);
     }
     return UnsafeByteOperations.unsafeWrap(key);
   }

@@ -45,7 +45,7 @@ public class LeaseDeadlinesBenchmark {
   }
 
   /// Creates deadlines for leases granted sequentially during the first round of the clock.
-  private static LeaseDeadlines granted(long ttlSeconds) {
+  private static LeaseDeadlines createDeadlines(long ttlSeconds) {
     LeaseLimits limits = LeaseLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7));
     LeaseDeadlines deadlines = LeaseDeadlines.onPromotion(new LeaseRegistry(), limits, 0);
     for (int i = 0; i < LEASES; i++) {
@@ -57,7 +57,7 @@ public class LeaseDeadlinesBenchmark {
   /// Leases that clients keep alive.
   @State(Scope.Thread)
   public static class RenewedLeases {
-    private final LeaseDeadlines deadlines = granted(3 * ROUND_SECONDS);
+    private final LeaseDeadlines deadlines = createDeadlines(3 * ROUND_SECONDS);
     private long nowNanos = ROUND_NANOS;
     private long nextTickNanos;
     private int next;
@@ -102,7 +102,7 @@ public class LeaseDeadlinesBenchmark {
   /// Leases that are never renewed. Each is granted again after it expires.
   @State(Scope.Thread)
   public static class ExpiringLeases {
-    private final LeaseDeadlines deadlines = granted(ROUND_SECONDS);
+    private final LeaseDeadlines deadlines = createDeadlines(ROUND_SECONDS);
     private long nowNanos = ROUND_NANOS;
     private long grantIndex = LEASES;
   }

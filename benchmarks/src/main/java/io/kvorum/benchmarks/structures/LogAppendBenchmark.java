@@ -2,13 +2,13 @@ package io.kvorum.benchmarks.structures;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.e2e.Directories;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogIdentity;
 import io.kvorum.raft.log.LogOptions;
@@ -50,29 +50,29 @@ public class LogAppendBenchmark {
   private static final MemberId SELF = new MemberId(1);
   private static final LogIdentity IDENTITY = new LogIdentity(1, SELF, new UUID(1, 2));
   private static final Configuration CONFIGURATION = Configuration.ofVoters(List.of(SELF));
-  private static final Ballot BALLOT = new Ballot(1, Optional.empty());
+  private static final TermAndVote TERM_AND_VOTE = new TermAndVote(1, Optional.empty());
   private static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
 
   /// The number of entries appended between log compactions: two segments' worth.
-  private static final long DROP_ENTRIES = 128L * (1 << 20) / 256;
+  private static final long COMPACTION_INTERVAL_ENTRIES = 128L * (1 << 20) / 256;
 
   @Param({"1", "64", "512"})
   public int batch;
 
   @Param({"ALWAYS", "NEVER"})
-  public LogOptions.Sync sync;
+  public LogOptions.SyncMode syncMode;
 
   private final ByteString payload = BenchmarkData.value(new SplittableRandom(1));
   private Path directory;
   private SegmentedLog log;
   private long sequence;
-  private long last = BOOTSTRAP_ENTRY.index();
-  private long dropped = BOOTSTRAP_ENTRY.index();
+  private long lastIndex = BOOTSTRAP_ENTRY.index();
+  private long compactedIndex = BOOTSTRAP_ENTRY.index();
 
   @Setup
   public void open() throws IOException {
     directory = ScratchStore.newDirectory();
-    LogOptions options = LogOptions.defaults(System::nanoTime).withSync(sync);
+    LogOptions options = LogOptions.defaults(System::nanoTime).withSync(syncMode);
     DirectoryFiles files = DirectoryFiles.at(directory);
     SegmentedLog.create(
         files, IDENTITY, options, new SnapshotMarker(BOOTSTRAP_ENTRY, CONFIGURATION));
@@ -81,32 +81,32 @@ public class LogAppendBenchmark {
 
   @Benchmark
   public long append() throws IOException {
-    HardState committed = new HardState(BALLOT, last);
+    HardState committed = new HardState(TERM_AND_VOTE, lastIndex);
     List<Entry> entries = new ArrayList<>(batch);
     for (int i = 0; i < batch; i++) {
-      entries.add(new Entry(new EntryId(1, ++last), EntryKind.NORMAL, payload));
+      entries.add(new Entry(new EntryId(1, ++lastIndex), EntryKind.NORMAL, payload));
     }
     log.append(List.of(new Persist(++sequence, Optional.of(committed), entries, Optional.empty())));
-    if (last - dropped >= DROP_ENTRIES) {
-      dropPrefix();
+    if (lastIndex - compactedIndex >= COMPACTION_INTERVAL_ENTRIES) {
+      compact();
     }
-    return last;
+    return lastIndex;
   }
 
-  private void dropPrefix() throws IOException {
-    SnapshotMarker marker = new SnapshotMarker(new EntryId(1, last), CONFIGURATION);
+  private void compact() throws IOException {
+    SnapshotMarker marker = new SnapshotMarker(new EntryId(1, lastIndex), CONFIGURATION);
     log.append(List.of(new Persist(++sequence, Optional.empty(), List.of(), Optional.of(marker))));
-    log.dropPrefix(last);
-    dropped = last;
+    log.dropPrefix(lastIndex);
+    compactedIndex = lastIndex;
   }
 
   @TearDown
   public void close() throws IOException {
-    int read = log.read(last, last + 1, 1).size();
+    int read = log.read(lastIndex, lastIndex + 1, 1).size();
     log.close();
     Directories.delete(directory);
     if (read != 1) {
-      throw new IllegalStateException("entry " + last + " is not in the log");
+      throw new IllegalStateException("entry " + lastIndex + " is not in the log");
     }
   }
 }

@@ -37,8 +37,8 @@ import org.openjdk.jmh.infra.Blackhole;
 @SuppressWarnings("NullAway.Init") // initialized by JMH's setup method
 public class RangeBenchmark {
   private static final int KEYS = 1_000_000;
-  private static final int CHANGED_KEYS = 10_000;
-  private static final int CHANGES = 8;
+  private static final int UPDATED_KEYS = 10_000;
+  private static final int UPDATES_PER_KEY = 8;
   private static final int LOAD_BATCH_SIZE = 1_000;
   private static final int CHUNK_ROWS = 512;
   private static final long CHUNK_BYTES = 256 << 10;
@@ -46,15 +46,15 @@ public class RangeBenchmark {
 
   private final SplittableRandom random = new SplittableRandom(1);
   private ScratchStore scratch;
-  private long revisionBefore;
+  private long historicalRevision;
 
   @Setup
   public void load() throws IOException {
     scratch = ScratchStore.open();
     putAll(KEYS);
-    revisionBefore = scratch.store().currentRevision();
-    for (int i = 0; i < CHANGES; i++) {
-      putAll(CHANGED_KEYS);
+    historicalRevision = scratch.store().currentRevision();
+    for (int i = 0; i < UPDATES_PER_KEY; i++) {
+      putAll(UPDATED_KEYS);
     }
     scratch.store().flush();
   }
@@ -98,7 +98,7 @@ public class RangeBenchmark {
 
   @Benchmark
   public RangeResult range500BeforeChanges() {
-    return read(RangeQuery.all(randomRange(CHANGED_KEYS, 500)), revisionBefore, 500);
+    return read(RangeQuery.all(randomRange(UPDATED_KEYS, 500)), historicalRevision, 500);
   }
 
   /// Reads in chunks, as the server does for responses that are too large to buffer.

@@ -36,7 +36,7 @@ final class StandaloneApplier implements AutoCloseable {
   private final Semaphore done = new Semaphore(0);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   // Written by the caller only while the `apply` thread, which also reads it, is idle.
-  private long last;
+  private long lastIndex;
 
   /// Creates the applier.
   ///
@@ -55,7 +55,7 @@ final class StandaloneApplier implements AutoCloseable {
             store,
             noProposals,
             new CompletionListener(),
-            ApplyRecorder.NONE,
+            ApplyRecorder.NOOP,
             limits.withBatch(batch, limits.batchBytes()),
             System::nanoTime);
     applier.start();
@@ -65,9 +65,9 @@ final class StandaloneApplier implements AutoCloseable {
   void apply(List<ByteString> commands) {
     List<Entry> entries = new ArrayList<>(commands.size());
     for (ByteString command : commands) {
-      entries.add(new Entry(new EntryId(1, ++last), EntryKind.NORMAL, command));
+      entries.add(new Entry(new EntryId(1, ++lastIndex), EntryKind.NORMAL, command));
     }
-    applier.committed(entries);
+    applier.onCommitted(entries);
     done.acquireUninterruptibly();
     Throwable error = failure.get();
     if (error != null) {
@@ -77,7 +77,7 @@ final class StandaloneApplier implements AutoCloseable {
 
   /// The number of entries applied.
   long applied() {
-    return last;
+    return lastIndex;
   }
 
   @Override
@@ -87,7 +87,7 @@ final class StandaloneApplier implements AutoCloseable {
 
   private final class CompletionListener implements ApplyListener {
     @Override
-    public void onChanges(List<ChangeSet> changes, long head, long compacted) {}
+    public void onChanges(List<ChangeSet> changes, long currentRevision, long compacted) {}
 
     @Override
     public void onConfigurationApplied(long index, Configuration configuration) {}
@@ -97,7 +97,7 @@ final class StandaloneApplier implements AutoCloseable {
 
     @Override
     public void onApplied(long index) {
-      if (index == last) {
+      if (index == lastIndex) {
         done.release();
       }
     }

@@ -57,7 +57,7 @@ public class WriteBatchBenchmark {
   @Benchmark
   @OperationsPerInvocation(PUTS)
   public long put() {
-    for (int left = PUTS; left > 0; left -= batch) {
+    for (int remaining = PUTS; remaining > 0; remaining -= batch) {
       write(batch);
     }
     return scratch.store().currentRevision();

@@ -16,7 +16,7 @@ class ThresholdTest {
     "900, Infinity, false, true",
     "Infinity, Infinity, false, false"
   })
-  void latencyTargets_givenBothMedians_passOrFail(
+  void latencyThreshold_comparedWithMedians_passesOrFails(
       double kvorum, double etcd, boolean absolute, boolean etcdOrAbsolute) {
     assertThat(Threshold.atMost(BenchmarkMetric.KEEP_ALIVE, 25).isMet(kvorum, etcd))
         .isEqualTo(absolute);

@@ -14,7 +14,8 @@ class LatencyProbeIT {
   @Test
   void probe_serverDies_countsEveryRequestAsFailed(@TempDir Path directory) throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory);
-        LatencyProbe probe = new LatencyProbe(server.endpoint(), ConnectionSecurity.PLAIN, KEYS)) {
+        LatencyProbe probe =
+            new LatencyProbe(server.endpoint(), ConnectionSecurity.PLAINTEXT, KEYS)) {
       new BulkWriter("fill", server.endpoint(), new ValueGenerator(256))
           .write(KEYS, KEYS.count(), 50);
       LatencyProbe.Result healthy = probe.run(20, Duration.ofMillis(200));

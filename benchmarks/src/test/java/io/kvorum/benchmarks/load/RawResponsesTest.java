@@ -29,7 +29,7 @@ class RawResponsesTest {
 
   @Test
   void number_afterRepeatedMessages_isFound() {
-    assertThat(RawResponses.number(THREE.toByteArray(), RangeResponse.COUNT_FIELD_NUMBER))
+    assertThat(RawResponses.readVarint(THREE.toByteArray(), RangeResponse.COUNT_FIELD_NUMBER))
         .isEqualTo(1_000);
   }
 
@@ -37,10 +37,10 @@ class RawResponsesTest {
   void flag_false_isZero() {
     TxnResponse rejected = TxnResponse.newBuilder().setHeader(THREE.getHeader()).build();
 
-    assertThat(RawResponses.number(rejected.toByteArray(), TxnResponse.SUCCEEDED_FIELD_NUMBER))
+    assertThat(RawResponses.readVarint(rejected.toByteArray(), TxnResponse.SUCCEEDED_FIELD_NUMBER))
         .isZero();
     assertThat(
-            RawResponses.number(
+            RawResponses.readVarint(
                 rejected.toBuilder().setSucceeded(true).build().toByteArray(),
                 TxnResponse.SUCCEEDED_FIELD_NUMBER))
         .isOne();

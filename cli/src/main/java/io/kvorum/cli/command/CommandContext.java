@@ -90,22 +90,22 @@ public final class CommandContext implements AutoCloseable {
       return List.of();
     }
     String suffix = options.discoverySuffix.isEmpty() ? "" : "-" + options.discoverySuffix;
-    List<String> found = new ArrayList<>();
+    List<String> discovered = new ArrayList<>();
     List<String> errors = new ArrayList<>();
     for (String scheme : List.of("https", "http")) {
       String service = scheme.equals("https") ? "_etcd-client-ssl" : "_etcd-client";
       String name = service + suffix + "._tcp." + options.discoveryDomain;
       try {
-        SrvRecord.lookUp(name)
-            .forEach(srv -> found.add(scheme + "://" + srv.host() + ":" + srv.port()));
+        SrvRecord.lookup(name)
+            .forEach(srv -> discovered.add(scheme + "://" + srv.host() + ":" + srv.port()));
       } catch (NamingException e) {
         errors.add(name + ": " + e.getMessage());
       }
     }
-    if (found.isEmpty()) {
+    if (discovered.isEmpty()) {
       throw new CommandException("SRV discovery failed: " + String.join("; ", errors));
     }
-    return found;
+    return discovered;
   }
 
   /// A client for the cluster, subject to `--command-timeout`.

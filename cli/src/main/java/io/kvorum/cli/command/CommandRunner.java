@@ -45,7 +45,8 @@ public final class CommandRunner {
         .setOut(new PrintWriter(context.host().out(), true, UTF_8))
         .setErr(new PrintWriter(context.host().err(), true, UTF_8))
         .setDefaultValueProvider(
-            option -> variable(option).map(context.host().environment()::get).orElse(null))
+            option ->
+                environmentVariable(option).map(context.host().environment()::get).orElse(null))
         .setExecutionStrategy(this::execute)
         .setParameterExceptionHandler((error, _) -> reportUsageError(error))
         .setExecutionExceptionHandler((error, command, _) -> reportFailure(error, command))
@@ -93,7 +94,7 @@ public final class CommandRunner {
 
   /// The name of the environment variable for `argument`, if it is a global option and the variable
   /// is set.
-  private Optional<String> variable(ArgSpec argument) {
+  private Optional<String> environmentVariable(ArgSpec argument) {
     if (!(argument instanceof OptionSpec option)
         || option.scopeType() != ScopeType.INHERIT
         || option.hidden()
@@ -108,7 +109,7 @@ public final class CommandRunner {
   private int execute(ParseResult parsed) {
     for (ParseResult level = parsed; level != null; level = level.subcommand()) {
       for (OptionSpec option : level.matchedOptions()) {
-        Optional<String> variable = variable(option);
+        Optional<String> variable = environmentVariable(option);
         if (variable.isPresent()) {
           return report(
               ExitCode.ERROR,
@@ -132,7 +133,7 @@ public final class CommandRunner {
     if (argument != null && argument.isOption() && argument.type().isEnum()) {
       return ExitCode.UNSUPPORTED;
     }
-    boolean wrongArgument =
+    boolean isBadArgument =
         switch (error) {
           case MissingParameterException missing ->
               missing.getMissing().stream().anyMatch(ArgSpec::required);
@@ -141,7 +142,7 @@ public final class CommandRunner {
           default ->
               argument != null && (argument.isPositional() || argument.converters().length > 0);
         };
-    return wrongArgument ? ExitCode.BAD_ARGUMENTS : ExitCode.ERROR;
+    return isBadArgument ? ExitCode.BAD_ARGUMENTS : ExitCode.ERROR;
   }
 
   private int reportFailure(Exception error, CommandLine command) throws Exception {

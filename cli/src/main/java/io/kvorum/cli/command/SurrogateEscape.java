@@ -53,9 +53,9 @@ public final class SurrogateEscape {
     }
     try {
       ByteString original = ByteString.copyFrom(Files.readAllBytes(Path.of("/proc/self/cmdline")));
-      List<String> words = List.of(decode(original).split("\0", -1));
-      int end = words.size() - 1; // the last argument is also NUL-terminated
-      return words.subList(end - arguments.length, end);
+      List<String> argv = List.of(decode(original).split("\0", -1));
+      int end = argv.size() - 1; // the last argument is also NUL-terminated
+      return argv.subList(end - arguments.length, end);
     } catch (IOException _) {
       return List.of(arguments); // not Linux
     }

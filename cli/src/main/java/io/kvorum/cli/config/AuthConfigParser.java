@@ -18,7 +18,7 @@ final class AuthConfigParser {
   private AuthConfigParser() {}
 
   static void apply(FlagValues flagValues, KvorumServerBuilder builder, List<Notice> notices)
-      throws Refusal {
+      throws InvalidFlagException {
     String[] parts = flagValues.getString("auth-token").split(",", -1);
     switch (parts[0]) {
       case "simple", "" -> {
@@ -27,7 +27,7 @@ final class AuthConfigParser {
           builder.simpleTokens(Duration.ofSeconds(ttlSeconds));
         }
       }
-      case "jwt" -> builder.jwtTokens(jwt(options(parts, notices)));
+      case "jwt" -> builder.jwtTokens(parseJwtOptions(parseOptions(parts, notices)));
       default -> throw invalidOptions();
     }
     try {
@@ -41,7 +41,8 @@ final class AuthConfigParser {
     }
   }
 
-  private static Map<String, String> options(String[] parts, List<Notice> notices) throws Refusal {
+  private static Map<String, String> parseOptions(String[] parts, List<Notice> notices)
+      throws InvalidFlagException {
     Map<String, String> options = new TreeMap<>();
     for (int i = 1; i < parts.length; i++) {
       String[] option = parts[i].split("=", -1);
@@ -58,7 +59,8 @@ final class AuthConfigParser {
     return options;
   }
 
-  private static JwtOptions jwt(Map<String, String> options) throws Refusal {
+  private static JwtOptions parseJwtOptions(Map<String, String> options)
+      throws InvalidFlagException {
     JwtOptions jwt = JwtOptions.of(options.getOrDefault("sign-method", ""));
     String ttl = options.get("ttl");
     if (ttl != null) {
@@ -74,7 +76,7 @@ final class AuthConfigParser {
         : jwt.withPrivateKey(FlagValues.toPath("auth-token", privateKey));
   }
 
-  private static Refusal invalidOptions() {
-    return Refusal.invalid("auth: invalid auth options");
+  private static InvalidFlagException invalidOptions() {
+    return InvalidFlagException.invalid("auth: invalid auth options");
   }
 }

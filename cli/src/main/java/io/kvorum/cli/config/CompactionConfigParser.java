@@ -13,34 +13,37 @@ final class CompactionConfigParser {
 
   private CompactionConfigParser() {}
 
-  static void apply(FlagValues flagValues, KvorumServerBuilder builder) throws Refusal {
+  static void apply(FlagValues flagValues, KvorumServerBuilder builder)
+      throws InvalidFlagException {
     String retention = flagValues.getString("auto-compaction-retention");
     switch (flagValues.getString("auto-compaction-mode")) {
       case "periodic", "" ->
           builder.periodicCompaction(
-              number(retention, MAX_HOURS)
+              parseNumber(retention, MAX_HOURS)
                   .map(Duration::ofHours)
                   .or(() -> GoDuration.parse(retention))
                   .filter(duration -> !duration.isNegative())
                   .orElseThrow(() -> invalid("time: invalid duration \"" + retention + "\"")));
       case "revision" ->
           builder.revisionCompaction(
-              number(retention, Long.MAX_VALUE)
+              parseNumber(retention, Long.MAX_VALUE)
                   .orElseThrow(() -> invalid("invalid revision count: " + retention)));
-      case String mode -> throw Refusal.invalid("unknown auto-compaction-mode \"" + mode + "\"");
+      case String mode ->
+          throw InvalidFlagException.invalid("unknown auto-compaction-mode \"" + mode + "\"");
     }
   }
 
   /// Parses the retention as an integer. Returns empty if it is not one or exceeds `max`.
-  private static Optional<Long> number(String retention, long max) throws Refusal {
-    Optional<BigInteger> number = Flag.Kind.integer(retention);
+  private static Optional<Long> parseNumber(String retention, long max)
+      throws InvalidFlagException {
+    Optional<BigInteger> number = Flag.Kind.parseGoInteger(retention);
     if (number.isPresent() && number.get().signum() < 0) {
       throw invalid("must not be negative: " + retention);
     }
     return number.filter(n -> n.compareTo(BigInteger.valueOf(max)) <= 0).map(BigInteger::longValue);
   }
 
-  private static Refusal invalid(String reason) {
-    return Refusal.invalid("error parsing CompactionRetention: " + reason);
+  private static InvalidFlagException invalid(String reason) {
+    return InvalidFlagException.invalid("error parsing CompactionRetention: " + reason);
   }
 }

@@ -24,10 +24,10 @@ final class ConfigFile {
 
   /// etcd does not read this flag from the file. Old sample files set it to `proxy`, so it must be
   /// ignored.
-  private static final String FLAG_ONLY = "discovery-fallback";
+  private static final String IGNORED_KEY = "discovery-fallback";
 
   /// The key-to-flag mapping for each nested map.
-  private static final Map<String, Map<String, String>> NESTED =
+  private static final Map<String, Map<String, String>> NESTED_KEYS =
       Map.of(
           "client-transport-security",
           Map.of(
@@ -80,15 +80,15 @@ final class ConfigFile {
     this.table = table;
   }
 
-  static NavigableMap<String, String> read(Path path, FlagTable table) throws Refusal {
+  static NavigableMap<String, String> read(Path path, FlagTable table) throws InvalidFlagException {
     ConfigFile file = new ConfigFile(table);
     if (load(path) instanceof Map<?, ?> map) {
-      file.addAll(map, key -> key.equals(FLAG_ONLY) ? Optional.empty() : table.find(key));
+      file.addAll(map, key -> key.equals(IGNORED_KEY) ? Optional.empty() : table.find(key));
     }
     return file.values;
   }
 
-  private static Object load(Path path) throws Refusal {
+  private static Object load(Path path) throws InvalidFlagException {
     try {
       if (Files.size(path) > MAX_BYTES) {
         throw loadError(path, "file is larger than 1 MiB");
@@ -104,8 +104,8 @@ final class ConfigFile {
     }
   }
 
-  private static Refusal loadError(Path path, String error) {
-    return Refusal.of(
+  private static InvalidFlagException loadError(Path path, String error) {
+    return InvalidFlagException.of(
         Notice.fatal(
             "failed to load the configuration file",
             Notice.field("path", path.toString()),
@@ -113,7 +113,8 @@ final class ConfigFile {
   }
 
   /// @param flagLookup resolves a key to its flag, if any
-  private void addAll(Map<?, ?> map, Function<String, Optional<Flag>> flagLookup) throws Refusal {
+  private void addAll(Map<?, ?> map, Function<String, Optional<Flag>> flagLookup)
+      throws InvalidFlagException {
     for (Map.Entry<?, ?> entry : map.entrySet()) {
       String key = String.valueOf(entry.getKey()).toLowerCase(Locale.ROOT);
       if (entry.getValue() instanceof Map<?, ?> nested) {
@@ -127,14 +128,14 @@ final class ConfigFile {
     }
   }
 
-  private void addNested(String key, Map<?, ?> nested) throws Refusal {
-    Map<String, String> names = NESTED.get(key);
+  private void addNested(String key, Map<?, ?> nested) throws InvalidFlagException {
+    Map<String, String> names = NESTED_KEYS.get(key);
     if (names != null) {
       addAll(nested, inner -> Optional.ofNullable(names.get(inner)).flatMap(table::find));
     }
   }
 
-  private static String toFlagValue(Flag flag, Object value) throws Refusal {
+  private static String toFlagValue(Flag flag, Object value) throws InvalidFlagException {
     String text =
         switch (value) {
           case List<?> list -> String.join(",", list.stream().map(String::valueOf).toList());
@@ -148,7 +149,7 @@ final class ConfigFile {
             ? Optional.of("durations must be given as integer nanoseconds")
             : GoFlagParser.validate(flag, text);
     if (error.isPresent()) {
-      throw Refusal.invalid("config file: " + flag.name() + ": " + error.get());
+      throw InvalidFlagException.invalid("config file: " + flag.name() + ": " + error.get());
     }
     return text;
   }

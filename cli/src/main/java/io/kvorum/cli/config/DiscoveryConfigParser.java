@@ -17,63 +17,71 @@ import java.util.stream.Stream;
 final class DiscoveryConfigParser {
   private DiscoveryConfigParser() {}
 
-  static void apply(FlagValues flagValues, KvorumServerBuilder builder) throws Refusal {
+  static void apply(FlagValues flagValues, KvorumServerBuilder builder)
+      throws InvalidFlagException {
     String members = flagValues.getString("initial-cluster");
     String domain = flagValues.getString("discovery-srv");
     String token = flagValues.getString("discovery-token");
-    List<String> service = flagValues.getList("discovery-endpoints");
-    List<String> cluster = flagValues.getList("join");
+    List<String> discoveryEndpoints = flagValues.getList("discovery-endpoints");
+    List<String> joinEndpoints = flagValues.getList("join");
     if (flagValues.getString("discovery-fallback").equals("proxy")) {
-      throw Refusal.invalid("v2 proxy is not supported: --discovery-fallback=proxy");
+      throw InvalidFlagException.invalid("v2 proxy is not supported: --discovery-fallback=proxy");
     }
-    if (Stream.of(members, domain, String.join(",", service)).filter(s -> !s.isEmpty()).count()
+    if (Stream.of(members, domain, String.join(",", discoveryEndpoints))
+            .filter(s -> !s.isEmpty())
+            .count()
         > 1) {
-      throw Refusal.invalid(
+      throw InvalidFlagException.invalid(
           "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
               + " \"discovery-endpoints\" or \"discovery-srv\"");
     }
-    if (token.isEmpty() != service.isEmpty()) {
-      throw Refusal.invalid("both --discovery-token and --discovery-endpoints must be set");
+    if (token.isEmpty() != discoveryEndpoints.isEmpty()) {
+      throw InvalidFlagException.invalid(
+          "both --discovery-token and --discovery-endpoints must be set");
     }
-    if (!cluster.isEmpty()) {
-      if (flagValues.isSet("initial-cluster") || !domain.isEmpty() || !service.isEmpty()) {
-        throw Refusal.invalid("--join cannot be combined with --initial-cluster or --discovery-*");
+    if (!joinEndpoints.isEmpty()) {
+      if (flagValues.isSet("initial-cluster")
+          || !domain.isEmpty()
+          || !discoveryEndpoints.isEmpty()) {
+        throw InvalidFlagException.invalid(
+            "--join cannot be combined with --initial-cluster or --discovery-*");
       }
-      builder.join(joinConnection(flagValues, cluster));
+      builder.join(joinConnection(flagValues, joinEndpoints));
     } else if (!domain.isEmpty()) {
       builder.discoverySrv(domain, flagValues.getString("discovery-srv-name"));
-    } else if (!service.isEmpty()) {
-      builder.discoveryService(token, discoveryConnection(flagValues, service));
+    } else if (!discoveryEndpoints.isEmpty()) {
+      builder.discoveryService(token, discoveryConnection(flagValues, discoveryEndpoints));
     } else if (!members.isEmpty()) {
       builder.initialCluster(parseMembers(members));
     }
   }
 
-  private static Map<String, List<URI>> parseMembers(String list) throws Refusal {
+  private static Map<String, List<URI>> parseMembers(String list) throws InvalidFlagException {
     Map<String, List<URI>> members = new TreeMap<>();
     try {
       InitialCluster.parse(list).forEach((name, urls) -> members.put(name, FlagValues.uris(urls)));
     } catch (ListenUrl.InvalidUrlException e) {
-      throw Refusal.invalid("error setting up initial cluster: " + e.getMessage());
+      throw InvalidFlagException.invalid("error setting up initial cluster: " + e.getMessage());
     }
     return members;
   }
 
   private static ConnectionOptions joinConnection(FlagValues flagValues, List<String> endpoints)
-      throws Refusal {
+      throws InvalidFlagException {
     ConnectionOptions connection = ConnectionOptions.to(endpoints.toArray(String[]::new));
     String token = flagValues.getString("join-auth-jwt-token");
     if (token.isEmpty()) {
       return withUser(connection, flagValues, "join");
     }
     if (!flagValues.getString("join-user").isEmpty()) {
-      throw Refusal.invalid("--join-user and --join-auth-jwt-token cannot both be set");
+      throw InvalidFlagException.invalid(
+          "--join-user and --join-auth-jwt-token cannot both be set");
     }
     return connection.withToken(token);
   }
 
   private static ConnectionOptions discoveryConnection(
-      FlagValues flagValues, List<String> endpoints) throws Refusal {
+      FlagValues flagValues, List<String> endpoints) throws InvalidFlagException {
     boolean preferTls = !flagValues.getBoolean("discovery-insecure-transport");
     ConnectionOptions connection =
         ConnectionOptions.to(
@@ -96,7 +104,8 @@ final class DiscoveryConfigParser {
   /// Applies `--PREFIX-user` and `--PREFIX-password`. As in etcdctl, the former may be
   /// `name:password`.
   private static ConnectionOptions withUser(
-      ConnectionOptions connection, FlagValues flagValues, String prefix) throws Refusal {
+      ConnectionOptions connection, FlagValues flagValues, String prefix)
+      throws InvalidFlagException {
     String user = flagValues.getString(prefix + "-user");
     String password = flagValues.getString(prefix + "-password");
     if (user.isEmpty() && password.isEmpty()) {
@@ -104,7 +113,8 @@ final class DiscoveryConfigParser {
     }
     String[] parts = password.isEmpty() ? user.split(":", 2) : new String[] {user, password};
     if (parts.length < 2 || parts[0].isEmpty()) {
-      throw Refusal.invalid("--%1$s-user and --%1$s-password must both be set".formatted(prefix));
+      throw InvalidFlagException.invalid(
+          "--%1$s-user and --%1$s-password must both be set".formatted(prefix));
     }
     return connection.withUser(parts[0], parts[1]);
   }

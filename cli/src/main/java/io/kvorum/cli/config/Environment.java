@@ -20,11 +20,11 @@ final class Environment {
       FlagTable table,
       Map<String, String> fromCommandLine,
       List<Notice> notices)
-      throws Refusal {
+      throws InvalidFlagException {
     NavigableMap<String, String> remaining = new TreeMap<>(variables);
     NavigableMap<String, String> values = new TreeMap<>();
     for (Flag flag : table.all()) {
-      String variable = flag.environmentName();
+      String variable = flag.envVarName();
       String value = remaining.remove(variable);
       if (value == null || value.isEmpty()) {
         continue;
@@ -34,7 +34,7 @@ final class Environment {
         continue;
       }
       if (fromCommandLine.containsKey(flag.name())) {
-        throw Refusal.of(
+        throw InvalidFlagException.of(
             Notice.fatal(
                 "conflicting environment variable is shadowed by corresponding command-line flag"
                     + " (either unset environment variable or disable flag))",
@@ -53,10 +53,11 @@ final class Environment {
     return values;
   }
 
-  private static String validate(Flag flag, String variable, String value) throws Refusal {
+  private static String validate(Flag flag, String variable, String value)
+      throws InvalidFlagException {
     Optional<String> error = GoFlagParser.validate(flag, value);
     if (error.isPresent()) {
-      throw Refusal.of(
+      throw InvalidFlagException.of(
           Notice.fatal(
               "failed to set flag from environment",
               Notice.field("environment-variable", variable),

@@ -35,9 +35,9 @@ record Flag(
       return switch (this) {
         case TEXT -> Optional.empty();
         case BOOL -> parseBool(text).isPresent() ? Optional.empty() : Optional.of("parse error");
-        case INT -> parseInteger(text, MIN_INT64, MAX_INT64);
-        case UINT -> parseInteger(text, BigInteger.ZERO, MAX_UINT64);
-        case UINT32 -> parseInteger(text, BigInteger.ZERO, MAX_UINT32);
+        case INT -> validateInteger(text, MIN_INT64, MAX_INT64);
+        case UINT -> validateInteger(text, BigInteger.ZERO, MAX_UINT64);
+        case UINT32 -> validateInteger(text, BigInteger.ZERO, MAX_UINT32);
         case DURATION ->
             GoDuration.parse(text).isPresent() ? Optional.empty() : Optional.of("parse error");
         case URLS -> ListenUrl.validateList(text);
@@ -56,26 +56,26 @@ record Flag(
       };
     }
 
-    private static Optional<String> parseInteger(String text, BigInteger min, BigInteger max) {
-      Optional<BigInteger> value = integer(text);
+    private static Optional<String> validateInteger(String text, BigInteger min, BigInteger max) {
+      Optional<BigInteger> value = parseGoInteger(text);
       if (value.isEmpty()) {
         return Optional.of("parse error");
       }
-      boolean fits = value.get().compareTo(min) >= 0 && value.get().compareTo(max) <= 0;
-      return fits ? Optional.empty() : Optional.of("value out of range");
+      boolean isInRange = value.get().compareTo(min) >= 0 && value.get().compareTo(max) <= 0;
+      return isInRange ? Optional.empty() : Optional.of("value out of range");
     }
 
     /// Parses an integer as Go's `flag` package does: decimal, or prefixed with `0x`, `0b`, `0o` or
     /// `0`.
-    static Optional<BigInteger> integer(String text) {
+    static Optional<BigInteger> parseGoInteger(String text) {
       String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
       int radix = radixOf(digits);
-      String bare = digits.substring(prefixLength(digits));
+      String unprefixed = digits.substring(prefixLength(digits));
       try {
-        if (bare.startsWith("-") || bare.startsWith("+")) {
+        if (unprefixed.startsWith("-") || unprefixed.startsWith("+")) {
           return Optional.empty();
         }
-        BigInteger magnitude = new BigInteger(bare.replace("_", ""), radix);
+        BigInteger magnitude = new BigInteger(unprefixed.replace("_", ""), radix);
         return Optional.of(text.startsWith("-") ? magnitude.negate() : magnitude);
       } catch (NumberFormatException e) {
         return Optional.empty();
@@ -134,7 +134,7 @@ record Flag(
   }
 
   /// Returns the name of the environment variable that sets the flag.
-  String environmentName() {
+  String envVarName() {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 }

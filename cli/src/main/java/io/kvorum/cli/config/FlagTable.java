@@ -12,7 +12,7 @@ import java.util.SequencedMap;
 /// Defines all server flags: etcd's, Kvorum's, and deprecated names from older etcd releases. The
 /// `--help` output and the tables in spec/operations.md §1 are generated from this table.
 ///
-/// [FlagValues] enforces each flag's policy, and [BuilderFlags] interprets the values.
+/// [FlagValues] enforces each flag's policy, and [BuilderConfigurer] interprets the values.
 final class FlagTable {
   /// One row per flag, grouped under section headings. Flags that differ only in name share a row.
   /// The columns are:
@@ -207,7 +207,7 @@ final class FlagTable {
       String[] cells = row.split("\\|", -1);
       if (cells.length > 1) {
         for (String name : cells[0].strip().split(" ", -1)) {
-          add(section, flag(name, cells));
+          add(section, parseFlag(name, cells));
         }
       } else if (!row.isBlank()) {
         section = row;
@@ -215,22 +215,22 @@ final class FlagTable {
     }
   }
 
-  private Flag flag(String name, String[] cells) {
-    String second = cells[1].strip();
+  private Flag parseFlag(String name, String[] cells) {
+    String typeOrReplacement = cells[1].strip();
     if (cells.length == 2) {
-      return deprecatedAlias(name, second);
+      return deprecatedAlias(name, typeOrReplacement);
     }
-    boolean isChoice = second.contains("/");
+    boolean isChoice = typeOrReplacement.contains("/");
     return new Flag(
         name,
-        isChoice ? Flag.Kind.TEXT : Flag.Kind.valueOf(second.toUpperCase(Locale.ROOT)),
+        isChoice ? Flag.Kind.TEXT : Flag.Kind.valueOf(typeOrReplacement.toUpperCase(Locale.ROOT)),
         cells[2].strip(),
-        isChoice ? List.of(second.split("/", -1)) : List.of(),
+        isChoice ? List.of(typeOrReplacement.split("/", -1)) : List.of(),
         cells[3].strip(),
-        cells.length == 4 ? new Policy.Effective() : policy(cells[4].strip()));
+        cells.length == 4 ? new Policy.Effective() : parsePolicy(cells[4].strip()));
   }
 
-  private static Policy policy(String text) {
+  private static Policy parsePolicy(String text) {
     String[] parts = text.split(": ", 2);
     return switch (parts[0]) {
       case "no effect" -> new Policy.Ignored(parts[1]);

@@ -21,27 +21,27 @@ final class FlagValues {
   private static final String GATES = "feature-gates";
 
   private final FlagTable table;
-  private final NavigableMap<String, String> given;
+  private final NavigableMap<String, String> explicitValues;
 
-  private FlagValues(FlagTable table, NavigableMap<String, String> given) {
+  private FlagValues(FlagTable table, NavigableMap<String, String> explicitValues) {
     this.table = table;
-    this.given = Collections.unmodifiableNavigableMap(given);
+    this.explicitValues = Collections.unmodifiableNavigableMap(explicitValues);
   }
 
-  /// Resolves the values in `given`. A deprecated alias sets its replacement, unless the
+  /// Resolves the values in `explicitValues`. A deprecated alias sets its replacement, unless the
   /// replacement is also set.
   ///
   /// @param notices collects a warning for each ignored or deprecated flag
-  /// @throws Refusal if an unsupported flag is set
-  static FlagValues of(Map<String, String> given, FlagTable table, List<Notice> notices)
-      throws Refusal {
-    NavigableMap<String, String> counting = new TreeMap<>();
+  /// @throws InvalidFlagException if an unsupported flag is set
+  static FlagValues of(Map<String, String> explicitValues, FlagTable table, List<Notice> notices)
+      throws InvalidFlagException {
+    NavigableMap<String, String> effectiveValues = new TreeMap<>();
     NavigableMap<String, String> gates = new TreeMap<>();
-    for (Map.Entry<String, String> entry : new TreeMap<>(given).entrySet()) {
+    for (Map.Entry<String, String> entry : new TreeMap<>(explicitValues).entrySet()) {
       Flag flag = table.find(entry.getKey()).orElseThrow();
       String text = entry.getValue();
       switch (flag.policy()) {
-        case Policy.Effective effective -> counting.put(flag.name(), text);
+        case Policy.Effective effective -> effectiveValues.put(flag.name(), text);
         case Policy.Ignored(var reason) -> ignore(flag, text, reason, notices);
         case Policy.Unsupported(var reason) -> requireDefault(flag, text, reason);
         case Policy.ReplacedByGate(var gate) -> {
@@ -54,8 +54,8 @@ final class FlagValues {
             ignore(replacement, text, reason, notices);
           } else {
             notices.add(deprecationWarning(flag, name));
-            if (!given.containsKey(name)) {
-              counting.put(name, text);
+            if (!explicitValues.containsKey(name)) {
+              effectiveValues.put(name, text);
             }
           }
         }
@@ -63,8 +63,9 @@ final class FlagValues {
     }
     gates.forEach(
         (gate, text) ->
-            counting.merge(GATES, gate + "=" + text, (first, second) -> first + "," + second));
-    return new FlagValues(table, counting);
+            effectiveValues.merge(
+                GATES, gate + "=" + text, (first, second) -> first + "," + second));
+    return new FlagValues(table, effectiveValues);
   }
 
   private static void ignore(Flag flag, String text, String reason, List<Notice> notices) {
@@ -77,9 +78,10 @@ final class FlagValues {
     }
   }
 
-  private static void requireDefault(Flag flag, String text, String reason) throws Refusal {
+  private static void requireDefault(Flag flag, String text, String reason)
+      throws InvalidFlagException {
     if (!text.equals(flag.defaultValue())) {
-      throw Refusal.invalid("--" + flag.name() + " is unsupported: " + reason);
+      throw InvalidFlagException.invalid("--" + flag.name() + " is unsupported: " + reason);
     }
   }
 
@@ -89,11 +91,11 @@ final class FlagValues {
   }
 
   boolean isSet(String name) {
-    return given.containsKey(name);
+    return explicitValues.containsKey(name);
   }
 
   String getString(String name) {
-    String value = given.get(name);
+    String value = explicitValues.get(name);
     return value != null ? value : defaultOf(name);
   }
 
@@ -107,7 +109,7 @@ final class FlagValues {
 
   /// Returns an integer value, saturating at [Long#MAX_VALUE].
   long getLong(String name) {
-    BigInteger value = Flag.Kind.integer(getString(name)).orElseThrow();
+    BigInteger value = Flag.Kind.parseGoInteger(getString(name)).orElseThrow();
     return value.min(BigInteger.valueOf(Long.MAX_VALUE)).longValue();
   }
 
@@ -124,20 +126,20 @@ final class FlagValues {
   }
 
   /// Returns the URLs in a comma-separated value, sorted and without duplicates.
-  URI[] getUrls(String name) throws Refusal {
+  URI[] getUrls(String name) throws InvalidFlagException {
     try {
       return uris(ListenUrl.parseList(getString(name))).toArray(URI[]::new);
     } catch (ListenUrl.InvalidUrlException e) {
-      throw Refusal.invalid("--" + name + ": " + e.getMessage());
+      throw InvalidFlagException.invalid("--" + name + ": " + e.getMessage());
     }
   }
 
   static List<URI> uris(List<ListenUrl> getUrls) {
-    return getUrls.stream().map(url -> URI.create(url.text())).toList();
+    return getUrls.stream().map(url -> URI.create(url.value())).toList();
   }
 
   /// Returns the flag's value as a path, if it is set.
-  Optional<Path> getPath(String name) throws Refusal {
+  Optional<Path> getPath(String name) throws InvalidFlagException {
     return getString(name).isEmpty()
         ? Optional.empty()
         : Optional.of(toPath(name, getString(name)));
@@ -146,22 +148,23 @@ final class FlagValues {
   record KeyPair(Path certificate, Path key) {}
 
   /// Returns the certificate and key files from two flags, which must be set together.
-  Optional<KeyPair> getKeyPair(String certificate, String key) throws Refusal {
+  Optional<KeyPair> getKeyPair(String certificate, String key) throws InvalidFlagException {
     Optional<Path> certificateFile = getPath(certificate);
     Optional<Path> keyFile = getPath(key);
     if (certificateFile.isPresent() != keyFile.isPresent()) {
-      throw Refusal.invalid("--%s and --%s must both be set".formatted(certificate, key));
+      throw InvalidFlagException.invalid(
+          "--%s and --%s must both be set".formatted(certificate, key));
     }
     return certificateFile.map(file -> new KeyPair(file, keyFile.orElseThrow()));
   }
 
   /// Converts `text`, the value of flag `name`, to a path. File names are limited to the characters
   /// in the locale's encoding.
-  static Path toPath(String name, String text) throws Refusal {
+  static Path toPath(String name, String text) throws InvalidFlagException {
     try {
       return Path.of(text);
     } catch (InvalidPathException e) {
-      throw Refusal.invalid(
+      throw InvalidFlagException.invalid(
           "--%s is not a valid path (%s): %s; if it contains non-ASCII characters, start with LC_ALL=C.UTF-8"
               .formatted(name, e.getReason(), text));
     }

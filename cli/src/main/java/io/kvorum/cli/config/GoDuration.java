@@ -13,7 +13,7 @@ public final class GoDuration {
       Pattern.compile("(?=\\.?[0-9])([0-9]*)\\.?([0-9]*)(ns|us|µs|μs|ms|s|m|h)");
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
-  private static final int EXACT_DIGITS = 15; // the decimal precision of a double
+  private static final int MAX_FRACTION_DIGITS = 15; // the decimal precision of a double
 
   private GoDuration() {}
 
@@ -39,8 +39,8 @@ public final class GoDuration {
     long sum = 0;
     while (matcher.lookingAt()) {
       long unit = nanosPer(matcher.group(3));
-      long whole = matcher.group(1).isEmpty() ? 0 : Long.parseLong(matcher.group(1));
-      sum = Math.addExact(sum, Math.multiplyExact(whole, unit));
+      long integerPart = matcher.group(1).isEmpty() ? 0 : Long.parseLong(matcher.group(1));
+      sum = Math.addExact(sum, Math.multiplyExact(integerPart, unit));
       sum = Math.addExact(sum, fraction(matcher.group(2), unit));
       matcher.region(matcher.end(), text.length());
     }
@@ -51,10 +51,11 @@ public final class GoDuration {
   }
 
   private static long fraction(String digits, long unit) {
-    String exact = digits.substring(0, Math.min(digits.length(), EXACT_DIGITS));
-    return exact.isEmpty()
+    String significantDigits = digits.substring(0, Math.min(digits.length(), MAX_FRACTION_DIGITS));
+    return significantDigits.isEmpty()
         ? 0
-        : (long) (Long.parseLong(exact) * (unit / Math.pow(10, exact.length())));
+        : (long)
+            (Long.parseLong(significantDigits) * (unit / Math.pow(10, significantDigits.length())));
   }
 
   private static long nanosPer(String unit) {

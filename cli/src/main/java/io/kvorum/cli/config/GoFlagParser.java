@@ -49,7 +49,7 @@ final class GoFlagParser {
       }
       Optional<Flag> flag = table.find(raw.name());
       if (flag.isEmpty()) {
-        return notDefined(raw.name());
+        return handleUndefinedFlag(raw.name());
       }
       String value;
       if (raw.value().isPresent()) {
@@ -71,18 +71,19 @@ final class GoFlagParser {
     return new Result.Parsed(values);
   }
 
-  private static Result notDefined(String name) {
+  private static Result handleUndefinedFlag(String name) {
     return name.equals("h") || name.equals("help")
         ? new Result.HelpRequested()
         : new Result.UsageError("flag provided but not defined: -" + name);
   }
 
   private static RawFlag split(String argument) {
-    String bare = argument.substring(argument.startsWith("--") ? 2 : 1);
-    int equals = bare.indexOf('=');
+    String withoutDashes = argument.substring(argument.startsWith("--") ? 2 : 1);
+    int equals = withoutDashes.indexOf('=');
     return equals <= 0
-        ? new RawFlag(equals == 0 ? "" : bare, Optional.empty())
-        : new RawFlag(bare.substring(0, equals), Optional.of(bare.substring(equals + 1)));
+        ? new RawFlag(equals == 0 ? "" : withoutDashes, Optional.empty())
+        : new RawFlag(
+            withoutDashes.substring(0, equals), Optional.of(withoutDashes.substring(equals + 1)));
   }
 
   /// Returns Go's error message if `value` is not a valid value for `flag`.

@@ -11,13 +11,14 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /// Turns the logging flags into a [LogConfig].
 final class LoggingConfigParser {
-  private static final int DEFAULT_MEGABYTES = 100;
+  private static final int DEFAULT_MAX_SIZE_MB = 100;
 
   private LoggingConfigParser() {}
 
-  static LogConfig parse(FlagValues flagValues) throws Refusal {
+  static LogConfig parse(FlagValues flagValues) throws InvalidFlagException {
     if (!flagValues.getString("logger").equals("zap")) {
-      throw Refusal.invalid("unknown logger option \"" + flagValues.getString("logger") + "\"");
+      throw InvalidFlagException.invalid(
+          "unknown logger option \"" + flagValues.getString("logger") + "\"");
     }
     List<LogConfig.LogOutput> outputs = outputs(flagValues.getList("log-outputs"));
     return new LogConfig(
@@ -27,28 +28,28 @@ final class LoggingConfigParser {
         rotation(flagValues, outputs));
   }
 
-  private static LogConfig.LogLevel level(String text) throws Refusal {
+  private static LogConfig.LogLevel level(String text) throws InvalidFlagException {
     return switch (text) {
       case "debug" -> LogConfig.LogLevel.DEBUG;
       case "info", "" -> LogConfig.LogLevel.INFO;
       case "warn", "warning" -> LogConfig.LogLevel.WARN;
       case "error", "panic", "fatal", "dpanic" -> LogConfig.LogLevel.ERROR;
-      default -> throw Refusal.invalid("unrecognized level: \"" + text + "\"");
+      default -> throw InvalidFlagException.invalid("unrecognized level: \"" + text + "\"");
     };
   }
 
-  private static LogConfig.LogFormat format(String text) throws Refusal {
+  private static LogConfig.LogFormat format(String text) throws InvalidFlagException {
     return switch (text) {
       case "json", "" -> LogConfig.LogFormat.JSON;
       case "console" -> LogConfig.LogFormat.CONSOLE;
-      default -> throw Refusal.invalid("unknown log format: \"" + text + "\"");
+      default -> throw InvalidFlagException.invalid("unknown log format: \"" + text + "\"");
     };
   }
 
   /// `systemd/journal` maps to stderr, which the journal captures.
-  private static List<LogConfig.LogOutput> outputs(List<String> names) throws Refusal {
+  private static List<LogConfig.LogOutput> outputs(List<String> names) throws InvalidFlagException {
     if (names.contains("default") && names.size() > 1) {
-      throw Refusal.invalid("multi logoutput for \"default\" is not supported yet");
+      throw InvalidFlagException.invalid("multi logoutput for \"default\" is not supported yet");
     }
     if (names.contains("/dev/null")) {
       return List.of();
@@ -69,39 +70,40 @@ final class LoggingConfigParser {
   }
 
   private static Optional<LogConfig.LogRotation> rotation(
-      FlagValues flagValues, List<LogConfig.LogOutput> outputs) throws Refusal {
+      FlagValues flagValues, List<LogConfig.LogOutput> outputs) throws InvalidFlagException {
     if (!flagValues.getBoolean("enable-log-rotation")) {
       return Optional.empty();
     }
-    boolean oneFile = outputs.size() == 1 && outputs.getFirst() instanceof LogConfig.LogOutput.File;
-    if (!oneFile) {
-      throw Refusal.invalid(
+    boolean isSingleFile =
+        outputs.size() == 1 && outputs.getFirst() instanceof LogConfig.LogOutput.File;
+    if (!isSingleFile) {
+      throw InvalidFlagException.invalid(
           "--log-outputs requires a single file path when --enable-log-rotation is set");
     }
     return Optional.of(rotation(flagValues.getString("log-rotation-config-json")));
   }
 
   /// Parses the rotation config. JSON is a subset of YAML, so the YAML parser is used.
-  private static LogConfig.LogRotation rotation(String json) throws Refusal {
+  private static LogConfig.LogRotation rotation(String json) throws InvalidFlagException {
     Object tree;
     try {
       tree = new Load(LoadSettings.builder().build()).loadFromString(json);
     } catch (YamlEngineException e) {
-      throw Refusal.invalid("invalid log rotation JSON: " + firstLine(e));
+      throw InvalidFlagException.invalid("invalid log rotation JSON: " + firstLine(e));
     }
     if (!(tree instanceof Map<?, ?> map)) {
-      throw Refusal.invalid("invalid log rotation JSON: not an object");
+      throw InvalidFlagException.invalid("invalid log rotation JSON: not an object");
     }
-    int megabytes = number(map, "maxsize");
+    int megabytes = getInt(map, "maxsize");
     return new LogConfig.LogRotation(
-        megabytes == 0 ? DEFAULT_MEGABYTES : megabytes,
-        number(map, "maxage"),
-        number(map, "maxbackups"),
-        bool(map, "localtime"),
-        bool(map, "compress"));
+        megabytes == 0 ? DEFAULT_MAX_SIZE_MB : megabytes,
+        getInt(map, "maxage"),
+        getInt(map, "maxbackups"),
+        getBoolean(map, "localtime"),
+        getBoolean(map, "compress"));
   }
 
-  private static int number(Map<?, ?> map, String key) throws Refusal {
+  private static int getInt(Map<?, ?> map, String key) throws InvalidFlagException {
     Object value = map.get(key);
     if (value == null) {
       return 0;
@@ -109,18 +111,18 @@ final class LoggingConfigParser {
     if (value instanceof Integer number && number >= 0) {
       return number;
     }
-    throw Refusal.invalid("invalid log rotation value: " + key);
+    throw InvalidFlagException.invalid("invalid log rotation value: " + key);
   }
 
-  private static boolean bool(Map<?, ?> map, String key) throws Refusal {
+  private static boolean getBoolean(Map<?, ?> map, String key) throws InvalidFlagException {
     Object value = map.get(key);
     if (value == null) {
       return false;
     }
-    if (value instanceof Boolean on) {
-      return on;
+    if (value instanceof Boolean enabled) {
+      return enabled;
     }
-    throw Refusal.invalid("invalid log rotation value: " + key);
+    throw InvalidFlagException.invalid("invalid log rotation value: " + key);
   }
 
   private static String firstLine(YamlEngineException e) {

@@ -71,11 +71,11 @@ public final class ServerFlags {
       String message = "\"" + arguments.getFirst() + "\" is not supported yet\n";
       return new CommandLine.Print("", message, 1);
     }
-    Optional<String> unreadable = findUndecodable(arguments, environment);
-    if (unreadable.isPresent()) {
+    Optional<String> undecodable = findUndecodable(arguments, environment);
+    if (undecodable.isPresent()) {
       String message =
           "cannot decode "
-              + unreadable.get()
+              + undecodable.get()
               + " in the current locale's encoding; start with LC_ALL=C.UTF-8\n";
       return new CommandLine.Print("", message, 1);
     }
@@ -125,23 +125,23 @@ public final class ServerFlags {
     List<Notice> notices = new ArrayList<>();
     LogConfig logging = LogConfig.defaults();
     try {
-      FlagValues flagValues = settings(values, environment, notices);
+      FlagValues flagValues = loadFlagValues(values, environment, notices);
       logging = LoggingConfigParser.parse(flagValues);
       Optional<String> host =
           flagValues.isSet("initial-advertise-peer-urls") ? Optional.empty() : defaultHost.get();
       return new CommandLine.Run(
-          new BuilderFlags(flagValues, notices).build(host), logging, notices);
+          new BuilderConfigurer(flagValues, notices).build(host), logging, notices);
     } catch (IllegalArgumentException e) {
       // The builder has rejected a value, or a socket path is not a valid URI.
       return new CommandLine.Fail(logging, notices, Notice.invalidFlags(ErrorMessages.of(e)));
-    } catch (Refusal configException) {
+    } catch (InvalidFlagException configException) {
       return new CommandLine.Fail(logging, notices, configException.notice());
     }
   }
 
-  private static FlagValues settings(
+  private static FlagValues loadFlagValues(
       Map<String, String> values, Map<String, String> environment, List<Notice> notices)
-      throws Refusal {
+      throws InvalidFlagException {
     Map<String, String> merged = new TreeMap<>(values);
     String file =
         values.getOrDefault("config-file", environment.getOrDefault("ETCD_CONFIG_FILE", ""));

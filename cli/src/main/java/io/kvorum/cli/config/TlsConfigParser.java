@@ -10,7 +10,7 @@ final class TlsConfigParser {
   private TlsConfigParser() {}
 
   static void apply(FlagValues flagValues, KvorumServerBuilder builder, List<Notice> notices)
-      throws Refusal {
+      throws InvalidFlagException {
     builder
         .tlsVersions(
             version(flagValues.getString("tls-min-version"), TlsOptions.Version.TLS_1_2),
@@ -26,9 +26,10 @@ final class TlsConfigParser {
   /// Reads the flags that exist for both clients and peers.
   ///
   /// @param prefix the prefix of most of this endpoint's flags: empty or `peer-`
-  /// @param side `client` or `peer`, which prefixes the remaining flags
+  /// @param endpoint `client` or `peer`, which prefixes the remaining flags
   private static TlsOptions options(
-      FlagValues flagValues, String prefix, String side, List<Notice> notices) throws Refusal {
+      FlagValues flagValues, String prefix, String endpoint, List<Notice> notices)
+      throws InvalidFlagException {
     Optional<FlagValues.KeyPair> server =
         flagValues.getKeyPair(prefix + "cert-file", prefix + "key-file");
     Optional<FlagValues.KeyPair> client =
@@ -38,7 +39,7 @@ final class TlsConfigParser {
     if (server.isPresent()) {
       tls = TlsOptions.of(server.get().certificate(), server.get().key());
       if (autoTls) {
-        notices.add(Notice.warn("ignoring %s auto TLS since certs given".formatted(side)));
+        notices.add(Notice.warn("ignoring %s auto TLS since certs given".formatted(endpoint)));
       }
     } else if (autoTls) {
       tls = TlsOptions.selfSigned(flagValues.getInt("self-signed-cert-validity"));
@@ -47,19 +48,19 @@ final class TlsConfigParser {
       tls = tls.withClientCertificate(client.get().certificate(), client.get().key());
     }
     tls = flagValues.getPath(prefix + "trusted-ca-file").map(tls::withTrustedCa).orElse(tls);
-    tls = flagValues.getPath(side + "-crl-file").map(tls::withCrl).orElse(tls);
+    tls = flagValues.getPath(endpoint + "-crl-file").map(tls::withCrl).orElse(tls);
     return tls.withClientCertAuth(flagValues.getBoolean(prefix + "client-cert-auth"))
-        .withAllowedHostnames(flagValues.getList(side + "-cert-allowed-hostname"));
+        .withAllowedHostnames(flagValues.getList(endpoint + "-cert-allowed-hostname"));
   }
 
-  private static TlsOptions.Version version(String name, TlsOptions.Version ifEmpty)
-      throws Refusal {
+  private static TlsOptions.Version version(String name, TlsOptions.Version defaultVersion)
+      throws InvalidFlagException {
     return switch (name) {
-      case "" -> ifEmpty;
+      case "" -> defaultVersion;
       case "TLS1.2" -> TlsOptions.Version.TLS_1_2;
       case "TLS1.3" -> TlsOptions.Version.TLS_1_3;
       default ->
-          throw Refusal.invalid(
+          throw InvalidFlagException.invalid(
               "unexpected TLS version \"%s\" (must be one of: TLS1.2, TLS1.3)".formatted(name));
     };
   }

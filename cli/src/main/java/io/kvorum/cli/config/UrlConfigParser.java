@@ -20,9 +20,9 @@ final class UrlConfigParser {
       KvorumServerBuilder builder,
       Optional<String> defaultHost,
       List<Notice> notices)
-      throws Refusal {
+      throws InvalidFlagException {
     if (flagValues.isSet("listen-client-urls") && !flagValues.isSet("advertise-client-urls")) {
-      throw Refusal.invalid(
+      throw InvalidFlagException.invalid(
           "--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }
     URI[] listenPeerUrls = flagValues.getUrls("listen-peer-urls");

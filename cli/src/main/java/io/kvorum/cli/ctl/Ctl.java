@@ -54,14 +54,15 @@ public final class Ctl {
             new CompletionCommand());
     String requested =
         arguments.stream()
-            .dropWhile(word -> word.startsWith("--") && word.contains("="))
+            .dropWhile(argument -> argument.startsWith("--") && argument.contains("="))
             .findFirst()
             .orElse("");
-    List<Object> named = all.stream().filter(command -> nameOf(command).equals(requested)).toList();
-    boolean needsAll = named.isEmpty() || named.getFirst() instanceof CompletionCommand;
+    List<Object> matching =
+        all.stream().filter(command -> nameOf(command).equals(requested)).toList();
+    boolean needsAll = matching.isEmpty() || matching.getFirst() instanceof CompletionCommand;
 
     CommandLine root = new CommandLine(new Ctl());
-    for (Object command : needsAll ? all : named) {
+    for (Object command : needsAll ? all : matching) {
       CommandLine subcommand = new CommandLine(command);
       if (command instanceof SnapshotGroup) {
         subcommand.addSubcommand(new SaveCommand(context));

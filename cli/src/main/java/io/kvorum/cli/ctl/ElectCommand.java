@@ -40,7 +40,7 @@ final class ElectCommand implements Runnable {
     if (proposal == null) {
       observe();
     } else {
-      Candidacy.run(context, name, proposal, Candidacy.DEFAULT_TTL, Candidacy::hold);
+      HeldLock.run(context, name, proposal, HeldLock.DEFAULT_TTL, HeldLock::hold);
     }
   }
 

@@ -17,7 +17,7 @@ final class InputLines {
   /// Matches a double-quoted string, which may contain escape sequences.
   static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"";
 
-  private static final Pattern WORD = Pattern.compile(QUOTED + "|'[^']*'|[^\\s\"']\\S*");
+  private static final Pattern TOKEN = Pattern.compile(QUOTED + "|'[^']*'|[^\\s\"']\\S*");
   private static final Pattern ESCAPE =
       Pattern.compile("\\\\(x\\p{XDigit}{2}|u\\p{XDigit}{4}|U\\p{XDigit}{8}|[0-7]{3}|.)");
 
@@ -39,15 +39,15 @@ final class InputLines {
 
   /// Splits a line at whitespace outside of single or double quotes.
   static List<String> split(String line) {
-    return WORD.matcher(line).results().map(word -> unquote(word.group())).toList();
+    return TOKEN.matcher(line).results().map(token -> unquote(token.group())).toList();
   }
 
-  static String unquote(String word) {
-    return switch (word.charAt(0)) {
+  static String unquote(String token) {
+    return switch (token.charAt(0)) {
       case '"' ->
-          ESCAPE.matcher(word.substring(1, word.length() - 1)).replaceAll(InputLines::unescape);
-      case '\'' -> word.substring(1, word.length() - 1);
-      default -> word;
+          ESCAPE.matcher(token.substring(1, token.length() - 1)).replaceAll(InputLines::unescape);
+      case '\'' -> token.substring(1, token.length() - 1);
+      default -> token;
     };
   }
 

@@ -42,13 +42,13 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
 
   /// Avoids the election timeout that clients would otherwise see after the leader's removal.
   private static void transferLeadership(Client client, long id) {
-    Optional<Member> successor =
+    Optional<Member> transferee =
         await(client.members().list()).getMembersList().stream()
             .filter(member -> member.getID() != id)
             .filter(member -> !member.getIsLearner() && !member.getName().isEmpty())
             .findFirst();
     try {
-      successor.ifPresent(member -> await(client.maintenance().moveLeader(member.getID())));
+      transferee.ifPresent(member -> await(client.maintenance().moveLeader(member.getID())));
     } catch (ClientException _) {
       // The transferee may be down, in which case the remaining members hold an election.
     }

@@ -33,16 +33,16 @@ final class LockCommand implements Runnable {
 
   @Override
   public void run() {
-    Duration ttl = ttlSeconds > 0 ? Duration.ofSeconds(ttlSeconds) : Candidacy.DEFAULT_TTL;
-    Candidacy.run(
+    Duration ttl = ttlSeconds > 0 ? Duration.ofSeconds(ttlSeconds) : HeldLock.DEFAULT_TTL;
+    HeldLock.run(
         context,
         name,
         ByteString.EMPTY,
         ttl,
-        command.isEmpty() ? Candidacy::hold : this::runCommand);
+        command.isEmpty() ? HeldLock::hold : this::runCommand);
   }
 
-  private void runCommand(Candidacy lock) {
+  private void runCommand(HeldLock lock) {
     int exitCode =
         ChildProcess.run(
             command,

@@ -115,10 +115,10 @@ final class TransactionCommand implements Callable<Integer> {
   }
 
   private Op parseRequest(String line) throws IOException, InterruptedException {
-    List<String> words = InputLines.split(line);
-    List<String> arguments = words.stream().skip(1).toList();
+    List<String> tokens = InputLines.split(line);
+    List<String> arguments = tokens.stream().skip(1).toList();
     try {
-      return switch (words.isEmpty() ? "" : words.getFirst()) {
+      return switch (tokens.isEmpty() ? "" : tokens.getFirst()) {
         case "get" -> CommandRunner.parse(new GetCommand(context), arguments).request();
         case "put" -> CommandRunner.parse(new PutCommand(context), arguments).request();
         case "del" -> CommandRunner.parse(new DelCommand(context), arguments).request();

@@ -82,12 +82,12 @@ final class WatchCommand implements Runnable {
   }
 
   private void handleRequest(Watch watches, String line) {
-    List<String> words = InputLines.split(line);
-    String request = words.isEmpty() ? "" : words.getFirst();
+    List<String> tokens = InputLines.split(line);
+    String request = tokens.isEmpty() ? "" : tokens.getFirst();
     boolean hasKey =
-        words.size() > 1 || context.host().environment().containsKey(WatchOptions.KEY_VARIABLE);
+        tokens.size() > 1 || context.host().environment().containsKey(WatchOptions.KEY_VARIABLE);
     if (request.equals("watch") && hasKey) {
-      List<String> arguments = words.subList(1, words.size());
+      List<String> arguments = tokens.subList(1, tokens.size());
       start(watches, CommandRunner.parse(new WatchOptions(), arguments), arguments);
     } else if (request.equals("progress")) {
       watches.requestProgress();

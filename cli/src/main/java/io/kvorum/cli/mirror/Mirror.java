@@ -40,7 +40,7 @@ final class Mirror {
   private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /// How often an idle mirror checks that the source has not been rolled back.
-  private static final long HISTORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long ROLLBACK_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Config config;
   private final KeyRange range;
@@ -105,17 +105,19 @@ final class Mirror {
     long clusterId = current.getClusterId();
     boolean resuming = marker.exists() && marker.clusterId() == clusterId;
     long preferred = resuming ? marker.sourceRevision() : config.restoredRevision();
-    long revision = preferred > 0 && sourceHas(preferred) ? preferred : current.getRevision();
+    long revision =
+        preferred > 0 && isRevisionAvailable(preferred) ? preferred : current.getRevision();
 
-    DestinationCheck check = new DestinationCheck(source, destination, range, markerKey);
+    DestinationValidator validator =
+        new DestinationValidator(source, destination, range, markerKey);
     if (!mayOverwrite) {
-      checkDestination(check, marker, clusterId, revision);
+      checkDestination(validator, marker, clusterId, revision);
     }
     WritePipeline writes =
         new WritePipeline(destination, markerKey, marker, clusterId, config.maxTxnOps());
     writes.write(List.of(), revision); // fences off any earlier mirror
     writes.flush();
-    check.requireDistinctClusters();
+    validator.requireDistinctClusters();
     mayOverwrite = false;
 
     // Start the watch first, so that it also detects a source restart during the diff.
@@ -145,7 +147,7 @@ final class Mirror {
     return source.get(probe()).getHeader();
   }
 
-  private boolean sourceHas(long revision) {
+  private boolean isRevisionAvailable(long revision) {
     try {
       source.get(probe().revision(revision));
       return true;
@@ -158,11 +160,11 @@ final class Mirror {
   }
 
   private void checkDestination(
-      DestinationCheck check, ProgressMarker marker, long clusterId, long revision) {
+      DestinationValidator validator, ProgressMarker marker, long clusterId, long revision) {
     if (marker.exists() || config.restoredRevision() == 0) {
-      check.requireOnlyMirroredKeys(marker, clusterId);
+      validator.requireOnlyMirroredKeys(marker, clusterId);
     } else if (revision == config.restoredRevision()) {
-      check.requireRestoredFrom(revision);
+      validator.requireRestoredFrom(revision);
     } else {
       throw new CommandException(
           "the source no longer has revision %d; restore a newer snapshot"
@@ -234,7 +236,8 @@ final class Mirror {
       if (events.pollReconnect()) {
         verifyAfterReconnect(clusterId, events.revision(), writes);
       }
-      if (!replayNext(events, writes) && System.nanoTime() - lastCheckNanos > HISTORY_CHECK_NANOS) {
+      if (!replayNext(events, writes)
+          && System.nanoTime() - lastCheckNanos > ROLLBACK_CHECK_INTERVAL_NANOS) {
         source
             .tryCall(client -> client.kv().get(probe()))
             .ifPresent(

@@ -37,8 +37,8 @@ final class SourceEvents implements WatchListener {
   }
 
   @Override
-  public void onProgress(long reached) {
-    enqueue(new EventBatch(List.of(), reached));
+  public void onProgress(long progressRevision) {
+    enqueue(new EventBatch(List.of(), progressRevision));
   }
 
   @Override

@@ -45,9 +45,9 @@ final class WritePipeline {
   private int window = MAX_IN_FLIGHT;
 
   /// A transaction with the marker it expects and the marker it writes.
-  private record ChainedTxn(Txn txn, ByteString before, ByteString after) {}
+  private record ChainedTxn(Txn txn, ByteString expectedMarker, ByteString newMarker) {}
 
-  private record SentTxn(ChainedTxn link, CompletableFuture<TxnResponse> response) {}
+  private record SentTxn(ChainedTxn chained, CompletableFuture<TxnResponse> response) {}
 
   /// @param stored the marker that the destination currently holds
   /// @param clusterId the source's cluster ID
@@ -70,7 +70,7 @@ final class WritePipeline {
     int first = 0;
     long bytes = 0;
     for (int i = 0; i < changes.size(); i++) {
-      long size = changes.get(i).asOp().getSerializedSize();
+      long size = changes.get(i).toRequestOp().getSerializedSize();
       if (i > first && (i - first == maxChangesPerTxn || bytes + size > MAX_TXN_BYTES)) {
         submit(changes.subList(first, i), revision);
         first = i;
@@ -144,12 +144,12 @@ final class WritePipeline {
       sent.response().handle((_, _) -> true).join();
     }
     ByteString stored = ProgressMarker.read(destination, markerKey).value();
-    if (!stored.equals(inFlight.getFirst().link().before())
-        && inFlight.stream().noneMatch(sent -> sent.link().after().equals(stored))) {
+    if (!stored.equals(inFlight.getFirst().chained().expectedMarker())
+        && inFlight.stream().noneMatch(sent -> sent.chained().newMarker().equals(stored))) {
       throw new ResyncException("another mirror is writing the same keys");
     }
-    while (!inFlight.isEmpty() && !inFlight.getLast().link().after().equals(stored)) {
-      queued.addFirst(inFlight.removeLast().link());
+    while (!inFlight.isEmpty() && !inFlight.getLast().chained().newMarker().equals(stored)) {
+      queued.addFirst(inFlight.removeLast().chained());
     }
     inFlight.clear();
   }

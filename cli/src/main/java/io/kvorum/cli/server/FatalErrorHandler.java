@@ -117,10 +117,10 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
       }
     }
     return switch (StorageException.kindOf(cause)) {
-      case DAMAGED -> REPLACE_MEMBER_REMEDY;
+      case CORRUPTION -> REPLACE_MEMBER_REMEDY;
       case DISK_FULL -> "free up disk space and restart the member";
       case TOO_MANY_OPEN_FILES -> "raise the open file limit and restart the member";
-      case DEVICE ->
+      case IO_ERROR ->
           "check the disk and file permissions, then restart the member; if the error"
               + " persists, "
               + REPLACE_MEMBER_REMEDY;

@@ -72,7 +72,7 @@ final class GcWatchdog {
         ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().endsWith("Cycles")) // concurrent, no pauses
             .toArray(GarbageCollectorMXBean[]::new);
-    Runtime heap = Runtime.getRuntime();
+    Runtime runtime = Runtime.getRuntime();
     long lastNanos = nanoClock.getAsLong();
     long lastGcNanos = gcNanos(collectors);
     boolean isThrashing = false;
@@ -83,7 +83,7 @@ final class GcWatchdog {
       isThrashing =
           sample(
               (double) (gcNanos - lastGcNanos) / (nowNanos - lastNanos),
-              (double) (heap.totalMemory() - heap.freeMemory()) / heap.maxMemory());
+              (double) (runtime.totalMemory() - runtime.freeMemory()) / runtime.maxMemory());
       lastNanos = nowNanos;
       lastGcNanos = gcNanos;
     }

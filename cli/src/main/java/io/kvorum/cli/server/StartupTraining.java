@@ -57,7 +57,7 @@ public final class StartupTraining {
     ServerCommand.main(flags.toArray(String[]::new));
     var _ = ServerFlags.defaultHost(); // also called by a member started without flags
     requestHttpEndpoints(first.url());
-    trustAnyServer();
+    trustAllCertificates();
     requestHttpEndpoints(httpsUrl);
     String authority = URI.create(first.url()).getAuthority();
     run(TrainingLoad.command(authority), authority);
@@ -81,12 +81,12 @@ public final class StartupTraining {
     System.exit(0);
   }
 
-  private static void run(List<String> client, String authority)
+  private static void run(List<String> clientCommand, String authority)
       throws IOException, InterruptedException {
-    ProcessBuilder builder = new ProcessBuilder(client).inheritIO().redirectInput(DEV_NULL);
+    ProcessBuilder builder = new ProcessBuilder(clientCommand).inheritIO().redirectInput(DEV_NULL);
     builder.environment().put("ETCDCTL_ENDPOINTS", authority);
     if (builder.start().waitFor() != 0) {
-      throw new IllegalStateException("command failed: " + client);
+      throw new IllegalStateException("command failed: " + clientCommand);
     }
   }
 
@@ -151,7 +151,7 @@ public final class StartupTraining {
     throw new IllegalStateException("invalid flags: " + flags);
   }
 
-  private static void trustAnyServer() throws GeneralSecurityException {
+  private static void trustAllCertificates() throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
     HttpsURLConnection.setDefaultSSLSocketFactory(context.getSocketFactory());

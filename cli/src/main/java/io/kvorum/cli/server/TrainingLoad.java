@@ -24,8 +24,8 @@ import java.util.List;
 final class TrainingLoad {
   private static final long DURATION_NANOS = 5_000_000_000L;
   private static final int CONNECTIONS = 4;
-  private static final int CLIENTS = 16;
-  private static final int KEYS = 1000;
+  private static final int CLIENTS_PER_CONNECTION = 16;
+  private static final int KEYS_PER_CLIENT = 1000;
   private static final int VALUE_BYTES = 256;
   private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;
@@ -62,7 +62,7 @@ final class TrainingLoad {
     for (int connection = 0; connection < CONNECTIONS; connection++) {
       ManagedChannel channel =
           Grpc.newChannelBuilder(authority, InsecureChannelCredentials.create()).build();
-      for (int client = 0; client < CLIENTS; client++) {
+      for (int client = 0; client < CLIENTS_PER_CONNECTION; client++) {
         String prefix = "training/" + connection + "/" + client + "/";
         clients.add(Thread.startVirtualThread(() -> runClient(channel, prefix, deadlineNanos)));
       }
@@ -76,7 +76,7 @@ final class TrainingLoad {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
     for (int i = 0; System.nanoTime() < deadlineNanos; i++) {
-      ByteString key = ByteString.copyFromUtf8(prefix + i % KEYS);
+      ByteString key = ByteString.copyFromUtf8(prefix + i % KEYS_PER_CLIENT);
       PutRequest put = PutRequest.newBuilder().setKey(key).setValue(value).build();
       RangeRequest get = RangeRequest.newBuilder().setKey(key).build();
       var _ = kv.put(put);

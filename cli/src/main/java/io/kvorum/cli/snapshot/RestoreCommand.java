@@ -7,8 +7,8 @@ import io.kvorum.backup.DigestPolicy;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import java.io.IOException;
@@ -137,7 +137,7 @@ final class RestoreCommand implements Callable<Integer> {
       throw new CommandException(e);
     }
     return new BackupRestore.Target(
-        Foundation.ofFounder(name, cluster.members(), cluster.token()),
+        BootstrapInfo.forNewCluster(name, cluster.members(), cluster.token()),
         Path.of(dataDirectory.isEmpty() ? name + ".etcd" : dataDirectory),
         Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of));
   }

@@ -61,7 +61,7 @@ public final class FakeServer implements AutoCloseable {
 
   /// Handles each request to `method`, which may be unary or streaming, with one response. The
   /// handler fails the call by throwing a `StatusRuntimeException`.
-  public <Q, R> void handle(MethodDescriptor<Q, R> method, Function<Q, R> handler) {
+  public <ReqT, R> void handle(MethodDescriptor<ReqT, R> method, Function<ReqT, R> handler) {
     boolean streaming = method.getType() == MethodDescriptor.MethodType.BIDI_STREAMING;
     handleStream(
         method,
@@ -74,13 +74,13 @@ public final class FakeServer implements AutoCloseable {
   }
 
   /// Handles each request to `method` with any number of responses.
-  public <Q, R> void handleStream(
-      MethodDescriptor<Q, R> method, BiConsumer<Q, StreamObserver<R>> handler) {
-    ServerCalls.BidiStreamingMethod<Q, R> call =
+  public <ReqT, R> void handleStream(
+      MethodDescriptor<ReqT, R> method, BiConsumer<ReqT, StreamObserver<R>> handler) {
+    ServerCalls.BidiStreamingMethod<ReqT, R> call =
         responses ->
-            new StreamObserver<Q>() {
+            new StreamObserver<ReqT>() {
               @Override
-              public void onNext(Q request) {
+              public void onNext(ReqT request) {
                 requests.add(request);
                 try {
                   handler.accept(request, responses);
@@ -101,13 +101,13 @@ public final class FakeServer implements AutoCloseable {
   }
 
   /// Responds to every call of `method` with the message that `text` describes.
-  public <Q, R extends Message> void respond(MethodDescriptor<Q, R> method, String text) {
+  public <ReqT, R extends Message> void respond(MethodDescriptor<ReqT, R> method, String text) {
     R empty = method.parseResponse(InputStream.nullInputStream());
     R response = method.parseResponse(proto(empty.toBuilder(), text).toByteString().newInput());
     handle(method, _ -> response);
   }
 
-  public <Q, R> void fail(MethodDescriptor<Q, R> method, Status.Code code, String message) {
+  public <ReqT, R> void fail(MethodDescriptor<ReqT, R> method, Status.Code code, String message) {
     handle(
         method,
         _ -> {
@@ -139,8 +139,8 @@ public final class FakeServer implements AutoCloseable {
     return client.interceptor(
         new ClientInterceptor() {
           @Override
-          public <Q, R> ClientCall<Q, R> interceptCall(
-              MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+          public <ReqT, R> ClientCall<ReqT, R> interceptCall(
+              MethodDescriptor<ReqT, R> method, CallOptions options, Channel next) {
             authorities.add(next.authority());
             // Tests must not depend on the machine's speed.
             return channel.newCall(method, options.withDeadline(null));

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SurrogateEscapeTest {
   @Test
-  void validUtf8_decoded_isOrdinaryText() {
+  void validUtf8_decoded_isNotEscaped() {
     assertThat(SurrogateEscape.decode(copyFromUtf8("größe 🔑"))).isEqualTo("größe 🔑");
   }
 

@@ -19,16 +19,16 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigFileTest {
   @TempDir Path directory;
 
-  private CommandLine parse(String yaml, String... more) throws IOException {
+  private CommandLine parse(String yaml, String... extraArgs) throws IOException {
     Path file = directory.resolve("member.yaml");
     Files.writeString(file, yaml);
-    List<String> arguments = new ArrayList<>(List.of(more));
+    List<String> arguments = new ArrayList<>(List.of(extraArgs));
     arguments.add("--config-file=" + file);
     return ServerFlags.parse(arguments, Map.of("ETCD_NAME", "from-env"), Optional::empty);
   }
 
   @Test
-  void file_given_replacesFlagsAndEnvironment() throws Exception {
+  void configFile_parsed_overridesFlagsAndEnvironment() throws Exception {
     String yaml =
         """
         Name: from-file
@@ -54,7 +54,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void discoveryService_given_isReadFromItsNestedMaps() throws Exception {
+  void discoveryService_parsed_isReadFromNestedMaps() throws Exception {
     String yaml =
         """
         discovery-config:
@@ -83,7 +83,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void discoveryServiceWithUser_given_authenticatesAsThatUser() throws Exception {
+  void discoveryServiceWithUser_parsed_authenticatesAsThatUser() throws Exception {
     CommandLine parsed =
         parse(
             """
@@ -101,14 +101,14 @@ class ConfigFileTest {
   }
 
   @Test
-  void jsonFile_given_isReadAsYaml() throws Exception {
+  void jsonFile_parsed_isReadAsYaml() throws Exception {
     CommandLine parsed = parse("{\"name\": \"j1\", \"max-txn-ops\": 9}");
 
     assertThat(config(parsed).requests().maxTxnOperations()).isEqualTo(9);
   }
 
   @Test
-  void durationWithAUnit_given_isRejected() throws Exception {
+  void durationWithUnit_parsed_isRejected() throws Exception {
     CommandLine parsed = parse("grpc-keepalive-timeout: 10m");
 
     assertThat(((CommandLine.Fail) parsed).reason().toString())
@@ -116,16 +116,16 @@ class ConfigFileTest {
   }
 
   @Test
-  void peerCertificateInNestedMap_given_setsThePeerFlag() throws Exception {
+  void peerCertificateInNestedMap_parsed_setsPeerFlag() throws Exception {
     CommandLine parsed =
         parse("peer-transport-security:\n  allowed-cn: [a, b]\nclient-transport-security: {}\n");
 
-    assertThat(config(parsed).encryption().peers().trust().commonNames()).containsExactly("a", "b");
+    assertThat(config(parsed).tls().peers().trust().allowedCommonNames()).containsExactly("a", "b");
   }
 
   /// The settings of etcd's sample file, except names, URLs and directories.
   @Test
-  void settingsOfEtcdsSampleFile_given_startAMember() throws Exception {
+  void etcdSampleConfig_parsed_isValid() throws Exception {
     CommandLine parsed =
         parse(
             """
@@ -168,12 +168,12 @@ class ConfigFileTest {
 
     MemberConfig config = config(parsed);
     assertThat(config.identity().cluster()).hasToString("n1=http://127.0.0.1:34001");
-    assertThat(config.encryption().clients().protocols().cipherSuites()).hasSize(2);
+    assertThat(config.tls().clients().protocols().cipherSuites()).hasSize(2);
   }
 
   /// All other keys that etcd 3.7 reads from its file, each with a value that etcd accepts.
   @Test
-  void everyOtherKeyOfEtcdsFile_given_isAccepted() throws Exception {
+  void allOtherEtcdConfigKeys_parsed_areAccepted() throws Exception {
     CommandLine parsed =
         parse(
             """
@@ -246,7 +246,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void brokenFile_given_isRejectedWithItsPath() throws Exception {
+  void malformedFile_parsed_isRejectedWithItsPath() throws Exception {
     CommandLine parsed = parse("a: [1");
 
     assertThat(((CommandLine.Fail) parsed).reason().message())
@@ -254,7 +254,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void missingFile_given_isRejected() {
+  void missingFile_parsed_isRejected() {
     CommandLine parsed =
         ServerFlags.parse(
             List.of("--config-file", directory + "/none.yaml"), Map.of(), Optional::empty);

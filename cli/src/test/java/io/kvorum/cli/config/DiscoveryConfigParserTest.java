@@ -124,7 +124,7 @@ class DiscoveryConfigParserTest {
             + "|Optional.empty|Optional[d]|false",
         "--auto-tls|Optional.empty|Optional.empty|true",
       })
-  void joiningMember_parsed_usesTheCertificatesForClients(
+  void joiningMember_parsed_usesClientCertificates(
       String flags, String authorities, String certificate, boolean trustsAnyServer) {
     List<String> all = new ArrayList<>(List.of(flags.split(" ")));
     all.add("--join=https://a:1");
@@ -141,7 +141,7 @@ class DiscoveryConfigParserTest {
   }
 
   @Test
-  void userOfTheCluster_parsed_hasAPasswordOrAToken() {
+  void joinUser_parsed_hasPasswordOrToken() {
     assertThat(joiningUser()).isEmpty();
     assertThat(joiningUser("--join-user=root", "--join-password=a:b"))
         .contains(new UserCredentials.WithPassword("root", "a:b"));
@@ -176,7 +176,7 @@ class DiscoveryConfigParserTest {
 
   /// The first log line includes the arguments.
   @Test
-  void secrets_givenByFlags_areNotLogged() {
+  void secrets_passedAsFlags_areNotLogged() {
     List<String> shown =
         ServerFlags.redactSecrets(
             List.of("--join=a:1", "--join-user=root:hidden", "-join-password", "hidden", "--v"));
@@ -187,7 +187,7 @@ class DiscoveryConfigParserTest {
 
   /// The environment variables in use are logged.
   @Test
-  void secrets_givenByVariables_areNotLogged() {
+  void secrets_passedAsEnvVars_areNotLogged() {
     Map<String, String> variables =
         Map.of(
             "ETCD_JOIN", "a:1",

@@ -23,19 +23,19 @@ class FlagTableTest {
   @Test
   void specTables_comparedWithFlags_match() throws IOException {
     String page = Files.readString(SPEC);
-    String made = page;
+    String generated = page;
 
     for (Map.Entry<String, List<Flag>> section : FlagTable.SERVER.sections().entrySet()) {
-      made = withTable(made, section.getKey(), section.getValue());
+      generated = withTable(generated, section.getKey(), section.getValue());
     }
 
-    if (!made.equals(page)) {
+    if (!generated.equals(page)) {
       Files.createDirectories(Path.of("target"));
-      Files.writeString(GENERATED, made);
+      Files.writeString(GENERATED, generated);
     }
     assertThat(page.lines())
         .as("copy cli/%s to docs/spec", GENERATED)
-        .containsExactlyElementsOf(made.lines().toList());
+        .containsExactlyElementsOf(generated.lines().toList());
   }
 
   /// Replaces the first table of a section.

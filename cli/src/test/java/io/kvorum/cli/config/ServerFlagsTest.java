@@ -59,7 +59,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void noArguments_parsed_givesEtcdsDefaults() {
+  void noArguments_parsed_usesEtcdDefaults() {
     MemberConfig config = config();
 
     assertThat(config.identity().name()).isEqualTo("default");
@@ -102,7 +102,7 @@ class ServerFlagsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "=true", "=1", "=t", "=T", "=TRUE", "=True"})
-  void booleanInEachSpelling_parsed_isOn(String suffix) {
+  void booleanInEachSpelling_parsed_isTrue(String suffix) {
     assertThat(config("--unsafe-no-fsync" + suffix).storage().durability())
         .isEqualTo(MemberConfig.Durability.NO_FSYNC);
   }
@@ -125,7 +125,7 @@ class ServerFlagsTest {
         "--listen-peer-urls=ftp://h:1|invalid value \"ftp://h:1\" for flag -listen-peer-urls:"
             + " URL scheme must be http, https, unix, or unixs: ftp://h:1",
       })
-  void unusableFlag_parsed_printsUsageAndExits2(String flag, String message) {
+  void invalidFlag_parsed_printsUsageAndExits2(String flag, String message) {
     CommandLine parsed = parse(Map.of(), flag);
 
     assertThat(parsed).isInstanceOf(CommandLine.Print.class);
@@ -161,7 +161,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void variable_flagNotGiven_isUsed() {
+  void envVar_flagNotSet_isUsed() {
     CommandLine parsed = parse(Map.of("ETCD_NAME", "n7", "ETCD_WAL_DIR", ""));
 
     MemberConfig config = config(parsed);
@@ -170,7 +170,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void variable_flagAlsoGiven_failsStartup() {
+  void envVar_flagAlsoSet_failsStartup() {
     assertThat(errorMessage(Map.of("ETCD_NAME", "n7"), "--name=n8"))
         .isEqualTo(
             "conflicting environment variable is shadowed by corresponding command-line flag"
@@ -178,7 +178,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void unknownVariables_parsed_onlyCauseWarnings() {
+  void unknownEnvVars_parsed_onlyCauseWarnings() {
     CommandLine parsed =
         parse(Map.of("ETCD_UNSUPPORTED_ARCH", "arm64", "ETCD_VERSION", "v3", "PATH", "/bin"));
 
@@ -254,7 +254,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void certificatesWithHttpUrls_parsed_causeEtcdsWarnings() {
+  void certificatesWithHttpUrls_parsed_logEtcdWarnings() {
     List<String> warnings =
         loggedWarnings(
             "--cert-file=c", "--key-file=k", "--peer-auto-tls", "--peer-client-cert-auth");
@@ -275,7 +275,7 @@ class ServerFlagsTest {
         "--cipher-suites=TLS_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
             + "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_RC4_128_SHA";
 
-    assertThat(config(flag).encryption().clients().protocols().cipherSuites())
+    assertThat(config(flag).tls().clients().protocols().cipherSuites())
         .containsExactly("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
     assertThat(loggedWarnings(flag))
         .filteredOn(warning -> warning.startsWith("ignoring insecure cipher suites"))
@@ -354,12 +354,12 @@ class ServerFlagsTest {
 
     assertThat(config(run).requests().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
     assertThat(config(run).gates().isEnabled("InitialCorruptCheck")).isTrue();
-    assertThat(config(run).observability().slowApply()).isEqualTo(Duration.ofMillis(250));
+    assertThat(config(run).observability().slowApplyThreshold()).isEqualTo(Duration.ofMillis(250));
     assertThat(warnings(run)).hasSize(3).allMatch(text -> text.startsWith("deprecated flag"));
   }
 
   @Test
-  void flagsWithoutEffect_parsed_warnOnceEach() {
+  void noOpFlags_parsed_warnOnceEach() {
     CommandLine.Run run =
         run(
             "--name=n1",
@@ -388,7 +388,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void traces_parsed_goToTheCollector() {
+  void tracingFlags_parsed_configureCollector() {
     String enabled = "--experimental-enable-distributed-tracing";
 
     assertThat(config("--distributed-tracing-address=c:1").observability().traces()).isEmpty();
@@ -406,23 +406,23 @@ class ServerFlagsTest {
   void wildcardListener_noAdvertisedUrl_advertisesTheDefaultHost() {
     MemberConfig config = config("--name=n1", "--listen-peer-urls=http://0.0.0.0:2380");
 
-    assertThat(config.identity().advertised().peerUrls()).hasToString("[http://10.9.8.7:2380]");
+    assertThat(config.identity().advertisedUrls().peerUrls()).hasToString("[http://10.9.8.7:2380]");
     assertThat(config.identity().cluster()).hasToString("n1=http://10.9.8.7:2380");
   }
 
   @ParameterizedTest
   @CsvSource({"0, 2147483648", "1048576, 1048576", "9000000000, 9000000000"})
-  void quota_parsed_isTheEffectiveOne(String flag, long expected) {
+  void quota_parsed_setsEffectiveQuota(String flag, long expected) {
     assertThat(config("--quota-backend-bytes=" + flag).storage().quotaBytes()).hasValue(expected);
   }
 
   @Test
-  void negativeQuota_parsed_isNone() {
+  void negativeQuota_parsed_disablesQuota() {
     assertThat(config("--quota-backend-bytes=-1").storage().quotaBytes()).isEmpty();
   }
 
   @Test
-  void tooShortProgressInterval_parsed_isRaised() {
+  void progressIntervalBelowMinimum_parsed_isClamped() {
     assertThat(config("--watch-progress-notify-interval=1ms").requests().watchProgressInterval())
         .isEqualTo(Duration.ofMillis(100));
   }
@@ -465,7 +465,7 @@ class ServerFlagsTest {
 
   @ParameterizedTest
   @MethodSource("allFlagNames")
-  void everyFlag_givenItsDocumentedDefault_matchesTheBuildersDefault(String name) {
+  void everyFlag_setToDocumentedDefault_matchesBuilderDefault(String name) {
     String initial = FlagTable.SERVER.find(name).orElseThrow().defaultValue();
     String required = "--advertise-client-urls=http://localhost:2379";
 

@@ -136,7 +136,7 @@ class CtlArgumentsTest {
   }
 
   @Test
-  void noEndpoints_given_defaultsToLocalhost() {
+  void noEndpoints_parsed_defaultsToLocalhost() {
     ctl.run("get a");
 
     assertThat(ctl.server.authorities()).containsExactly("127.0.0.1:2379");

@@ -40,14 +40,14 @@ class LogLinesTest {
     LogSetup.apply(LogConfig.defaults());
   }
 
-  private void use(LogLevel level, LogFormat format) throws LoggingSetupException {
+  private void configureLogging(LogLevel level, LogFormat format) throws LoggingSetupException {
     LogSetup.apply(
         new LogConfig(level, format, List.of(new LogOutput.File(file)), Optional.empty()));
   }
 
   @Test
-  void jsonLine_withFields_keepsTheOrderOfEtcd() throws Exception {
-    use(LogLevel.INFO, LogFormat.JSON);
+  void jsonLine_withFields_usesEtcdFieldOrder() throws Exception {
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
 
     log.atInfo()
         .addKeyValue("took", Duration.ofMillis(1500))
@@ -65,7 +65,7 @@ class LogLinesTest {
 
   @Test
   void hugeInput_logged_isTruncatedEverywhere() throws Exception {
-    use(LogLevel.INFO, LogFormat.JSON);
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
     String input = "x".repeat(1_900_000);
 
     log.atError()
@@ -80,7 +80,7 @@ class LogLinesTest {
 
   @Test
   void pathAsField_logged_isOneString() throws Exception {
-    use(LogLevel.INFO, LogFormat.JSON);
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
 
     log.atInfo().addKeyValue("data-dir", Path.of("var", "default.etcd")).log("starting");
 
@@ -88,8 +88,8 @@ class LogLinesTest {
   }
 
   @Test
-  void error_withItsCause_showsTextAndTrace() throws Exception {
-    use(LogLevel.INFO, LogFormat.JSON);
+  void error_withCause_includesMessageAndStackTrace() throws Exception {
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
 
     log.atError().setCause(new IllegalStateException("disk gone")).log("storage failed");
 
@@ -99,7 +99,7 @@ class LogLinesTest {
 
   @Test
   void consoleLine_withFields_isTabSeparated() throws Exception {
-    use(LogLevel.INFO, LogFormat.CONSOLE);
+    configureLogging(LogLevel.INFO, LogFormat.CONSOLE);
 
     log.atWarn().addKeyValue("term", 7L).log("slow");
 
@@ -109,7 +109,7 @@ class LogLinesTest {
 
   @Test
   void lineBelowTheLevel_logged_isNotWritten() throws Exception {
-    use(LogLevel.WARN, LogFormat.JSON);
+    configureLogging(LogLevel.WARN, LogFormat.JSON);
 
     log.atInfo().log("quiet");
 
@@ -118,7 +118,7 @@ class LogLinesTest {
 
   @Test
   void clientCancelsAStream_transportWarns_isNotLogged() throws Exception {
-    use(LogLevel.INFO, LogFormat.JSON);
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
 
     LoggerFactory.getLogger("io.grpc.netty.NettyServerHandler").atWarn().log("Stream Error");
 
@@ -127,7 +127,7 @@ class LogLinesTest {
 
   @Test
   void sameMessageManyTimes_logged_isSampled() throws Exception {
-    use(LogLevel.INFO, LogFormat.JSON);
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
 
     for (int i = 0; i < 10_000; i++) {
       log.atInfo().log("again");
@@ -158,7 +158,7 @@ class LogLinesTest {
   }
 
   @Test
-  void fileWhereTheDirectoryShouldBe_applied_isRejected() throws Exception {
+  void logDirectoryIsRegularFile_configured_isRejected() throws Exception {
     Files.createFile(file);
     Path below = file.resolve("member.log");
 

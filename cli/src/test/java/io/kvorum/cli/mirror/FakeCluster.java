@@ -117,14 +117,14 @@ final class FakeCluster implements AutoCloseable {
 
   /// Supports puts, conditional on a key's value or absence.
   synchronized TxnResponse txn(TxnRequest request) {
-    boolean succeeded = request.getCompareList().stream().allMatch(this::holds);
+    boolean succeeded = request.getCompareList().stream().allMatch(this::evaluate);
     if (succeeded) {
       request.getSuccessList().forEach(operation -> put(operation.getRequestPut()));
     }
     return TxnResponse.newBuilder().setSucceeded(succeeded).build();
   }
 
-  private boolean holds(Compare compare) {
+  private boolean evaluate(Compare compare) {
     KeyValue stored = store.get(compare.getKey());
     return compare.hasValue()
         ? stored != null && stored.getValue().equals(compare.getValue())

@@ -19,17 +19,17 @@ class KeyDiffTest {
 
   /// The mismatches, each as its key followed by the sides that have it.
   private List<String> diff() {
-    List<String> found = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
     new KeyDiff(
             new RangeScanner(source.connect(), KeyRange.all(), 17, _ -> {}),
             RangeScanner.latest(destination.connect(), KeyRange.all()))
         .forEach(
             mismatch ->
-                found.add(
+                mismatches.add(
                     mismatch.key().toStringUtf8()
                         + (mismatch.source().isPresent() ? " source" : "")
                         + (mismatch.destination().isPresent() ? " destination" : "")));
-    return found;
+    return mismatches;
   }
 
   @Test

@@ -17,7 +17,7 @@ class DnsCacheIT {
 
   /// Forks a JVM, because the resolver and its cache policy are fixed at the first lookup.
   @Test
-  void serverProcess_peerNameAppearsAndMoves_seesEachChangeAtOnce(@TempDir Path directory)
+  void serverProcess_peerDnsRecordAddedAndChanged_seesEachChangeImmediately(@TempDir Path directory)
       throws Exception {
     Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
     Path output = directory.resolve("output");

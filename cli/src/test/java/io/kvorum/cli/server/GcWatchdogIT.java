@@ -22,14 +22,14 @@ class GcWatchdogIT {
   }
 
   @Test
-  void heapWithRoom_busyHostStretchesEveryPause_doesNotTrigger() {
+  void heapWithHeadroom_pausesInflatedByBusyHost_doesNotTrigger() {
     for (int i = 0; i < 100; i++) {
       assertThat(watchdog.sample(0.99, 0.5)).isFalse();
     }
   }
 
   @Test
-  void runningMember_heapAlmostFullOfLiveObjects_logsWhyAndExits(@TempDir Path directory)
+  void runningMember_heapAlmostFullOfLiveObjects_logsReasonAndExits(@TempDir Path directory)
       throws Exception {
     Path output = directory.resolve("output");
     String client = "http://127.0.0.1:0";

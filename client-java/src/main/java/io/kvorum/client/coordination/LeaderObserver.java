@@ -64,9 +64,9 @@ public final class LeaderObserver {
     if (nextChange.isEmpty()) {
       read(CURRENT_REVISION, sequencer, result);
     } else {
-      List<WatchSpec> awaited = List.of(nextChange.get());
+      List<WatchSpec> watches = List.of(nextChange.get());
       sequencer.submit(
-          requests -> requests.awaitChange(awaited),
+          store -> store.awaitChange(watches),
           revision -> read(revision, sequencer, result),
           result::completeExceptionally);
     }
@@ -75,7 +75,7 @@ public final class LeaderObserver {
   private void read(
       long revision, RequestSequencer sequencer, CompletableFuture<RangeResponse> result) {
     sequencer.submit(
-        requests -> requests.get(QueuedKey.first(name).revision(revision)),
+        store -> store.get(QueuedKey.getFirst(name).revision(revision)),
         response -> {
           long readRevision =
               revision == CURRENT_REVISION ? response.getHeader().getRevision() : revision;
@@ -93,7 +93,7 @@ public final class LeaderObserver {
 
   private WatchSpec watchForChange(RangeResponse response) {
     return response.getKvsCount() == 0
-        ? WatchSpec.of(QueuedKey.queue(name)).withoutDeletes()
+        ? WatchSpec.of(QueuedKey.queueRange(name)).withoutDeletes()
         : WatchSpec.of(KeyRange.key(response.getKvs(0).getKey()));
   }
 }

@@ -102,11 +102,11 @@ public final class LockHandle implements AutoCloseable {
   // The remaining methods run on the session's serial executor.
 
   void enqueue(ByteString value) {
-    Txn entry = QueuedKey.enqueueTxn(key, value, session.lease());
+    Txn request = QueuedKey.enqueueTxn(key, value, session.lease());
     sequencer.submit(
         coordinationStore -> {
           enqueueAttempts++;
-          return coordinationStore.txn(entry);
+          return coordinationStore.txn(request);
         },
         this::onEnqueued,
         this::onFailure);
@@ -142,12 +142,12 @@ public final class LockHandle implements AutoCloseable {
 
   private void deleteKey() {
     QueuedKey queuedKey = queued;
-    Txn removal =
+    Txn deleteTxn =
         queuedKey == null || mayHavePendingEnqueue()
             ? Txn.when().then(Delete.of(KeyRange.key(key)))
             : queuedKey.deleteTxn();
     sequencer.submit(
-        coordinationStore -> coordinationStore.txn(removal),
+        coordinationStore -> coordinationStore.txn(deleteTxn),
         response -> onKeyDeleted(response.getHeader()),
         error -> {}); // the key might still exist, so it must not be reused
   }
@@ -159,10 +159,10 @@ public final class LockHandle implements AutoCloseable {
 
   private void onKeyDeleted(ResponseHeader header) {
     if (mayHavePendingEnqueue()) {
-      WatchSpec entry =
+      WatchSpec request =
           WatchSpec.of(KeyRange.key(key)).withoutDeletes().from(header.getRevision() + 1);
       sequencer.submit(
-          coordinationStore -> coordinationStore.awaitChange(List.of(entry)),
+          coordinationStore -> coordinationStore.awaitChange(List.of(request)),
           revision -> deleteKey(),
           error -> {});
     } else {

@@ -32,39 +32,39 @@ import java.util.List;
 ///   serves as the fencing token
 public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   private static final ByteString SLASH = ByteString.copyFromUtf8("/");
-  private static final int HEXADECIMAL = 16;
+  private static final int HEX_RADIX = 16;
 
   /// Returns the key range of a queue.
-  public static KeyRange queue(ByteString name) {
+  public static KeyRange queueRange(ByteString name) {
     return KeyRange.prefix(name.concat(SLASH));
   }
 
   /// Returns the key that etcd uses for a lease. A lease has one key per queue.
   public static ByteString keyOf(ByteString name, long lease) {
-    return name.concat(SLASH).concat(ByteString.copyFromUtf8(Long.toString(lease, HEXADECIMAL)));
+    return name.concat(SLASH).concat(ByteString.copyFromUtf8(Long.toString(lease, HEX_RADIX)));
   }
 
   /// Builds a request for the current holder or leader. The response is empty if there is none.
-  public static Get first(ByteString name) {
-    return Get.of(queue(name)).sorted(SortTarget.CREATE, SortOrder.ASCEND).limit(1);
+  public static Get getFirst(ByteString name) {
+    return Get.of(queueRange(name)).sorted(SortTarget.CREATE, SortOrder.ASCEND).limit(1);
   }
 
   /// Builds a transaction that appends a key to a queue. An existing key keeps its position.
   ///
   /// @param ifExists operations to run if the key already exists
   public static Txn enqueueTxn(ByteString key, ByteString value, long lease, Op... ifExists) {
-    Get own = Get.of(KeyRange.key(key));
+    Get current = Get.of(KeyRange.key(key));
     return Txn.when(Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, 0))
-        .then(Put.of(key, value).lease(lease), own)
+        .then(Put.of(key, value).lease(lease), current)
         .otherwise(ifExists)
-        .otherwise(own);
+        .otherwise(current);
   }
 
   /// Extracts the queued key from the response to [#enqueueTxn].
   public static QueuedKey fromEnqueueResponse(ByteString name, TxnResponse response) {
-    KeyValue own =
+    KeyValue current =
         response.getResponses(response.getResponsesCount() - 1).getResponseRange().getKvs(0);
-    return new QueuedKey(name, own.getKey(), own.getCreateRevision());
+    return new QueuedKey(name, current.getKey(), current.getCreateRevision());
   }
 
   /// Receives updates on a key's position in its queue.
@@ -87,7 +87,7 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     sequencer.submit(
         coordinationStore ->
             coordinationStore.get(
-                Get.of(queue(name))
+                Get.of(queueRange(name))
                     .keysOnly()
                     .maxCreateRevision(createRevision)
                     .sorted(SortTarget.CREATE, SortOrder.DESCEND)

@@ -69,7 +69,7 @@ final class RemoteCoordinationStore implements CoordinationStore {
   public boolean isRetryable(Throwable failure) {
     return failure instanceof ClientException clientException
         && !client.isClosed()
-        && (clientException.outcome() != Outcome.NOT_DONE
+        && (clientException.outcome() != Outcome.NOT_APPLIED
             || clientException.code() == Status.Code.UNAVAILABLE
             || clientException.code() == Status.Code.DEADLINE_EXCEEDED
             || "etcdserver: too many requests".equals(clientException.getMessage()));

@@ -45,7 +45,7 @@ final class ChainValidator {
   private static final int MAX_INTERMEDIATES = 8;
 
   /// The kinds of names that constraints apply to: email address, DNS name, URI and IP address.
-  private static final List<Integer> CONSTRAINED_NAMES = List.of(1, DNS_NAME, 6, 7);
+  private static final List<Integer> CONSTRAINED_NAME_TYPES = List.of(1, DNS_NAME, 6, 7);
 
   private ChainValidator() {}
 
@@ -115,7 +115,10 @@ final class ChainValidator {
     PKIXCertPathBuilderResult result =
         (PKIXCertPathBuilderResult) CertPathBuilder.getInstance("PKIX").build(parameters);
     List<X509Certificate> path = new ArrayList<>();
-    result.getCertPath().getCertificates().forEach(link -> path.add((X509Certificate) link));
+    result
+        .getCertPath()
+        .getCertificates()
+        .forEach(certificate -> path.add((X509Certificate) certificate));
     if (path.isEmpty()) { // the leaf has the name and the key of a root
       throw new CertPathBuilderException("the certificate is not issued by a trusted CA");
     }
@@ -128,11 +131,11 @@ final class ChainValidator {
     X509Certificate root = path.get(path.size() - 1);
     List<X509Certificate> issued = path.subList(0, path.size() - 1);
     if (root.hasUnsupportedCriticalExtension()) {
-      throw rejected(root, "has an unsupported critical extension");
+      throw validationError(root, "has an unsupported critical extension");
     }
     for (X509Certificate certificate : issued) {
       if (!hasSupportedSignature(certificate)) {
-        throw rejected(
+        throw validationError(
             certificate,
             "is signed with an insecure or unsupported algorithm: " + certificate.getSigAlgName());
       }
@@ -147,7 +150,8 @@ final class ChainValidator {
     for (X509Certificate certificate : path) {
       List<String> usages = certificate.getExtendedKeyUsage();
       if (usages != null && !usages.contains(usage) && !usages.contains(ANY_USAGE)) {
-        throw rejected(certificate, "has an extended key usage that does not permit this use");
+        throw validationError(
+            certificate, "has an extended key usage that does not permit this use");
       }
     }
     // Checked last, because expiry is the only validation failure that does not close open
@@ -164,10 +168,10 @@ final class ChainValidator {
     }
     boolean[] keyUsage = root.getKeyUsage();
     if (root.getBasicConstraints() < 0 || (keyUsage != null && !keyUsage[KEY_CERT_SIGN])) {
-      throw rejected(root, "is not authorized to sign certificates");
+      throw validationError(root, "is not authorized to sign certificates");
     }
     if (intermediates > root.getBasicConstraints()) {
-      throw rejected(root, "has a path length constraint that the chain exceeds");
+      throw validationError(root, "has a path length constraint that the chain exceeds");
     }
   }
 
@@ -178,19 +182,20 @@ final class ChainValidator {
     }
     Collection<List<?>> names = certificate.getSubjectAlternativeNames();
     for (List<?> name : names == null ? List.<List<?>>of() : names) {
-      if (name.get(0) instanceof Integer kind
-          && CONSTRAINED_NAMES.contains(kind)
-          && !permits(root, kind, String.valueOf(name.get(1)))) {
-        throw rejected(root, "has name constraints that do not permit " + name.get(1));
+      if (name.get(0) instanceof Integer nameType
+          && CONSTRAINED_NAME_TYPES.contains(nameType)
+          && !permits(root, nameType, String.valueOf(name.get(1)))) {
+        throw validationError(root, "has name constraints that do not permit " + name.get(1));
       }
     }
   }
 
-  private static boolean permits(X509Certificate ca, int kind, String name) {
+  private static boolean permits(X509Certificate ca, int nameType, String name) {
     X509CertSelector selector = new X509CertSelector();
     try {
       // The selector cannot parse wildcards and underscores, so a placeholder stands in for them.
-      selector.addPathToName(kind, kind == DNS_NAME ? name.replaceAll("[*_]", "x--x") : name);
+      selector.addPathToName(
+          nameType, nameType == DNS_NAME ? name.replaceAll("[*_]", "x--x") : name);
     } catch (IOException e) {
       return false;
     }
@@ -212,7 +217,7 @@ final class ChainValidator {
             && host.startsWith("*")
             && excluded.stream()
                 .anyMatch(other -> parentOf(other).equalsIgnoreCase(parentOf(host)))) {
-          throw rejected(ca, "has name constraints that do not permit " + host);
+          throw validationError(ca, "has name constraints that do not permit " + host);
         }
       }
     }
@@ -263,7 +268,7 @@ final class ChainValidator {
     return algorithm.matches("SHA-?(256|384|512)(WITH(RSA|ECDSA))?|ED25519");
   }
 
-  private static CertificateException rejected(X509Certificate certificate, String reason) {
+  private static CertificateException validationError(X509Certificate certificate, String reason) {
     return new CertificateException(certificate.getSubjectX500Principal() + " " + reason);
   }
 }

@@ -35,7 +35,7 @@ public final class Pem {
   private static final String ENCRYPTED = "ENCRYPTED PRIVATE KEY";
 
   /// The tag of the curve in an `EC PRIVATE KEY`.
-  private static final int CURVE = 0xa0;
+  private static final int CURVE_TAG = 0xa0;
 
   /// The algorithm identifier of RSA keys.
   private static final byte[] RSA = Der.sequence(Der.oid("1.2.840.113549.1.1.1"), Der.nullValue());
@@ -91,7 +91,7 @@ public final class Pem {
           return decodePrivateKey(toPkcs8(RSA, content));
         }
         case "EC PRIVATE KEY" -> {
-          return decodePrivateKey(toPkcs8(Der.sequence(EC, curve(content)), content));
+          return decodePrivateKey(toPkcs8(Der.sequence(EC, readCurve(content)), content));
         }
         case ENCRYPTED ->
             throw new InvalidKeyException("the private key is encrypted, which is not supported");
@@ -184,11 +184,11 @@ public final class Pem {
   }
 
   /// Returns the named curve of an `EC PRIVATE KEY`.
-  private static byte[] curve(byte[] key) throws InvalidKeyException {
+  private static byte[] readCurve(byte[] key) throws InvalidKeyException {
     try {
       ByteBuffer fields = content(ByteBuffer.wrap(key));
       while (fields.hasRemaining()) {
-        boolean isCurve = (fields.get(fields.position()) & 0xff) == CURVE;
+        boolean isCurve = (fields.get(fields.position()) & 0xff) == CURVE_TAG;
         ByteBuffer field = content(fields);
         if (isCurve) {
           byte[] curve = new byte[field.remaining()];

@@ -46,19 +46,19 @@ public final class ReloadingTlsContext {
   /// @param caFile the CA certificates used to verify servers; defaults to the JDK's trust store
   /// @param certificate the client certificate; requires `key`
   /// @param serverName the name to verify server certificates against, instead of the host
-  /// @param skipVerification whether to skip server verification
+  /// @param insecureSkipVerify whether to skip server verification
   public record Options(
       Optional<Path> caFile,
       Optional<Path> certificate,
       Optional<Path> key,
       Optional<String> serverName,
-      boolean skipVerification) {
+      boolean insecureSkipVerify) {
     /// Whether any option is set, in which case endpoints without a scheme also use TLS.
     public boolean isConfigured() {
       return caFile.isPresent()
           || certificate.isPresent()
           || serverName.isPresent()
-          || skipVerification;
+          || insecureSkipVerify;
     }
 
     /// The configured files, in no particular order.
@@ -89,7 +89,7 @@ public final class ReloadingTlsContext {
   }
 
   private TrustManager trustManager() throws IOException, GeneralSecurityException {
-    if (options.skipVerification()) {
+    if (options.insecureSkipVerify()) {
       return AdvancedTlsX509TrustManager.newBuilder()
           .setVerification(Verification.INSECURELY_SKIP_ALL_VERIFICATION)
           .build();

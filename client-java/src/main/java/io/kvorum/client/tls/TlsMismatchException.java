@@ -39,11 +39,11 @@ public final class TlsMismatchException extends SSLException {
     for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
       causes.add(cause);
     }
-    return explanation(causes)
+    return describeFailure(causes)
         .map(message -> new TlsMismatchException(message, failure.getCause()));
   }
 
-  private static Optional<String> explanation(List<Throwable> causes) {
+  private static Optional<String> describeFailure(List<Throwable> causes) {
     if (messages(causes).anyMatch(message -> message.contains(HTTP_1))) {
       return Optional.of("the server probably requires TLS, so the URL must start with https://");
     }
@@ -90,7 +90,7 @@ public final class TlsMismatchException extends SSLException {
     return causes.stream().map(cause -> String.valueOf(cause.getMessage()));
   }
 
-  private static boolean contains(Class<? extends Throwable> kind, List<Throwable> causes) {
-    return causes.stream().anyMatch(kind::isInstance);
+  private static boolean contains(Class<? extends Throwable> type, List<Throwable> causes) {
+    return causes.stream().anyMatch(type::isInstance);
   }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /// keys.
 class QueuedKeyTest {
   private static final ByteString NAME = ByteString.copyFromUtf8("n");
-  private static final KeyValue OWN = keyValue("n/7", 5);
+  private static final KeyValue OWN_KEY = keyValue("n/7", 5);
   private static final KeyValue PREDECESSOR = keyValue("n/3", 4);
 
   private static KeyValue keyValue(String key, long created) {
@@ -30,7 +30,7 @@ class QueuedKeyTest {
         .build();
   }
 
-  private static RangeResponse found(long revision, KeyValue... kvs) {
+  private static RangeResponse rangeResponse(long revision, KeyValue... kvs) {
     return RangeResponse.newBuilder()
         .setHeader(ResponseHeader.newBuilder().setRevision(revision))
         .addAllKvs(List.of(kvs))
@@ -76,7 +76,7 @@ class QueuedKeyTest {
   private final List<Object> notifications = new ArrayList<>();
 
   private void follow(RangeResponse position) {
-    new QueuedKey(NAME, OWN.getKey(), OWN.getCreateRevision())
+    new QueuedKey(NAME, OWN_KEY.getKey(), OWN_KEY.getCreateRevision())
         .track(
             new RequestSequencer(store),
             new QueuedKey.Listener() {
@@ -109,7 +109,7 @@ class QueuedKeyTest {
 
   @Test
   void key_aloneInQueue_isFirstAndWatched() {
-    follow(found(5, OWN));
+    follow(rangeResponse(5, OWN_KEY));
 
     assertThat(notifications).containsExactly(5L);
     assertThat(store.watches).containsExactly(WatchSpec.of("n/7").withoutPuts().from(6));
@@ -117,22 +117,22 @@ class QueuedKeyTest {
 
   @Test
   void queuedKey_predecessorDeleted_rereadsQueue() {
-    follow(found(5, OWN, PREDECESSOR));
+    follow(rangeResponse(5, OWN_KEY, PREDECESSOR));
     assertThat(notifications).containsExactly("waits");
     assertThat(store.watches).hasSize(2);
 
     store.changes.get(0).complete(9L);
-    store.reads.get(1).complete(found(9, OWN));
+    store.reads.get(1).complete(rangeResponse(9, OWN_KEY));
 
     assertThat(notifications).containsExactly("waits", 9L);
   }
 
   @Test
   void deletedKey_isLost_evenIfPredecessorExists() {
-    follow(found(5, OWN, PREDECESSOR));
+    follow(rangeResponse(5, OWN_KEY, PREDECESSOR));
 
     store.changes.get(0).complete(6L);
-    store.reads.get(1).complete(found(6, PREDECESSOR));
+    store.reads.get(1).complete(rangeResponse(6, PREDECESSOR));
 
     assertThat(notifications).hasSize(2).last().isInstanceOf(LockLostException.class);
     assertThat(store.changes).hasSize(1);

@@ -40,7 +40,7 @@ public final class Cluster implements AutoCloseable {
   private final List<ClusterMember> members = new CopyOnWriteArrayList<>();
 
   /// Every member ever created, including those that are not in the membership.
-  private final List<ClusterMember> created = new CopyOnWriteArrayList<>();
+  private final List<ClusterMember> allMembers = new CopyOnWriteArrayList<>();
 
   private final Thread shutdownHook = new Thread(this::destroy, "close-cluster");
   private @Nullable PeerNetwork network;
@@ -107,7 +107,7 @@ public final class Cluster implements AutoCloseable {
   private void createProxiedMembers() throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (int i = 0; i < config.size; i++) {
-      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.free()));
+      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.allocate()));
     }
     network =
         new PeerNetwork(addresses, () -> members.stream().map(ClusterMember::livePid).toList());
@@ -125,12 +125,12 @@ public final class Cluster implements AutoCloseable {
         name,
         config.transport == Transport.UNIX_SOCKETS
             ? "unix://" + config.directory.resolve(name).resolve("peer.sock")
-            : config.url(Ports.free()));
+            : config.url(Ports.allocate()));
   }
 
   private ClusterMember newMember(String name, String peerUrl) throws IOException {
     ClusterMember member = new ClusterMember(config, name, peerUrl);
-    created.add(member);
+    allMembers.add(member);
     return member;
   }
 
@@ -210,7 +210,7 @@ public final class Cluster implements AutoCloseable {
             .flatMap(listed -> listed.getPeerURLsList().stream())
             .toList();
     members.add(member);
-    members.removeIf(known -> !peerUrls.contains(known.peerUrl()));
+    members.removeIf(existing -> !peerUrls.contains(existing.peerUrl()));
     member.addFlags(initialClusterFlag(members), ClusterMember.JOIN_FLAG);
     return member;
   }
@@ -241,7 +241,7 @@ public final class Cluster implements AutoCloseable {
 
   private void destroy() {
     try {
-      created.forEach(ClusterMember::close);
+      allMembers.forEach(ClusterMember::close);
     } finally {
       if (network != null) {
         network.close();

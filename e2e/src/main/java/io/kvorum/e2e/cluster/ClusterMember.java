@@ -41,8 +41,8 @@ public final class ClusterMember implements AutoCloseable {
   private final String name;
   private final Path directory;
   private final String peerUrl;
-  private final int clientPort = Ports.free();
-  private final int tlsPort = Ports.free();
+  private final int clientPort = Ports.allocate();
+  private final int tlsPort = Ports.allocate();
   private final String clientUrl;
   private final ManagedChannel channel;
   private final Optional<Tmpfs> disk;
@@ -87,7 +87,7 @@ public final class ClusterMember implements AutoCloseable {
         "--listen-peer-urls=" + peerUrl,
         "--initial-advertise-peer-urls=" + peerUrl);
     if (config.usesTls) {
-      addFlags("--listen-metrics-urls=http://127.0.0.1:" + Ports.free());
+      addFlags("--listen-metrics-urls=http://127.0.0.1:" + Ports.allocate());
     }
     if (config.ca.isPresent()) {
       Path certificates = directory.resolve("certificates");

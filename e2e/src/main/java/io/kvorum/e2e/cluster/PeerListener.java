@@ -63,14 +63,14 @@ final class PeerListener implements AutoCloseable {
     return true;
   }
 
-  private void accept(ServerSocket from) {
+  private void accept(ServerSocket listener) {
     try {
       while (true) {
-        Socket connection = from.accept();
+        Socket connection = listener.accept();
         Thread.ofVirtual().name("peer-listener-connection").start(() -> handler.accept(connection));
       }
     } catch (IOException e) {
-      if (!from.isClosed()) {
+      if (!listener.isClosed()) {
         throw new UncheckedIOException("cannot accept connections on port " + port, e);
       }
     }

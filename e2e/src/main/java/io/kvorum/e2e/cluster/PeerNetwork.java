@@ -30,15 +30,15 @@ public final class PeerNetwork implements AutoCloseable {
   /// The connections that each member has opened to each other member.
   private final Map<Route, Relay> relays = new HashMap<>();
 
-  private final Supplier<List<OptionalLong>> processes;
+  private final Supplier<List<OptionalLong>> pids;
 
   /// Starts a proxy for each member.
   ///
   /// @param members the addresses that the members listen on
-  /// @param processes supplies each member's current process ID, if it is running
-  PeerNetwork(List<InetSocketAddress> members, Supplier<List<OptionalLong>> processes)
+  /// @param pids supplies each member's current process ID, if it is running
+  PeerNetwork(List<InetSocketAddress> members, Supplier<List<OptionalLong>> pids)
       throws IOException {
-    this.processes = processes;
+    this.pids = pids;
     forEachRoute(members.size(), route -> links.put(route, new Link()));
     forEachRoute(
         members.size(),
@@ -49,7 +49,7 @@ public final class PeerNetwork implements AutoCloseable {
       int member = i;
       listeners.add(
           new PeerListener(
-              Ports.free(), () -> isRunning(member), accepted -> connect(accepted, member)));
+              Ports.allocate(), () -> isRunning(member), accepted -> connect(accepted, member)));
     }
   }
 
@@ -67,7 +67,7 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   /// Blocks all traffic on the route until [#heal] is called.
-  public void cut(Route route) {
+  public void block(Route route) {
     link(route).block();
   }
 
@@ -92,7 +92,7 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   private boolean isRunning(int member) {
-    List<OptionalLong> running = processes.get();
+    List<OptionalLong> running = pids.get();
     return member < running.size() && running.get(member).isPresent();
   }
 
@@ -106,7 +106,7 @@ public final class PeerNetwork implements AutoCloseable {
 
   private void connect(Socket accepted, int member) {
     try {
-      List<OptionalLong> running = processes.get();
+      List<OptionalLong> running = pids.get();
       OptionalLong owner =
           SocketOwner.of(
               accepted.getPort(),

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /// Faults injected into one member's process by preloaded libraries. The server needs no test
 /// hooks, but must be dynamically linked against libc.
-public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockJumps clock) {
+public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockFaults clock) {
   /// Compiles the libraries.
   ///
   /// @param directory where to put the libraries and their control files
@@ -18,16 +18,16 @@ public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockJumps clo
     return new ProcessFaults(
         SyncFaults.prepare(compiler, directory),
         PowerFailure.prepare(compiler, directory, root),
-        ClockJumps.prepare(compiler, directory));
+        ClockFaults.prepare(compiler, directory));
   }
 
   /// Returns the environment to start the process with.
   Map<String, String> environment() throws IOException {
     Map<String, String> environment = new HashMap<>();
     // Libraries that intercept the same function are chained in LD_PRELOAD order.
-    for (Map<String, String> one :
+    for (Map<String, String> variables :
         List.of(power.environment(), syncs.environment(), clock.environment())) {
-      one.forEach(
+      variables.forEach(
           (name, value) -> environment.merge(name, value, (before, next) -> before + ":" + next));
     }
     return environment;

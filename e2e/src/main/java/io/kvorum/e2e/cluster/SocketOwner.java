@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /// Finds the process that owns a local TCP socket. `/proc/net/tcp` maps the port pair to an inode,
 /// and `/proc/PID/fd` shows which process has that inode open.
 final class SocketOwner {
-  private static final Path NETWORK = Path.of("/proc/self/net");
+  private static final Path PROC_NET = Path.of("/proc/self/net");
   private static final List<String> TABLES = List.of("tcp", "tcp6");
   private static final int COLUMN_LOCAL = 1;
   private static final int COLUMN_REMOTE = 2;
@@ -20,15 +20,15 @@ final class SocketOwner {
 
   private SocketOwner() {}
 
-  /// Returns which of `processes` owns the socket from `localPort` to `remotePort`, or empty if
-  /// none does, for example because it was just closed.
-  static OptionalLong of(int localPort, int remotePort, long... processes) throws IOException {
+  /// Returns which of `pids` owns the socket from `localPort` to `remotePort`, or empty if none
+  /// does, for example because it was just closed.
+  static OptionalLong of(int localPort, int remotePort, long... pids) throws IOException {
     Optional<String> inode = inode(localPort, remotePort);
     if (inode.isPresent()) {
       Path socket = Path.of("socket:[" + inode.get() + "]");
-      for (long process : processes) {
-        if (hasOpen(process, socket)) {
-          return OptionalLong.of(process);
+      for (long pid : pids) {
+        if (hasOpen(pid, socket)) {
+          return OptionalLong.of(pid);
         }
       }
     }
@@ -39,7 +39,7 @@ final class SocketOwner {
     String local = ":%04X".formatted(localPort);
     String remote = ":%04X".formatted(remotePort);
     for (String table : TABLES) {
-      Path path = NETWORK.resolve(table);
+      Path path = PROC_NET.resolve(table);
       if (Files.exists(path)) {
         for (String line : Files.readAllLines(path)) {
           String[] columns = line.trim().split("\\s+", -1);
@@ -52,8 +52,8 @@ final class SocketOwner {
     return Optional.empty();
   }
 
-  private static boolean hasOpen(long process, Path socket) {
-    try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(process), "fd"))) {
+  private static boolean hasOpen(long pid, Path socket) {
+    try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(pid), "fd"))) {
       return files.anyMatch(file -> linksTo(file, socket));
     } catch (IOException | UncheckedIOException _) {
       return false; // The process has exited.

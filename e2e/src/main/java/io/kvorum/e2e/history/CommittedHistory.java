@@ -19,7 +19,7 @@ public final class CommittedHistory {
     return revisions;
   }
 
-  List<Change> at(long revision) {
+  List<Change> changesAt(long revision) {
     return revisions.getOrDefault(revision, List.of());
   }
 
@@ -28,26 +28,28 @@ public final class CommittedHistory {
     private final NavigableMap<String, ObservedKeyValue> keys = new TreeMap<>();
     private long revision;
 
-    /// Advances to revision `wanted`, which must not decrease between calls, and returns the key
-    /// space at that revision.
-    NavigableMap<String, ObservedKeyValue> to(long wanted) {
-      for (var next : revisions.subMap(revision, false, wanted, true).entrySet()) {
+    /// Advances to revision `targetRevision`, which must not decrease between calls, and returns
+    /// the key space at that revision.
+    NavigableMap<String, ObservedKeyValue> advanceTo(long targetRevision) {
+      for (var next : revisions.subMap(revision, false, targetRevision, true).entrySet()) {
         next.getValue().forEach(change -> apply(next.getKey(), change));
       }
-      revision = wanted;
+      revision = targetRevision;
       return keys;
     }
 
-    private void apply(long at, Change change) {
+    private void apply(long modRevision, Change change) {
       String key = change.key();
       if (change.value().isEmpty()) {
         keys.remove(key);
         return;
       }
-      ObservedKeyValue before = keys.get(key);
-      long created = before == null ? at : before.createRevision();
-      long version = before == null ? 1 : before.version() + 1;
-      keys.put(key, new ObservedKeyValue(key, change.value().get(), created, at, version));
+      ObservedKeyValue previous = keys.get(key);
+      long createRevision = previous == null ? modRevision : previous.createRevision();
+      long version = previous == null ? 1 : previous.version() + 1;
+      keys.put(
+          key,
+          new ObservedKeyValue(key, change.value().get(), createRevision, modRevision, version));
     }
   }
 }

@@ -14,8 +14,8 @@ public final class LeaseRecord {
   final long ttlNanos;
   final List<String> keys;
   final List<Renewal> renewals = new ArrayList<>();
-  OptionalLong goneNanos = OptionalLong.empty();
-  OptionalLong aliveNanos = OptionalLong.empty();
+  OptionalLong firstAbsentNanos = OptionalLong.empty();
+  OptionalLong lastPresentNanos = OptionalLong.empty();
   boolean isRevoked;
 
   /// Creates an empty record.
@@ -41,8 +41,8 @@ public final class LeaseRecord {
 
   /// Records evidence that the lease no longer exists: a keep-alive did not find it, or one of its
   /// keys was deleted. The earliest observation wins.
-  public LeaseRecord goneAt(long nanos) {
-    goneNanos = OptionalLong.of(Math.min(nanos, goneNanos.orElse(nanos)));
+  public LeaseRecord absentAt(long nanos) {
+    firstAbsentNanos = OptionalLong.of(Math.min(nanos, firstAbsentNanos.orElse(nanos)));
     return this;
   }
 
@@ -52,8 +52,8 @@ public final class LeaseRecord {
 
   /// Records the latest evidence that the lease existed: a read invoked at this time found one of
   /// its keys.
-  public LeaseRecord aliveAt(long nanos) {
-    aliveNanos = OptionalLong.of(nanos);
+  public LeaseRecord presentAt(long nanos) {
+    lastPresentNanos = OptionalLong.of(nanos);
     return this;
   }
 }

@@ -7,7 +7,7 @@ package io.kvorum.e2e.history;
 public record Operation(
     String client, long invokedNanos, long returnedNanos, Request request, Outcome outcome) {
   /// Returns a copy with a different outcome.
-  Operation with(Outcome other) {
-    return new Operation(client, invokedNanos, returnedNanos, request, other);
+  Operation withOutcome(Outcome newOutcome) {
+    return new Operation(client, invokedNanos, returnedNanos, request, newOutcome);
   }
 }

@@ -9,18 +9,18 @@ public sealed interface Outcome {
   /// @param revision the revision in the response header
   /// @param succeeded whether a write took effect: a delete found its key, or a comparison was true
   /// @param keyValues the result of a range request, in order
-  record Done(long revision, boolean succeeded, List<ObservedKeyValue> keyValues)
+  record Completed(long revision, boolean succeeded, List<ObservedKeyValue> keyValues)
       implements Outcome {
-    public Done {
+    public Completed {
       keyValues = List.copyOf(keyValues);
     }
 
-    public static Done write(long revision) {
-      return new Done(revision, true, List.of());
+    public static Completed write(long revision) {
+      return new Completed(revision, true, List.of());
     }
 
-    public static Done unchanged(long revision) {
-      return new Done(revision, false, List.of());
+    public static Completed unchanged(long revision) {
+      return new Completed(revision, false, List.of());
     }
   }
 

@@ -16,45 +16,45 @@ public final class Link {
 
   /// Blocks all data until the link is healed.
   public void block() {
-    change(() -> isBlocked = true);
+    update(() -> isBlocked = true);
   }
 
   /// Adds `delay` of latency.
   public void delay(Duration delay) {
-    change(() -> delayNanos = delay.toNanos());
+    update(() -> delayNanos = delay.toNanos());
   }
 
   /// Removes the block and the delay, and delivers any buffered data.
   public void heal() {
-    change(
+    update(
         () -> {
           isBlocked = false;
           delayNanos = 0;
         });
   }
 
-  private void change(Runnable change) {
+  private void update(Runnable action) {
     lock.lock();
     try {
-      change.run();
+      action.run();
       changed.signalAll();
     } finally {
       lock.unlock();
     }
   }
 
-  /// Waits until data that arrived at `arrivedNanos` may be delivered.
-  void await(long arrivedNanos) throws InterruptedException {
+  /// Waits until data that arrived at `arrivalNanos` may be delivered.
+  void await(long arrivalNanos) throws InterruptedException {
     lock.lock();
     try {
-      long left = arrivedNanos + delayNanos - System.nanoTime();
-      while (isBlocked || left > 0) {
+      long remainingNanos = arrivalNanos + delayNanos - System.nanoTime();
+      while (isBlocked || remainingNanos > 0) {
         if (isBlocked) {
           changed.await();
         } else {
-          var _ = changed.awaitNanos(left);
+          var _ = changed.awaitNanos(remainingNanos);
         }
-        left = arrivedNanos + delayNanos - System.nanoTime();
+        remainingNanos = arrivalNanos + delayNanos - System.nanoTime();
       }
     } finally {
       lock.unlock();

@@ -17,10 +17,10 @@ import java.util.concurrent.ConcurrentHashMap;
 /// sender.
 public final class Relay {
   private static final int CHUNK_BYTES = 8 << 10;
-  private static final int CHUNKS = 32;
+  private static final int MAX_BUFFERED_CHUNKS = 32;
 
-  private record Chunk(ByteBuffer bytes, long arrivedNanos) {
-    static final Chunk END = new Chunk(ByteBuffer.allocate(0), 0);
+  private record Chunk(ByteBuffer bytes, long arrivalNanos) {
+    static final Chunk EOF = new Chunk(ByteBuffer.allocate(0), 0);
   }
 
   private final InetSocketAddress target;
@@ -73,7 +73,7 @@ public final class Relay {
   }
 
   private void pump(Socket from, Socket to, Link link) {
-    BlockingQueue<Chunk> inFlight = new ArrayBlockingQueue<>(CHUNKS);
+    BlockingQueue<Chunk> inFlight = new ArrayBlockingQueue<>(MAX_BUFFERED_CHUNKS);
     Thread.ofVirtual().name("proxy-read").start(() -> read(from, to, inFlight));
     Thread.ofVirtual().name("proxy-write").start(() -> write(from, to, inFlight, link));
   }
@@ -89,7 +89,7 @@ public final class Relay {
       } catch (IOException _) {
         abortBoth(from, to); // Propagates the reset to the other side.
       }
-      inFlight.put(Chunk.END);
+      inFlight.put(Chunk.EOF);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
@@ -99,7 +99,7 @@ public final class Relay {
     boolean isBroken = false;
     try {
       for (Chunk chunk = inFlight.take(); chunk.bytes().hasRemaining(); chunk = inFlight.take()) {
-        link.await(chunk.arrivedNanos());
+        link.await(chunk.arrivalNanos());
         isBroken = isBroken || !tryWrite(to, chunk);
         if (isBroken) {
           abortBoth(from, to); // Keep draining, so that the reader does not block.
@@ -136,11 +136,11 @@ public final class Relay {
   }
 
   /// Resets both sockets, which also unblocks the threads that use them.
-  private void abortBoth(Socket one, Socket other) {
-    sockets.remove(one);
-    sockets.remove(other);
-    abort(one);
-    abort(other);
+  private void abortBoth(Socket first, Socket second) {
+    sockets.remove(first);
+    sockets.remove(second);
+    abort(first);
+    abort(second);
   }
 
   /// Closes a socket with RST instead of FIN.

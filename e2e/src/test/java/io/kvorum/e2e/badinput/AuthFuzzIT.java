@@ -92,7 +92,7 @@ class AuthFuzzIT {
       };
 
   /// The message gRPC returns when a handler throws.
-  private static final String CRASHED = "Application error processing RPC";
+  private static final String HANDLER_ERROR_MESSAGE = "Application error processing RPC";
 
   private static final ByteString READ_REQUEST =
       RangeRequest.newBuilder().setKey(bytes("ordinary/0")).build().toByteString();
@@ -180,7 +180,7 @@ class AuthFuzzIT {
     private final boolean hasSimpleTokens;
     private final String rootToken;
     private final String unprivilegedToken;
-    private final CanaryClient ordinary;
+    private final CanaryClient canary;
 
     FuzzTarget(Path home, String tokens) throws IOException {
       server =
@@ -192,7 +192,7 @@ class AuthFuzzIT {
       enableAuth(auth);
       rootToken = token("root", auth);
       unprivilegedToken = token("stranger", auth);
-      ordinary =
+      canary =
           CanaryClient.start(
               new TestClient(
                   NettyChannelBuilder.forTarget(server.endpoint())
@@ -285,7 +285,7 @@ class AuthFuzzIT {
         var _ = ClientCalls.blockingUnaryCall(caller, raw, CallOptions.DEFAULT, request);
         return Status.OK;
       } catch (StatusRuntimeException rejection) {
-        assertThat(rejection.getStatus().getDescription()).isNotEqualTo(CRASHED);
+        assertThat(rejection.getStatus().getDescription()).isNotEqualTo(HANDLER_ERROR_MESSAGE);
         return rejection.getStatus();
       }
     }
@@ -293,7 +293,7 @@ class AuthFuzzIT {
     /// Checks that the member still serves clients and has logged no secrets. Every line must be a
     /// JSON object, even if it contains a malformed user name.
     void check() throws Exception {
-      ordinary.finish();
+      canary.finish();
       assertThat(server.isAlive()).isTrue();
       List<String> secrets =
           Stream.concat(SECRETS.stream(), Stream.of(rootToken, unprivilegedToken)).toList();
@@ -312,7 +312,7 @@ class AuthFuzzIT {
 
     @Override
     public void close() {
-      ordinary.close();
+      canary.close();
       channel.shutdownNow();
       server.close();
     }

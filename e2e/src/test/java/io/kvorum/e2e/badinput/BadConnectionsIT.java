@@ -65,11 +65,11 @@ class BadConnectionsIT {
     }
   }
 
-  static Stream<BadInput> broken() {
-    return Stream.of(firstBytes(), brokenFrames(), brokenCalls()).flatMap(rows -> rows);
+  static Stream<BadInput> badInputs() {
+    return Stream.of(invalidPrefaces(), malformedFrames(), malformedCalls()).flatMap(rows -> rows);
   }
 
-  private static Stream<BadInput> firstBytes() {
+  private static Stream<BadInput> invalidPrefaces() {
     byte[] noise = new byte[4_096];
     new SplittableRandom(7).nextBytes(noise);
     noise[0] = (byte) 0xee;
@@ -85,7 +85,7 @@ class BadConnectionsIT {
             join(RawHttp2.PREFACE, frame(FrameType.PING, 0, 0, new byte[8]))));
   }
 
-  private static Stream<BadInput> brokenFrames() {
+  private static Stream<BadInput> malformedFrames() {
     byte[] call = RawHttp2.grpcHeaders("etcdserverpb.KV/Put");
     byte[] open = frame(FrameType.HEADERS, END_HEADERS, 1, call);
     return Stream.of(
@@ -129,10 +129,10 @@ class BadConnectionsIT {
             "WINDOW_UPDATE by 0 on a stream",
             "reset",
             join(open, frame(FrameType.WINDOW_UPDATE, 0, 1, new byte[4]))),
-        afterPreface("CONTINUATION without end", "closed", endlessHeaders()));
+        afterPreface("CONTINUATION without end", "closed", unterminatedHeaders()));
   }
 
-  private static Stream<BadInput> brokenCalls() {
+  private static Stream<BadInput> malformedCalls() {
     byte[] open =
         frame(FrameType.HEADERS, END_HEADERS, 1, RawHttp2.grpcHeaders("etcdserverpb.KV/Put"));
     return Stream.of(
@@ -171,7 +171,7 @@ class BadConnectionsIT {
   }
 
   /// Returns 1 MiB of HEADERS and CONTINUATION frames, none with END_HEADERS set.
-  private static byte[] endlessHeaders() {
+  private static byte[] unterminatedHeaders() {
     byte[] field = RawHttp2.headers(List.of(new Header("x-filler", "f".repeat(100))));
     byte[] part = new byte[16_000 / field.length * field.length];
     for (int at = 0; at < part.length; at += field.length) {
@@ -201,7 +201,7 @@ class BadConnectionsIT {
   }
 
   @ParameterizedTest
-  @MethodSource("broken")
+  @MethodSource("badInputs")
   void malformedBytes_closeOnlyTheirConnectionOrStream(BadInput badInput) throws IOException {
     HashKVResponse before = client.hash();
 

@@ -65,24 +65,25 @@ class BadDataDirectoryIT {
 
     for (Fault fault :
         List.of(
-            bad(data, Fault::file, "is not a directory"),
-            bad(member, Fault::file, "cannot use data directory"),
-            bad(member.resolve("identity"), Fault::file, "is corrupt"),
-            bad(member.resolve("identity"), Fault::nothing, "no identity file"),
-            bad(
+            newFault(data, Fault::replaceWithFile, "is not a directory"),
+            newFault(member, Fault::replaceWithFile, "cannot use data directory"),
+            newFault(member.resolve("identity"), Fault::replaceWithFile, "is corrupt"),
+            newFault(member.resolve("identity"), Fault::leaveMissing, "no identity file"),
+            newFault(
                 member.resolve("identity"),
                 BadDataDirectoryIT::newerIdentity,
                 "data directory has format 2, this version reads format 1"),
-            bad(member.resolve("wal"), Fault::file, "member/wal is not a directory"),
-            bad(member.resolve("wal"), Fault::nothing, "data directory is incomplete"),
-            bad(segment, Fault::directoryInstead, "cannot use data directory"),
-            bad(segment, Fault::file, "log is corrupt"),
-            bad(
+            newFault(
+                member.resolve("wal"), Fault::replaceWithFile, "member/wal is not a directory"),
+            newFault(member.resolve("wal"), Fault::leaveMissing, "data directory is incomplete"),
+            newFault(segment, Fault::replaceWithDirectory, "cannot use data directory"),
+            newFault(segment, Fault::replaceWithFile, "log is corrupt"),
+            newFault(
                 segment,
                 BadDataDirectoryIT::newerSegment,
                 "has format 2, this version reads formats up to 1"),
-            bad(member.resolve("db"), Fault::file, "member/db is not a directory"),
-            bad(member.resolve("db").resolve("CURRENT"), Fault::file, "CURRENT"))) {
+            newFault(member.resolve("db"), Fault::replaceWithFile, "member/db is not a directory"),
+            newFault(member.resolve("db").resolve("CURRENT"), Fault::replaceWithFile, "CURRENT"))) {
       fault.inject();
       assertThat(startExpectingFailure())
           .as(fault.toString())
@@ -133,12 +134,12 @@ class BadDataDirectoryIT {
   private record Fault(Path path, Path backup, Injector injector, String expectedError) {
     private interface Injector {
       /// Creates `bad` in place of `good`, which has been moved away.
-      void make(Path bad, Path good) throws IOException;
+      void createInvalid(Path bad, Path good) throws IOException;
     }
 
     void inject() throws IOException {
       Files.move(path, backup);
-      injector.make(path, backup);
+      injector.createInvalid(path, backup);
     }
 
     void revert() throws IOException {
@@ -146,15 +147,15 @@ class BadDataDirectoryIT {
       Files.move(backup, path);
     }
 
-    static void file(Path bad, Path good) throws IOException {
+    static void replaceWithFile(Path bad, Path good) throws IOException {
       Files.writeString(bad, "neither this nor that");
     }
 
-    static void directoryInstead(Path bad, Path good) throws IOException {
+    static void replaceWithDirectory(Path bad, Path good) throws IOException {
       Files.createDirectory(bad);
     }
 
-    static void nothing(Path bad, Path good) {}
+    static void leaveMissing(Path bad, Path good) {}
 
     @Override
     public String toString() {
@@ -162,7 +163,7 @@ class BadDataDirectoryIT {
     }
   }
 
-  private Fault bad(Path path, Fault.Injector injector, String text) {
+  private Fault newFault(Path path, Fault.Injector injector, String text) {
     return new Fault(path, directory.resolve("aside"), injector, text);
   }
 

@@ -49,11 +49,15 @@ class BadRequestsIT {
     }
     client
         .kv()
-        .compact(CompactionRequest.newBuilder().setRevision(InvalidRequests.COMPACTED).build());
+        .compact(
+            CompactionRequest.newBuilder().setRevision(InvalidRequests.COMPACTED_REVISION).build());
     client
         .lease()
         .leaseGrant(
-            LeaseGrantRequest.newBuilder().setID(InvalidRequests.USED_LEASE).setTTL(600).build());
+            LeaseGrantRequest.newBuilder()
+                .setID(InvalidRequests.EXISTING_LEASE)
+                .setTTL(600)
+                .build());
     assertThat(client.hash().getHeader().getRevision()).isEqualTo(InvalidRequests.CURRENT_REVISION);
   }
 
@@ -77,7 +81,7 @@ class BadRequestsIT {
     HashKVResponse after = client.hash();
     assertThat(after.getHash()).isEqualTo(before.getHash());
     assertThat(after.getHeader().getRevision()).isEqualTo(InvalidRequests.CURRENT_REVISION);
-    assertThat(after.getCompactRevision()).isEqualTo(InvalidRequests.COMPACTED);
+    assertThat(after.getCompactRevision()).isEqualTo(InvalidRequests.COMPACTED_REVISION);
     assertThat(client.get("a").getKvs(0).getValue().toStringUtf8()).isEqualTo("value of a");
   }
 
@@ -107,7 +111,7 @@ class BadRequestsIT {
   }
 
   @Test
-  void negativeFilters_read_dropAllAboveThem() {
+  void negativeFilters_read_excludeAllKeysAboveThem() {
     var below = client.kv().range(range("a").setMaxModRevision(-1).build());
     var above = client.kv().range(range("a").setMinCreateRevision(-1).build());
 
@@ -136,7 +140,7 @@ class BadRequestsIT {
                 .setStartRevision(InvalidRequests.CURRENT_REVISION)));
 
     assertRejected(next(responses), "mvcc: watcher range is empty");
-    assertRejected(next(responses), InvalidRequests.IS_COMPACTED);
+    assertRejected(next(responses), InvalidRequests.COMPACTED_ERROR);
     assertThat(next(responses).getWatchId()).isEqualTo(5);
     assertRejected(next(responses), "mvcc: duplicate watch ID provided on the WatchStream");
     WatchResponse late = next(responses);
@@ -145,7 +149,7 @@ class BadRequestsIT {
     WatchResponse canceled = next(responses);
     assertThat(canceled.getWatchId()).isEqualTo(late.getWatchId());
     assertThat(canceled.getCanceled()).isTrue();
-    assertThat(canceled.getCompactRevision()).isEqualTo(InvalidRequests.COMPACTED);
+    assertThat(canceled.getCompactRevision()).isEqualTo(InvalidRequests.COMPACTED_REVISION);
     assertThat(next(responses).getCreated()).isTrue();
     assertThat(next(responses).getEvents(0).getKv().getModRevision())
         .isEqualTo(InvalidRequests.CURRENT_REVISION);

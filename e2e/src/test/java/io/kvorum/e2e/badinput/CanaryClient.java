@@ -45,9 +45,9 @@ final class CanaryClient implements AutoCloseable {
   /// Like [#start(TestClient, String, int)], but pauses after each key so that a long test does not
   /// write too many.
   static CanaryClient start(TestClient client, String prefix, int minKeys, Duration pause) {
-    CanaryClient ordinary = new CanaryClient(client, prefix, minKeys, pause);
-    Thread.ofPlatform().name("ordinary-client").daemon(true).start(ordinary::run);
-    return ordinary;
+    CanaryClient canary = new CanaryClient(client, prefix, minKeys, pause);
+    Thread.ofPlatform().name("ordinary-client").daemon(true).start(canary::run);
+    return canary;
   }
 
   private void run() {

@@ -15,8 +15,9 @@ import java.util.stream.Stream;
 /// A member being fuzzed, together with a well-behaved client that uses it concurrently.
 ///
 /// @param self holds the member and cluster IDs
-/// @param files the number of files and sockets open before the run
-record FuzzedMember(ServerProcess server, ResponseHeader self, CanaryClient client, long files)
+/// @param baselineOpenFiles the number of files and sockets open before the run
+record FuzzedMember(
+    ServerProcess server, ResponseHeader self, CanaryClient client, long baselineOpenFiles)
     implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(20);
@@ -39,9 +40,9 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, CanaryClient clie
   static FuzzedMember of(ServerProcess server, TestClient client) throws IOException {
     long _ = client.put("first", "call");
     ResponseHeader self = client.get("first").getHeader();
-    long files = server.openFiles();
-    CanaryClient ordinary = CanaryClient.start(client, "ordinary/", 20, PAUSE);
-    return new FuzzedMember(server, self, ordinary, files);
+    long baselineOpenFiles = server.openFiles();
+    CanaryClient canary = CanaryClient.start(client, "ordinary/", 20, PAUSE);
+    return new FuzzedMember(server, self, canary, baselineOpenFiles);
   }
 
   long residentMib() throws IOException {
@@ -54,7 +55,7 @@ record FuzzedMember(ServerProcess server, ResponseHeader self, CanaryClient clie
   void check() throws Exception {
     client.finish();
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-    while (server.openFiles() > files + MAX_EXTRA_FILES) {
+    while (server.openFiles() > baselineOpenFiles + MAX_EXTRA_FILES) {
       assertThat(System.nanoTime()).as("connections are closed").isLessThan(deadlineNanos);
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

@@ -52,33 +52,34 @@ class HalfOpenConnectionsIT {
   @Test
   void tenThousandHalfOpenConnections_areClosedWithoutAffectingOtherClients() throws Exception {
     try (ServerProcess server = ServerProcess.kvorum(directory);
-        CanaryClient ordinary = CanaryClient.start(server, "ordinary/", 200)) {
+        CanaryClient canary = CanaryClient.start(server, "ordinary/", 200)) {
       long before = server.residentBytes() >> 20;
-      Deque<SocketChannel> held = new ArrayDeque<>();
+      Deque<SocketChannel> openSockets = new ArrayDeque<>();
       long peakFiles = 0;
       for (int i = 0; i < CONNECTIONS; i++) {
-        if (held.size() == MAX_OPEN_SOCKETS) {
-          held.removeFirst().close();
+        if (openSockets.size() == MAX_OPEN_SOCKETS) {
+          openSockets.removeFirst().close();
         }
-        held.addLast(connect(server, i));
+        openSockets.addLast(connect(server, i));
         if (i % 500 == 0) {
           peakFiles = Math.max(peakFiles, server.openFiles());
         }
       }
       long after = server.residentBytes() >> 20;
 
-      try (TestClient late = TestClient.of(server)) {
-        assertThat(late.put("late", "served")).isPositive();
+      try (TestClient newClient = TestClient.of(server)) {
+        assertThat(newClient.put("late", "served")).isPositive();
       }
-      ordinary.finish();
+      canary.finish();
       System.out.printf(
           "half-open connections: %d files at most, %d MiB before, %d MiB after%n",
           peakFiles, before, after);
       assertThat(peakFiles).isLessThan(MAX_PENDING + BASELINE_FILES);
       assertThat(after - before).as("growth in MiB").isLessThan(ALLOWED_GROWTH_MIB);
       awaitPrefaceTimeout(
-          List.copyOf(held).subList(held.size() - PARTIAL_PREFACES.size(), held.size()));
-      for (SocketChannel channel : held) {
+          List.copyOf(openSockets)
+              .subList(openSockets.size() - PARTIAL_PREFACES.size(), openSockets.size()));
+      for (SocketChannel channel : openSockets) {
         channel.close();
       }
       assertThat(server.openFiles()).isLessThan(BASELINE_FILES);

@@ -52,7 +52,7 @@ final class InputMutator {
       case FLIP -> head.concat(flipBit(slice)).concat(tail);
       case REMOVE -> head.concat(tail);
       case REPEAT -> head.concat(repeat(slice)).concat(tail);
-      case INSERT -> head.concat(noise()).concat(slice).concat(tail);
+      case INSERT -> head.concat(randomBytes()).concat(slice).concat(tail);
       case CUT -> head;
       case EXTREME -> {
         ByteString number = boundaryValue();
@@ -77,7 +77,7 @@ final class InputMutator {
     return ByteString.copyFrom(Collections.nCopies(times, slice));
   }
 
-  private ByteString noise() {
+  private ByteString randomBytes() {
     byte[] bytes = new byte[1 + random.nextInt(MAX_SLICE_BYTES)];
     random.nextBytes(bytes);
     return ByteString.copyFrom(bytes);
@@ -94,13 +94,13 @@ final class InputMutator {
 
   /// Splits an input into the chunks to send: usually one, otherwise several of random length.
   List<ByteString> split(ByteString input) {
-    List<ByteString> pieces = new ArrayList<>();
+    List<ByteString> chunks = new ArrayList<>();
     ByteString rest = input;
     while (!rest.isEmpty()) {
       int length = random.nextBoolean() ? rest.size() : 1 + random.nextInt(rest.size());
-      pieces.add(rest.substring(0, length));
+      chunks.add(rest.substring(0, length));
       rest = rest.substring(length);
     }
-    return pieces;
+    return chunks;
   }
 }

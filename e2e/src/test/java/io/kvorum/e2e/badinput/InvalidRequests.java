@@ -39,10 +39,10 @@ final class InvalidRequests {
   static final long CURRENT_REVISION = 7;
 
   /// The compacted revision of the store.
-  static final long COMPACTED = 3;
+  static final long COMPACTED_REVISION = 3;
 
   /// The only lease in the store.
-  static final long USED_LEASE = 77;
+  static final long EXISTING_LEASE = 77;
 
   private static final long UNKNOWN_LEASE = 4711;
   private static final int MIB = 1 << 20;
@@ -54,8 +54,9 @@ final class InvalidRequests {
       "etcdserver: too many operations in txn request";
   private static final String DUPLICATE_KEY = "etcdserver: duplicate key given in txn request";
   private static final String UNMARSHAL_ERROR = "grpc: error unmarshalling request: ";
-  private static final String FUTURE = "etcdserver: mvcc: required revision is a future revision";
-  static final String IS_COMPACTED = "etcdserver: mvcc: required revision has been compacted";
+  private static final String FUTURE_REVISION_ERROR =
+      "etcdserver: mvcc: required revision is a future revision";
+  static final String COMPACTED_ERROR = "etcdserver: mvcc: required revision has been compacted";
 
   private InvalidRequests() {}
 
@@ -114,32 +115,32 @@ final class InvalidRequests {
         row(
             "range in the future",
             OUT_OF_RANGE,
-            FUTURE,
+            FUTURE_REVISION_ERROR,
             range(range("a").setRevision(CURRENT_REVISION + 1))),
         row(
             "range in the far future",
             OUT_OF_RANGE,
-            FUTURE,
+            FUTURE_REVISION_ERROR,
             range(range("a").setRevision(Long.MAX_VALUE))),
         row(
             "range before the compaction",
             OUT_OF_RANGE,
-            IS_COMPACTED,
-            range(range("a").setRevision(COMPACTED - 1))),
+            COMPACTED_ERROR,
+            range(range("a").setRevision(COMPACTED_REVISION - 1))),
         row(
             "stream in the future",
             OUT_OF_RANGE,
-            FUTURE,
+            FUTURE_REVISION_ERROR,
             rangeStream(range("a").setRevision(CURRENT_REVISION + 1))),
         row(
             "stream before the compaction",
             OUT_OF_RANGE,
-            IS_COMPACTED,
+            COMPACTED_ERROR,
             rangeStream(range("a").setRevision(1))),
         row(
             "transaction that writes and reads in the future",
             OUT_OF_RANGE,
-            FUTURE,
+            FUTURE_REVISION_ERROR,
             txn(
                 TxnRequest.newBuilder()
                     .addSuccess(putOp("x"))
@@ -147,14 +148,18 @@ final class InvalidRequests {
         row(
             "transaction that writes and reads before the compaction",
             OUT_OF_RANGE,
-            IS_COMPACTED,
+            COMPACTED_ERROR,
             txn(
                 TxnRequest.newBuilder()
                     .addSuccess(putOp("x"))
                     .addSuccess(rangeOp(range("a").setRevision(1))))),
-        row("compaction in the future", OUT_OF_RANGE, FUTURE, compact(CURRENT_REVISION + 1)),
-        row("compaction again", OUT_OF_RANGE, IS_COMPACTED, compact(COMPACTED)),
-        row("compaction at a negative revision", OUT_OF_RANGE, IS_COMPACTED, compact(-5)));
+        row(
+            "compaction in the future",
+            OUT_OF_RANGE,
+            FUTURE_REVISION_ERROR,
+            compact(CURRENT_REVISION + 1)),
+        row("compaction again", OUT_OF_RANGE, COMPACTED_ERROR, compact(COMPACTED_REVISION)),
+        row("compaction at a negative revision", OUT_OF_RANGE, COMPACTED_ERROR, compact(-5)));
   }
 
   private static Stream<InvalidRequest> leases() {
@@ -184,7 +189,7 @@ final class InvalidRequests {
             "grant of a used lease",
             FAILED_PRECONDITION,
             "etcdserver: lease already exists",
-            grant(USED_LEASE, 60)),
+            grant(EXISTING_LEASE, 60)),
         row(
             "grant for too long",
             OUT_OF_RANGE,
@@ -194,7 +199,7 @@ final class InvalidRequests {
             "put that keeps the lease and gives one",
             INVALID_ARGUMENT,
             "etcdserver: lease is provided",
-            put(putOf("a", "x").setIgnoreLease(true).setLease(USED_LEASE))));
+            put(putOf("a", "x").setIgnoreLease(true).setLease(EXISTING_LEASE))));
   }
 
   private static Stream<InvalidRequest> transactions() {
@@ -324,18 +329,18 @@ final class InvalidRequests {
   private static Stream<InvalidRequest> sizes() {
     String tooLarge = "etcdserver: request is too large";
     return Stream.of(
-        row("value of 1.5 MiB", INVALID_ARGUMENT, tooLarge, putOfBytes(3 * MIB / 2)),
-        row("value of almost 2 MiB", INVALID_ARGUMENT, tooLarge, putOfBytes(2 * MIB - 100)),
+        row("value of 1.5 MiB", INVALID_ARGUMENT, tooLarge, putOfSize(3 * MIB / 2)),
+        row("value of almost 2 MiB", INVALID_ARGUMENT, tooLarge, putOfSize(2 * MIB - 100)),
         row(
             "value of 2 MiB",
             RESOURCE_EXHAUSTED,
             "grpc: received message larger than max (2097160 vs. 2097152)",
-            putOfBytes(2 * MIB)),
+            putOfSize(2 * MIB)),
         row(
             "value of 16 MiB",
             RESOURCE_EXHAUSTED,
             "gRPC message exceeds maximum size 5767168: 16777224",
-            putOfBytes(16 * MIB)));
+            putOfSize(16 * MIB)));
   }
 
   private static Consumer<TestClient> range(RangeRequest.Builder request) {
@@ -350,7 +355,7 @@ final class InvalidRequests {
     return to -> to.kv().put(request.build());
   }
 
-  private static Consumer<TestClient> putOfBytes(int bytes) {
+  private static Consumer<TestClient> putOfSize(int bytes) {
     return to -> to.put("a", ByteString.copyFrom(new byte[bytes]));
   }
 

@@ -29,19 +29,19 @@ class PortFuzzIT {
   void malformedInput_sentToAllPorts_doesNotAffectOtherClients() throws Exception {
     TestCertificateAuthority ca = new TestCertificateAuthority("authority");
     X509Bundle user = ca.issue("user", "127.0.0.1");
-    int peerPort = Ports.free();
-    int encryptedPeerPort = Ports.free();
-    try (FuzzedMember plain = plain(peerPort);
-        FuzzedMember encrypted = encrypted(encryptedPeerPort, ca, user)) {
+    int peerPort = Ports.allocate();
+    int tlsPeerPort = Ports.allocate();
+    try (FuzzedMember plain = startPlaintextMember(peerPort);
+        FuzzedMember encrypted = startTlsMember(tlsPeerPort, ca, user)) {
       List<PortFuzzer> ports = new ArrayList<>();
       ports.addAll(ports(plain, peerPort));
-      ports.addAll(encryptedPorts(encrypted, encryptedPeerPort, contextOf(user)));
+      ports.addAll(tlsPorts(encrypted, tlsPeerPort, contextOf(user)));
 
       FuzzRun.run(SECONDS, List.of(plain, encrypted), ports);
     }
   }
 
-  private FuzzedMember plain(int peerPort) throws IOException {
+  private FuzzedMember startPlaintextMember(int peerPort) throws IOException {
     ServerProcess server =
         ServerProcess.kvorum(
             Files.createDirectory(directory.resolve("plain")),
@@ -50,7 +50,7 @@ class PortFuzzIT {
     return FuzzedMember.of(server, TestClient.of(server));
   }
 
-  private FuzzedMember encrypted(int peerPort, TestCertificateAuthority ca, X509Bundle user)
+  private FuzzedMember startTlsMember(int peerPort, TestCertificateAuthority ca, X509Bundle user)
       throws IOException {
     Path home = Files.createDirectory(directory.resolve("encrypted"));
     ServerProcess server =
@@ -61,7 +61,8 @@ class PortFuzzIT {
             List.of(),
             "--listen-peer-urls=https://127.0.0.1:" + peerPort);
     CertificateFiles files =
-        new CertificateFiles(home.resolve("user"), CertificateFiles.Replacement.PER_FILE, user, ca);
+        new CertificateFiles(
+            home.resolve("user"), CertificateFiles.RotationMode.PER_FILE, user, ca);
     return FuzzedMember.of(server, TestClient.of(server, files.credentials()));
   }
 
@@ -86,7 +87,7 @@ class PortFuzzIT {
         new PortFuzzer("members", peerPort, Optional.empty(), peerRecordings(member)));
   }
 
-  private static List<PortFuzzer> encryptedPorts(FuzzedMember member, int members, SSLContext user)
+  private static List<PortFuzzer> tlsPorts(FuzzedMember member, int members, SSLContext user)
       throws IOException {
     int clients = member.server().clientPort();
     List<Recording> clientRecordings = Recording.ofClients();
@@ -106,11 +107,11 @@ class PortFuzzIT {
   /// Returns these recordings plus an equal number of TLS handshakes.
   private static List<Recording> withTls(int port, SSLContext user, List<Recording> plainText)
       throws IOException {
-    Recording older = Recording.ofTls(port, user, "TLSv1.2");
-    Recording newer = Recording.ofTls(port, user, "TLSv1.3");
+    Recording tls12 = Recording.ofTls(port, user, "TLSv1.2");
+    Recording tls13 = Recording.ofTls(port, user, "TLSv1.3");
     List<Recording> all = new ArrayList<>(plainText);
     for (int i = 0; i < plainText.size(); i++) {
-      all.add(i % 2 == 0 ? older : newer);
+      all.add(i % 2 == 0 ? tls12 : tls13);
     }
     return all;
   }

@@ -14,10 +14,10 @@ import javax.net.ssl.SSLException;
 
 /// Sends malformed input to a port, one connection at a time.
 ///
-/// @param encryption if present, the input is sent over TLS
+/// @param sslContext if present, the input is sent over TLS
 /// @param recordings the seed inputs to mutate
 record PortFuzzer(
-    String name, int port, Optional<SSLContext> encryption, List<Recording> recordings)
+    String name, int port, Optional<SSLContext> sslContext, List<Recording> recordings)
     implements FuzzRun.Fuzzer {
   private static final int TIMEOUT_MILLIS = 30_000;
 
@@ -26,7 +26,7 @@ record PortFuzzer(
   private static final int RESPONSE_WAIT_MILLIS = 20;
 
   /// A TLS record that cannot be decrypted.
-  private static final byte[] BROKEN_RECORD = {23, 3, 3, 0, 1, 0};
+  private static final byte[] CORRUPT_TLS_RECORD = {23, 3, 3, 0, 1, 0};
 
   PortFuzzer {
     recordings = List.copyOf(recordings);
@@ -43,7 +43,7 @@ record PortFuzzer(
       try (Socket connection = new Socket(InetAddress.getLoopbackAddress(), port)) {
         connection.setTcpNoDelay(true);
         connection.setSoTimeout(TIMEOUT_MILLIS);
-        send(recording.opening(), chunks, connection);
+        send(recording.preamble(), chunks, connection);
       } catch (SocketTimeoutException e) {
         throw new IOException(
             "%s: the connection stays open after input %d of seed %d".formatted(name, inputs, seed),
@@ -55,20 +55,20 @@ record PortFuzzer(
   }
 
   /// Blocks until the member closes the connection.
-  private void send(ByteString opening, List<ByteString> chunks, Socket connection)
+  private void send(ByteString preamble, List<ByteString> chunks, Socket connection)
       throws IOException {
-    Socket inside = encryption.isPresent() ? wrapInTls(connection) : connection;
+    Socket inside = sslContext.isPresent() ? wrapInTls(connection) : connection;
     try {
       OutputStream out = inside.getOutputStream();
-      opening.writeTo(out);
-      if (opening.isEmpty() || inside.getInputStream().read() >= 0) {
+      preamble.writeTo(out);
+      if (preamble.isEmpty() || inside.getInputStream().read() >= 0) {
         for (ByteString chunk : chunks) {
           chunk.writeTo(out);
         }
       }
       awaitResponse(connection);
-      if (encryption.isPresent()) {
-        connection.getOutputStream().write(BROKEN_RECORD);
+      if (sslContext.isPresent()) {
+        connection.getOutputStream().write(CORRUPT_TLS_RECORD);
       }
       connection.shutdownOutput();
       long _ = connection.getInputStream().transferTo(OutputStream.nullOutputStream());
@@ -88,7 +88,7 @@ record PortFuzzer(
   }
 
   private Socket wrapInTls(Socket connection) throws IOException {
-    return encryption
+    return sslContext
         .orElseThrow()
         .getSocketFactory()
         .createSocket(connection, "127.0.0.1", port, true);

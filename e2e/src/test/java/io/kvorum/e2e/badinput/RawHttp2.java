@@ -22,9 +22,9 @@ import java.util.List;
 public final class RawHttp2 implements AutoCloseable {
   static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-  static final int HUGE_WINDOW = Integer.MAX_VALUE;
+  static final int MAX_WINDOW = Integer.MAX_VALUE;
 
-  private static final int CONNECT_MILLIS = 5_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
   private static final int INITIAL_WINDOW = 65_535;
   private static final int HEADER_BYTES = 9;
   private static final int INITIAL_WINDOW_SIZE = 4;
@@ -92,7 +92,8 @@ public final class RawHttp2 implements AutoCloseable {
     Socket socket = new Socket();
     socket.setTcpNoDelay(true);
     socket.setSoLinger(true, 0);
-    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CONNECT_MILLIS);
+    socket.connect(
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CONNECT_TIMEOUT_MILLIS);
     return new RawHttp2(socket);
   }
 
@@ -178,15 +179,15 @@ public final class RawHttp2 implements AutoCloseable {
     while (true) {
       int lengthAndType = in.readInt();
       int flags = in.readUnsignedByte();
-      int about = in.readInt();
+      int frameStreamId = in.readInt();
       byte[] payload = new byte[lengthAndType >>> 8];
       in.readFully(payload);
       if (payload.length > MAX_FRAME_BYTES) {
         throw new IOException("a frame of " + payload.length + " bytes");
       }
-      if (about == stream) {
+      if (frameStreamId == stream) {
         return new Frame(
-            FrameType.of(lengthAndType & 0xff), flags, about, ByteString.copyFrom(payload));
+            FrameType.of(lengthAndType & 0xff), flags, frameStreamId, ByteString.copyFrom(payload));
       }
     }
   }

@@ -39,8 +39,8 @@ import javax.net.ssl.SSLSocket;
 
 /// The bytes a well-behaved client sends on a new connection.
 ///
-/// @param opening the bytes sent first, if the client waits for a response before sending the rest
-record Recording(ByteString opening, ByteString rest) {
+/// @param preamble the bytes sent first, if the client waits for a response before sending the rest
+record Recording(ByteString preamble, ByteString rest) {
   private static final String HOST = " HTTP/1.1\r\nhost: localhost\r\n";
   private static final String WEB_SOCKET =
       "connection: Upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13"
@@ -50,17 +50,17 @@ record Recording(ByteString opening, ByteString rest) {
 
   /// The HTTP/2 client connection preface.
   private static final ByteString HTTP_2 =
-      joined(
+      concat(
           RawHttp2.PREFACE,
           RawHttp2.frame(FrameType.SETTINGS, 0, 0, HexFormat.of().parseHex("00040000ffff")),
           RawHttp2.frame(FrameType.WINDOW_UPDATE, 0, 0, new byte[] {0, 0, 1, 0}),
           RawHttp2.frame(FrameType.PING, 0, 0, new byte[8]));
 
-  private static Recording of(ByteString whole) {
-    return new Recording(ByteString.EMPTY, whole);
+  private static Recording of(ByteString payload) {
+    return new Recording(ByteString.EMPTY, payload);
   }
 
-  private static ByteString joined(byte[]... parts) {
+  private static ByteString concat(byte[]... parts) {
     return ByteString.copyFrom(Stream.of(parts).map(ByteString::copyFrom).toList());
   }
 
@@ -147,7 +147,7 @@ record Recording(ByteString opening, ByteString rest) {
   }
 
   private static Recording http2(byte[]... request) {
-    return of(HTTP_2.concat(joined(request)));
+    return of(HTTP_2.concat(concat(request)));
   }
 
   private static Recording call(String method, MessageLite request) {
@@ -180,15 +180,16 @@ record Recording(ByteString opening, ByteString rest) {
             .setMemberId(UNKNOWN_MEMBER_ID)
             .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))
             .setBootEpoch(1);
-    ByteString greeting = frames(handshake.build());
+    ByteString handshakeFrame = frames(handshake.build());
     // The receiver remembers each peer's handshake and rejects a peer whose identity changes.
-    ByteString toBeChanged = frames(handshake.clone().setMemberId(UNKNOWN_MEMBER_ID + 1).build());
-    ByteString ofSnapshot = frames(handshake.setPurpose(Handshake.Purpose.SNAPSHOT).build());
+    ByteString handshakeToMutate =
+        frames(handshake.clone().setMemberId(UNKNOWN_MEMBER_ID + 1).build());
+    ByteString snapshotHandshake = frames(handshake.setPurpose(Handshake.Purpose.SNAPSHOT).build());
     return List.of(
         http1("GET /members" + HOST + "\r\n"),
-        of(toBeChanged),
-        new Recording(greeting, messages(receiver)),
-        new Recording(ofSnapshot, frames(snapshot())));
+        of(handshakeToMutate),
+        new Recording(handshakeFrame, messages(receiver)),
+        new Recording(snapshotHandshake, frames(snapshot())));
   }
 
   /// Raft trusts any well-formed message, so this one is addressed to another member. It is parsed

@@ -66,7 +66,7 @@ class RejectedConnectionsIT {
     Listener(String endpoint) {
       this.endpoint = endpoint;
       try {
-        port = Ports.free();
+        port = Ports.allocate();
       } catch (IOException e) {
         throw new IllegalStateException(e);
       }
@@ -94,7 +94,7 @@ class RejectedConnectionsIT {
             "--listen-metrics-urls="
                 + Listener.METRICS.url("https")
                 + ",http://127.0.0.1:"
-                + Ports.free());
+                + Ports.allocate());
   }
 
   @AfterAll
@@ -134,8 +134,8 @@ class RejectedConnectionsIT {
     }
   }
 
-  static Stream<BadHandshake> mistakes() throws GeneralSecurityException {
-    SSLContext accepted = presenting(ACCEPTED);
+  static Stream<BadHandshake> badHandshakes() throws GeneralSecurityException {
+    SSLContext accepted = sslContextWith(ACCEPTED);
     return Stream.concat(
         Stream.of(
             new BadHandshake(
@@ -154,7 +154,7 @@ class RejectedConnectionsIT {
             new BadHandshake(
                 "a certificate without the allowed name",
                 Listener.GRPC,
-                presenting(CA.issue("user", "other.example")),
+                sslContextWith(CA.issue("user", "other.example")),
                 "bad_certificate",
                 "client certificate authentication failed")),
         Stream.of(Listener.GRPC, Listener.PEERS).flatMap(RejectedConnectionsIT::casesFor));
@@ -162,7 +162,7 @@ class RejectedConnectionsIT {
 
   private static Stream<BadHandshake> casesFor(Listener listener) {
     // A member closes a peer connection without waiting for the peer to read the reason.
-    String orLost = listener == Listener.PEERS ? "|Connection reset" : "";
+    String orReset = listener == Listener.PEERS ? "|Connection reset" : "";
     try {
       return Stream.of(
           new BadHandshake(
@@ -175,22 +175,22 @@ class RejectedConnectionsIT {
           new BadHandshake(
               "an expired certificate",
               listener,
-              presenting(CA.issueExpired("user", NAME)),
-              "certificate_expired" + orLost,
+              sslContextWith(CA.issueExpired("user", NAME)),
+              "certificate_expired" + orReset,
               "the certificate for CN=user has expired"),
           // With a different CA name, clients would not present the certificate at all.
           new BadHandshake(
               "an authority that only has the same name",
               listener,
-              presenting(new TestCertificateAuthority("authority").issue("user", NAME)),
-              "unknown_ca" + orLost,
+              sslContextWith(new TestCertificateAuthority("authority").issue("user", NAME)),
+              "unknown_ca" + orReset,
               "the certificate for CN=user was rejected"),
           // Must be last: the next handshake uses the JDK engine, whose alerts are less specific.
           new BadHandshake(
               "no certificate",
               listener,
-              presenting(),
-              "certificate_required" + orLost,
+              sslContextWith(),
+              "certificate_required" + orReset,
               "certificate"));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(e);
@@ -198,7 +198,8 @@ class RejectedConnectionsIT {
   }
 
   /// Returns a client context that trusts the server and presents the certificate, if any.
-  private static SSLContext presenting(X509Bundle... certificate) throws GeneralSecurityException {
+  private static SSLContext sslContextWith(X509Bundle... certificate)
+      throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
         certificate.length == 0
@@ -210,7 +211,7 @@ class RejectedConnectionsIT {
   }
 
   @ParameterizedTest
-  @MethodSource("mistakes")
+  @MethodSource("badHandshakes")
   void badHandshake_isReportedToClientAndLogged(BadHandshake badHandshake) throws Exception {
     Response response =
         sendRequest(badHandshake.listener(), badHandshake.client(), badHandshake.host());
@@ -234,8 +235,8 @@ class RejectedConnectionsIT {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WITHOUT_TLS")
   void revokedCertificate_isRejectedByEveryListener(Listener listener) throws Exception {
-    Response accepted = sendRequest(listener, Optional.of(presenting(ACCEPTED)), "127.0.0.1");
-    Response rejected = sendRequest(listener, Optional.of(presenting(REVOKED)), "127.0.0.1");
+    Response accepted = sendRequest(listener, Optional.of(sslContextWith(ACCEPTED)), "127.0.0.1");
+    Response rejected = sendRequest(listener, Optional.of(sslContextWith(REVOKED)), "127.0.0.1");
 
     assertThat(accepted.seen()).startsWith("HTTP/1.1 ");
     assertThat(rejected.seen()).containsPattern("Received fatal alert|Connection reset");

@@ -27,7 +27,7 @@ class StalledHandshakesIT {
                 directory,
                 ca.issueTo(directory.resolve("server"), "server", "127.0.0.1"),
                 List.of());
-        CanaryClient ordinary = CanaryClient.start(connect(server, user), "ordinary/", 200);
+        CanaryClient canary = CanaryClient.start(connect(server, user), "ordinary/", 200);
         StalledHandshakes _ = StalledHandshakes.open(server.clientPort(), HANDSHAKES)) {
       for (int i = 0; i < NEW_CLIENTS; i++) {
         try (TestClient client = TestClient.of(server, user)) {
@@ -35,7 +35,7 @@ class StalledHandshakesIT {
         }
       }
 
-      ordinary.finish();
+      canary.finish();
     }
   }
 

@@ -44,17 +44,17 @@ final class LargeRangeReader {
     public Integer parse(InputStream stream) {
       try {
         CodedInputStream in = CodedInputStream.newInstance(stream);
-        int right = 0;
+        int correct = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
           if (tag != KVS_TAG) {
             in.skipField(tag);
           } else if (LargeValues.matches(
               in.readMessage(KeyValue.parser(), ExtensionRegistryLite.getEmptyRegistry()),
-              first + right)) {
-            right++;
+              first + correct)) {
+            correct++;
           }
         }
-        return right;
+        return correct;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

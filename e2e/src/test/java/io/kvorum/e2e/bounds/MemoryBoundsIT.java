@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class MemoryBoundsIT {
   private static final long MIB = 1 << 20;
-  private static final long STREAM_BOUND_BYTES = 256 * MIB;
+  private static final long MAX_STREAM_GROWTH_BYTES = 256 * MIB;
   private static final long READ_BUDGET_BYTES = 512 * MIB;
   private static final long SMALL_BUDGET_BYTES = 64 * MIB;
   private static final int LARGE_RESPONSE_VALUES = 500;
@@ -67,11 +67,11 @@ class MemoryBoundsIT {
     try (ServerProcess server = ServerProcess.kvorum(directory)) {
       ManagedChannel channel = channel(server);
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
-        int right = stream(channel, pause);
+        int correct = stream(channel, pause);
 
         report("stream, %s client".formatted(client), memory);
-        assertThat(right).isEqualTo(LargeValues.COUNT);
-        assertThat(memory.growthBytes()).isLessThanOrEqualTo(STREAM_BOUND_BYTES);
+        assertThat(correct).isEqualTo(LargeValues.COUNT);
+        assertThat(memory.growthBytes()).isLessThanOrEqualTo(MAX_STREAM_GROWTH_BYTES);
       }
       channel.shutdownNow();
     }
@@ -81,16 +81,16 @@ class MemoryBoundsIT {
   private static int stream(ManagedChannel channel, Duration pause) throws InterruptedException {
     Iterator<RangeStreamResponse> chunks =
         KVGrpc.newBlockingStub(channel).rangeStream(LargeValues.range(0, LargeValues.COUNT));
-    int right = 0;
+    int correct = 0;
     while (chunks.hasNext()) {
       for (KeyValue kv : chunks.next().getRangeResponse().getKvsList()) {
-        if (LargeValues.matches(kv, right)) {
-          right++;
+        if (LargeValues.matches(kv, correct)) {
+          correct++;
         }
       }
       TimeUnit.NANOSECONDS.sleep(pause.toNanos());
     }
-    return right;
+    return correct;
   }
 
   @Test
@@ -103,10 +103,10 @@ class MemoryBoundsIT {
         channels.add(channel(server));
       }
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
-        List<Integer> right = readConcurrently(channels);
+        List<Integer> correct = readConcurrently(channels);
 
         report("ten ranges of 200 MiB", memory);
-        assertThat(right).hasSize(CLIENTS).containsOnly(VALUES_PER_CLIENT);
+        assertThat(correct).hasSize(CLIENTS).containsOnly(VALUES_PER_CLIENT);
         assertThat(memory.growthBytes()).isLessThanOrEqualTo(READ_BUDGET_BYTES * 11 / 10);
       }
       channels.forEach(ManagedChannel::shutdownNow);
@@ -119,11 +119,11 @@ class MemoryBoundsIT {
         ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + SMALL_BUDGET_BYTES)) {
       ManagedChannel channel = channel(server);
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
-        int right = LargeRangeReader.read(channel, 0, LARGE_RESPONSE_VALUES);
+        int correct = LargeRangeReader.read(channel, 0, LARGE_RESPONSE_VALUES);
 
         report("a range of %d MiB".formatted(LARGE_RESPONSE_VALUES), memory);
-        assertThat(right).isEqualTo(LARGE_RESPONSE_VALUES);
-        assertThat(memory.growthBytes()).isLessThanOrEqualTo(STREAM_BOUND_BYTES);
+        assertThat(correct).isEqualTo(LARGE_RESPONSE_VALUES);
+        assertThat(memory.growthBytes()).isLessThanOrEqualTo(MAX_STREAM_GROWTH_BYTES);
       }
       channel.shutdownNow();
     }
@@ -135,13 +135,13 @@ class MemoryBoundsIT {
       int first = reads.size() * (LargeValues.COUNT - VALUES_PER_CLIENT) / CLIENTS;
       reads.add(() -> LargeRangeReader.read(channel, first, VALUES_PER_CLIENT));
     }
-    List<Integer> right = new ArrayList<>();
+    List<Integer> correct = new ArrayList<>();
     try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {
       for (Future<Integer> read : clients.invokeAll(reads)) {
-        right.add(read.get());
+        correct.add(read.get());
       }
     }
-    return right;
+    return correct;
   }
 
   private static ManagedChannel channel(ServerProcess server) {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// Both servers advertise the same URLs, so they have the same IDs. Values that still differ
 /// (ports, lease IDs and timings) are masked before the comparison. etcdctl log lines are ignored.
 final class CliComparison implements AutoCloseable {
-  private static final String SAME_PEER = "http://127.0.0.1:2380";
+  private static final String SHARED_PEER_URL = "http://127.0.0.1:2380";
   private static final Pattern LOG_LINE = Pattern.compile("(?m)^\\{\"level\":.*\n");
   private static final Pattern DURATION =
       Pattern.compile("\\d+(\\.\\d+)?(ns|\u00c2\u00b5s|ms)|\\d+\\.\\d+s");
@@ -114,8 +114,8 @@ final class CliComparison implements AutoCloseable {
           ServerProcess.start(
               kind.command(),
               directory,
-              "--initial-advertise-peer-urls=" + SAME_PEER,
-              "--initial-cluster=default=" + SAME_PEER);
+              "--initial-advertise-peer-urls=" + SHARED_PEER_URL,
+              "--initial-cluster=default=" + SHARED_PEER_URL);
       program = installed.with("ETCDCTL_ENDPOINTS", server.endpoint());
     }
 
@@ -131,7 +131,7 @@ final class CliComparison implements AutoCloseable {
       return program.runCapturing(input, own);
     }
 
-    void learn(String name, String pattern, CapturedOutput streams) {
+    void captureId(String name, String pattern, CapturedOutput streams) {
       Matcher matcher = Pattern.compile(pattern).matcher(streams.output());
       assertThat(matcher.find()).as("%s in %s", pattern, streams).isTrue();
       String hex = matcher.group("hex");
@@ -255,8 +255,8 @@ final class CliComparison implements AutoCloseable {
     List<String> all = List.of(args);
     CapturedOutput referenceOutput = reference.run("", all);
     CapturedOutput candidateOutput = candidate.run("", all);
-    reference.learn(name, pattern, referenceOutput);
-    candidate.learn(name, pattern, candidateOutput);
+    reference.captureId(name, pattern, referenceOutput);
+    candidate.captureId(name, pattern, candidateOutput);
     compare(all, referenceOutput, candidateOutput);
   }
 

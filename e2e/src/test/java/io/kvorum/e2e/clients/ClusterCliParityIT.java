@@ -55,10 +55,10 @@ class ClusterCliParityIT {
 
   private static String normalize(CapturedOutput streams) {
     String text = streams.status() + "\n" + streams.errors() + "\n" + streams.output();
-    return withoutChanging(text);
+    return maskVolatileValues(text);
   }
 
-  private static String withoutChanging(String text) {
+  private static String maskVolatileValues(String text) {
     return VOLATILE_VALUES.matcher(text).replaceAll("{}");
   }
 
@@ -95,8 +95,8 @@ class ClusterCliParityIT {
           kvorumCtl.runCapturing("", withAllEndpoints("move-leader", follower(), "-w", format));
 
       assertThat(byKvorumCtl.status()).as(format).isEqualTo(byEtcdctl.status());
-      assertThat(withoutChanging(byKvorumCtl.output()))
-          .isEqualTo(withoutChanging(byEtcdctl.output()));
+      assertThat(maskVolatileValues(byKvorumCtl.output()))
+          .isEqualTo(maskVolatileValues(byEtcdctl.output()));
     }
   }
 

@@ -62,23 +62,23 @@ class DocumentedFeaturesIT {
 
   /// Returns the table's entry for each service, method and path.
   private static Map<String, String> documented() throws Exception {
-    Map<String, String> stated = new TreeMap<>();
+    Map<String, String> documentedSupport = new TreeMap<>();
     Path page = Path.of(System.getProperty("kvorum.root", "."), "docs/reference/etcd.md");
     for (String line : Files.readAllLines(page)) {
       String[] cells = line.split(" *\\| *", -1);
       if (cells.length == 5 && cells[3].matches("yes|no")) {
         Matcher code = CODE.matcher(cells[2]);
         while (code.find()) {
-          stated.put(code.group(1), cells[3]);
+          documentedSupport.put(code.group(1), cells[3]);
         }
       }
     }
-    return stated;
+    return documentedSupport;
   }
 
   @Test
   void everyMethodAndPath_whenCalled_isSupportedAsDocumented() throws Exception {
-    Map<String, String> stated = documented();
+    Map<String, String> documentedSupport = documented();
     Map<String, String> expected = new TreeMap<>();
     Map<String, String> found = new TreeMap<>();
 
@@ -87,14 +87,15 @@ class DocumentedFeaturesIT {
       for (ServiceDescriptor service : API) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String name = method.getFullMethodName();
-          expected.put(name, stated.getOrDefault(name, stated.get(service.getName())));
+          expected.put(
+              name, documentedSupport.getOrDefault(name, documentedSupport.get(service.getName())));
           found.put(name, isImplemented(channel, method) ? "yes" : "no");
         }
       }
       channel.shutdownNow();
-      for (String path : stated.keySet()) {
+      for (String path : documentedSupport.keySet()) {
         if (path.startsWith("/")) {
-          expected.put(path, stated.get(path));
+          expected.put(path, documentedSupport.get(path));
           found.put(path, isServed(server, path) ? "yes" : "no");
         }
       }

@@ -27,34 +27,36 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Runs the current etcdctl and its drop-in replacement `kvorum ctl` against Kvorum and etcd. All
 /// four combinations must give the same results.
 @ParameterizedClass
-@MethodSource("pairs")
+@MethodSource("combinations")
 @SuppressWarnings("NullAway.Init") // `start` sets the fields
 class EtcdctlIT {
   private static ExternalProgram etcdctl;
   private static ServerProcess server;
 
-  private final CliClient control;
+  private final CliClient cliClient;
 
   /// Creates the test for one combination.
   ///
   /// @param kind the server that runs as `server`
-  /// @param control the client that runs as `etcdctl`
-  EtcdctlIT(ServerKind kind, CliClient control) {
-    this.control = control;
+  /// @param cliClient the client that runs as `etcdctl`
+  EtcdctlIT(ServerKind kind, CliClient cliClient) {
+    this.cliClient = cliClient;
   }
 
-  static Stream<Arguments> pairs() {
+  static Stream<Arguments> combinations() {
     return Stream.of(ServerKind.values())
         .flatMap(
-            server -> Stream.of(CliClient.values()).map(control -> Arguments.of(server, control)));
+            server ->
+                Stream.of(CliClient.values()).map(cliClient -> Arguments.of(server, cliClient)));
   }
 
   @BeforeParameterizedClassInvocation
-  static void start(ServerKind kind, CliClient control, @TempDir Path directory) throws Exception {
+  static void start(ServerKind kind, CliClient cliClient, @TempDir Path directory)
+      throws Exception {
     assumeTrue(
         kind == ServerKind.KVORUM || EtcdBinaries.find("etcd").isPresent(),
         EtcdBinaries.SKIP_REASON);
-    ExternalProgram program = control.locate(directory);
+    ExternalProgram program = cliClient.locate(directory);
     server = ServerProcess.start(kind.command(), directory);
     etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());
   }
@@ -124,7 +126,7 @@ class EtcdctlIT {
   @Test
   void lease_grantedKeptAliveAndRevoked_deletesItsKeys() throws Exception {
     String granted = etcdctl.runChecked("lease", "grant", "300");
-    String id = first("lease ([0-9a-f]{16}) granted with TTL\\(300s\\)", granted);
+    String id = firstMatch("lease ([0-9a-f]{16}) granted with TTL\\(300s\\)", granted);
     etcdctl.runChecked("put", "--lease=" + id, "session", "x");
 
     assertThat(etcdctl.runChecked("lease", "keep-alive", "--once", id))
@@ -165,23 +167,23 @@ class EtcdctlIT {
 
   @Test
   void mirror_ofPrefix_copiesExistingKeysAndUpdates() throws Exception {
-    assumeTrue(control == CliClient.ETCDCTL, "kvorum ctl has no make-mirror command");
+    assumeTrue(cliClient == CliClient.ETCDCTL, "kvorum ctl has no make-mirror command");
     etcdctl.runChecked("put", "original/a", "1");
     Process mirror =
         etcdctl.startReadable(
             List.of("make-mirror", "--prefix=original/", "--dest-prefix=copy/", server.endpoint()));
     try {
-      awaitCopies("copy/a\n1\n");
+      awaitMirrored("copy/a\n1\n");
       etcdctl.runChecked("put", "original/b", "2");
       etcdctl.runChecked("del", "original/a");
 
-      awaitCopies("copy/b\n2\n");
+      awaitMirrored("copy/b\n2\n");
     } finally {
       mirror.destroyForcibly();
     }
   }
 
-  private static void awaitCopies(String expected) throws Exception {
+  private static void awaitMirrored(String expected) throws Exception {
     long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
     String copies = "";
     while (!copies.equals(expected)) {
@@ -203,10 +205,10 @@ class EtcdctlIT {
 
   /// Returns the server's current revision.
   private static String revision() throws Exception {
-    return first("\"revision\":([0-9]+)", etcdctl.runChecked("get", "none", "-w", "json"));
+    return firstMatch("\"revision\":([0-9]+)", etcdctl.runChecked("get", "none", "-w", "json"));
   }
 
-  private static String first(String pattern, String text) {
+  private static String firstMatch(String pattern, String text) {
     Matcher matcher = Pattern.compile(pattern).matcher(text);
     assertThat(matcher.find()).as("%s in %s", pattern, text).isTrue();
     return matcher.group(1);

@@ -171,9 +171,9 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
   }
 
   private ProcessBuilder builder(List<String> arguments) {
-    List<String> words = new ArrayList<>(command);
-    words.addAll(arguments);
-    ProcessBuilder builder = new ProcessBuilder(words);
+    List<String> commandLine = new ArrayList<>(command);
+    commandLine.addAll(arguments);
+    ProcessBuilder builder = new ProcessBuilder(commandLine);
     builder.directory(directory.toFile());
     builder.environment().putAll(environment);
     return builder.redirectErrorStream(true);

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 ///
 /// Both servers advertise the same URLs, so they have the same IDs.
 final class GatewayComparison implements AutoCloseable {
-  private static final String SAME_PEER = "http://127.0.0.1:2380";
+  private static final String SHARED_PEER_URL = "http://127.0.0.1:2380";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /// Matches a JSON string, or whitespace outside strings. Consumes runs of characters, because one
@@ -48,13 +48,13 @@ final class GatewayComparison implements AutoCloseable {
     private static final String VALUE = "(\"[^\"]*\"|\\d+|\\[[^\\]]*])";
 
     /// Masks the values of the given fields and strips whitespace.
-    Response without(String... varying) {
+    Response without(String... volatileFields) {
       String same =
           STRING_OR_WHITESPACE
               .matcher(body)
               .replaceAll(
                   part -> part.group(1) == null ? "" : Matcher.quoteReplacement(part.group()));
-      for (String name : Stream.concat(Stream.of(TERM), Stream.of(varying)).toList()) {
+      for (String name : Stream.concat(Stream.of(TERM), Stream.of(volatileFields)).toList()) {
         same = same.replaceAll("(?<=\"" + name + "\":)" + VALUE, "…");
       }
       return new Response(status, type, same);
@@ -78,8 +78,8 @@ final class GatewayComparison implements AutoCloseable {
           ServerProcess.start(
               kind.command(),
               directory,
-              "--initial-advertise-peer-urls=" + SAME_PEER,
-              "--initial-cluster=default=" + SAME_PEER,
+              "--initial-advertise-peer-urls=" + SHARED_PEER_URL,
+              "--initial-cluster=default=" + SHARED_PEER_URL,
               "--bcrypt-cost=4");
     }
 
@@ -127,12 +127,12 @@ final class GatewayComparison implements AutoCloseable {
 
   /// Compares the responses to a POST.
   ///
-  /// @param varying the fields whose values may differ
-  void compare(String path, String json, String... varying) throws Exception {
+  /// @param volatileFields the fields whose values may differ
+  void compare(String path, String json, String... volatileFields) throws Exception {
     recordComparison(
         path + " " + json,
-        etcd.send("POST", path, json, Long.MAX_VALUE).without(varying),
-        kvorum.send("POST", path, json, Long.MAX_VALUE).without(varying));
+        etcd.send("POST", path, json, Long.MAX_VALUE).without(volatileFields),
+        kvorum.send("POST", path, json, Long.MAX_VALUE).without(volatileFields));
     compared.add(path);
   }
 
@@ -166,10 +166,11 @@ final class GatewayComparison implements AutoCloseable {
             .without());
   }
 
-  private void recordComparison(String what, Response etcdResponse, Response kvorumResponse) {
+  private void recordComparison(
+      String description, Response etcdResponse, Response kvorumResponse) {
     if (!kvorumResponse.equals(etcdResponse)) {
       differences.add(
-          "%s%n  etcd:   %s%n  kvorum: %s".formatted(what, etcdResponse, kvorumResponse));
+          "%s%n  etcd:   %s%n  kvorum: %s".formatted(description, etcdResponse, kvorumResponse));
     }
   }
 

@@ -20,15 +20,15 @@ class GeneratedStubsIT {
   private static final TestCertificateAuthority CA = new TestCertificateAuthority("authority");
 
   @TempDir private static Path servers;
-  private static ServerProcess plain;
-  private static ServerProcess encrypted;
+  private static ServerProcess plaintextServer;
+  private static ServerProcess tlsServer;
 
   @TempDir private Path directory;
 
   @BeforeAll
   static void start() throws IOException {
-    plain = ServerProcess.kvorum(Files.createDirectory(servers.resolve("plain")));
-    encrypted =
+    plaintextServer = ServerProcess.kvorum(Files.createDirectory(servers.resolve("plain")));
+    tlsServer =
         ServerProcess.withTls(
             Files.createDirectory(servers.resolve("encrypted")),
             CA.issueTo(servers.resolve("certificates"), "server", "127.0.0.1"),
@@ -37,11 +37,11 @@ class GeneratedStubsIT {
 
   @AfterAll
   static void stop() {
-    if (plain != null) {
-      plain.close();
+    if (plaintextServer != null) {
+      plaintextServer.close();
     }
-    if (encrypted != null) {
-      encrypted.close();
+    if (tlsServer != null) {
+      tlsServer.close();
     }
   }
 
@@ -53,11 +53,12 @@ class GeneratedStubsIT {
   @Test
   void pythonStubs_generatedFromProtos_workAgainstBothServers() throws Exception {
     new GeneratedStubs(directory)
-        .runPythonClient(plain.endpoint(), "https://" + encrypted.endpoint());
+        .runPythonClient(plaintextServer.endpoint(), "https://" + tlsServer.endpoint());
   }
 
   @Test
   void goStubs_generatedFromProtos_workAgainstBothServers() throws Exception {
-    new GeneratedStubs(directory).runGoClient(plain.endpoint(), "https://" + encrypted.endpoint());
+    new GeneratedStubs(directory)
+        .runGoClient(plaintextServer.endpoint(), "https://" + tlsServer.endpoint());
   }
 }

@@ -42,9 +42,9 @@ class JoinIT {
   private ServerProcess start(String name, Map<String, String> variables, String... flags)
       throws IOException {
     Path home = Files.createDirectories(directory.resolve(name));
-    int port = Ports.free();
+    int port = Ports.allocate();
     String client = "http://127.0.0.1:" + port;
-    String peer = "http://127.0.0.1:" + Ports.free();
+    String peer = "http://127.0.0.1:" + Ports.allocate();
     List<String> all =
         new ArrayList<>(
             List.of(
@@ -98,8 +98,8 @@ class JoinIT {
       client.kv().put("key", "value").join();
     }
 
-    ExternalProgram control = ExternalProgram.kvorumCtl(directory);
-    assertThat(control.runChecked("leave", "--endpoints=" + first.endpoint()))
+    ExternalProgram ctl = ExternalProgram.kvorumCtl(directory);
+    assertThat(ctl.runChecked("leave", "--endpoints=" + first.endpoint()))
         .matches("Member [0-9a-f]+ has left cluster [0-9a-f]+\n");
     assertThat(first.awaitExit(TIMEOUT)).isZero();
     awaitMembers(restarted, voters(2));
@@ -140,8 +140,10 @@ class JoinIT {
   void learnerWithLostData_restarted_rejoinsAsNewMember() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();
-    String peerUrl = "http://127.0.0.1:" + Ports.free();
-    String[] place = {"--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl};
+    String peerUrl = "http://127.0.0.1:" + Ports.allocate();
+    String[] peerFlags = {
+      "--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl
+    };
     try (Client client = Client.of(first.endpoint())) {
       String seedUrl = client.members().list().join().getMembers(0).getPeerURLs(0);
       var _ = client.members().addLearner(List.of(peerUrl)).join();
@@ -149,8 +151,8 @@ class JoinIT {
       ServerProcess learner =
           start(
               "n1",
-              place[0],
-              place[1],
+              peerFlags[0],
+              peerFlags[1],
               "--initial-cluster=" + cluster,
               "--initial-cluster-state=existing");
       awaitMembers(first, members -> members.stream().noneMatch(m -> m.getName().isEmpty()));
@@ -158,7 +160,7 @@ class JoinIT {
     }
     Directories.delete(directory.resolve("n1").resolve("data"));
 
-    ServerProcess _ = start("n1", place[0], place[1], "--join=" + first.endpoint());
+    ServerProcess _ = start("n1", peerFlags[0], peerFlags[1], "--join=" + first.endpoint());
 
     awaitMembers(first, voters(2));
   }

@@ -178,7 +178,7 @@ class KvorumClientIT {
         .isInstanceOfSatisfying(
             ClientException.class,
             failure -> {
-              assertThat(failure.outcome()).isEqualTo(Outcome.NOT_DONE);
+              assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
               assertThat(failure).hasMessage("etcdserver: requested lease not found");
             });
   }
@@ -297,7 +297,7 @@ class KvorumClientIT {
   }
 
   @Test
-  void lease_shorterThanTheTest_isKeptAliveUntilRevoked() throws Exception {
+  void shortLease_keptAlive_survivesUntilRevoked() throws Exception {
     long id = client.lease().grant(Duration.ofSeconds(2)).get().getID();
     KeepAlive keepAlive = client.lease().keepAlive(id, Duration.ofSeconds(2));
 

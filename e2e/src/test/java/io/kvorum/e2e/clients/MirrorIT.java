@@ -46,26 +46,26 @@ class MirrorIT {
 
   @TempDir private Path directory;
   private ServerProcess source;
-  private ServerProcess copy;
+  private ServerProcess destination;
   private Client sourceClient;
-  private Client copyClient;
+  private Client destinationClient;
 
   @BeforeEach
   void start() throws IOException {
     ServerKind kind = EtcdBinaries.find("etcd").isPresent() ? ServerKind.ETCD : ServerKind.KVORUM;
     source =
         ServerProcess.start(kind.command(), Files.createDirectory(directory.resolve("source")));
-    copy = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));
+    destination = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));
     sourceClient = Client.of(source.endpoint());
-    copyClient = Client.of(copy.endpoint());
+    destinationClient = Client.of(destination.endpoint());
   }
 
   @AfterEach
   void stop() {
     sourceClient.close();
-    copyClient.close();
+    destinationClient.close();
     source.close();
-    copy.close();
+    destination.close();
   }
 
   private static TcpProxy proxyFor(ServerProcess server) throws IOException {
@@ -78,26 +78,26 @@ class MirrorIT {
   void sourceUnderLoad_withDisconnectsAndRestarts_isMirroredWithoutLossOrDuplicates()
       throws Exception {
     try (TcpProxy toSource = proxyFor(source);
-        TcpProxy toCopy = proxyFor(copy);
+        TcpProxy toDestination = proxyFor(destination);
         MirrorWorkload load = MirrorWorkload.start(source.endpoint())) {
       String[] flags = {
-        "--from=127.0.0.1:" + toSource.port(), "--endpoints=127.0.0.1:" + toCopy.port()
+        "--from=127.0.0.1:" + toSource.port(), "--endpoints=127.0.0.1:" + toDestination.port()
       };
       MirrorProcess first = MirrorProcess.start(directory, flags).awaitFollowing();
-      load.beginHistory();
+      load.startWritingNewKeys();
 
       load.awaitMore(3000);
       toSource.reset();
       load.awaitMore(3000);
-      toCopy.reset();
+      toDestination.reset();
       load.awaitMore(3000);
       first.close();
       load.awaitMore(1000);
       MirrorProcess second = MirrorProcess.start(directory, flags);
       load.awaitMore(5000);
       second.awaitFollowing(); // a mirror that has never reached its destination gives up
-      copy.kill();
-      copy = copy.restart();
+      destination.kill();
+      destination = destination.restart();
       load.awaitMore(3000);
       toSource.refuse();
       toSource.reset();
@@ -107,27 +107,29 @@ class MirrorIT {
       load.stop();
       MirrorProcess.SyncPoint syncPoint = second.stop();
 
-      assertThat(keyValues(copyClient, syncPoint.revision()))
+      assertThat(keyValues(destinationClient, syncPoint.revision()))
           .isEqualTo(keyValues(sourceClient, syncPoint.sourceRevision()))
           .hasSizeGreaterThan(1000);
-      assertThat(history(copyClient)).isEqualTo(history(sourceClient)).hasSizeGreaterThan(100);
+      assertThat(history(destinationClient))
+          .isEqualTo(history(sourceClient))
+          .hasSizeGreaterThan(100);
       for (long lease : load.liveLeases()) {
-        assertThat(copyClient.lease().timeToLive(lease).join().getTTL()).isPositive();
+        assertThat(destinationClient.lease().timeToLive(lease).join().getTTL()).isPositive();
       }
     }
   }
 
   /// Returns the values and leases of all keys except the mirror's own.
   private static Map<String, String> keyValues(Client client, long revision) {
-    Map<String, String> pairs = new TreeMap<>();
+    Map<String, String> entries = new TreeMap<>();
     Get all = Get.prefix("").revision(revision);
     for (KeyValue kv : client.kv().get(all).join().getKvsList()) {
       String key = kv.getKey().toStringUtf8();
       if (!key.startsWith("kvorum/mirror/")) {
-        pairs.put(key, kv.getValue().toStringUtf8() + " " + Long.toHexString(kv.getLease()));
+        entries.put(key, kv.getValue().toStringUtf8() + " " + Long.toHexString(kv.getLease()));
       }
     }
-    return pairs;
+    return entries;
   }
 
   /// Returns the history of each key written while the mirror was following the source.
@@ -164,30 +166,30 @@ class MirrorIT {
   @Test
   void existingKeysAtDestination_areReplacedOnlyOnRequest() throws Exception {
     var _ = sourceClient.kv().put("a", "1").join();
-    var _ = copyClient.kv().put("b", "2").join();
-    String[] flags = {"--from=" + source.endpoint(), "--endpoints=" + copy.endpoint()};
+    var _ = destinationClient.kv().put("b", "2").join();
+    String[] flags = {"--from=" + source.endpoint(), "--endpoints=" + destination.endpoint()};
 
     assertThat(MirrorProcess.start(directory, flags).awaitFailure())
         .contains("key \"b\" already exists on the destination");
-    assertThat(keys(copyClient)).containsExactly("b");
+    assertThat(keys(destinationClient)).containsExactly("b");
 
     MirrorProcess replacing = MirrorProcess.start(directory, flags[0], flags[1], "--overwrite");
     MirrorProcess.SyncPoint replaced = replacing.awaitFollowing().stop();
-    assertThat(keys(copyClient)).containsExactly("a");
+    assertThat(keys(destinationClient)).containsExactly("a");
 
-    var _ = copyClient.kv().put("c", "3").join();
+    var _ = destinationClient.kv().put("c", "3").join();
     assertThat(MirrorProcess.start(directory, flags).awaitFailure())
         .contains("key \"c\" was modified on the destination after the mirror stopped");
 
     // Without the progress key, this looks like a cluster restored from a snapshot of the source.
-    var _ = copyClient.kv().delete("kvorum/mirror/").join();
+    var _ = destinationClient.kv().delete("kvorum/mirror/").join();
     var _ = sourceClient.kv().put("d", "4").join();
     String restored = "--from-revision=" + replaced.sourceRevision();
     assertThat(MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFailure())
         .contains("key \"c\" differs from the source at revision");
-    var _ = copyClient.kv().delete("c").join();
+    var _ = destinationClient.kv().delete("c").join();
     var _ = MirrorProcess.start(directory, flags[0], flags[1], restored).awaitFollowing().stop();
-    assertThat(keys(copyClient)).containsExactly("a", "d");
+    assertThat(keys(destinationClient)).containsExactly("a", "d");
   }
 
   @Test
@@ -195,7 +197,7 @@ class MirrorIT {
     var _ = sourceClient.kv().put(MirrorWorkload.NEW_KEYS + "a", "1").join();
     long saved =
         sourceClient.kv().put(MirrorWorkload.NEW_KEYS + "a", "2").join().getHeader().getRevision();
-    restoreCopyFromSource();
+    restoreDestinationFromSource();
     var _ = sourceClient.kv().delete(MirrorWorkload.NEW_KEYS + "a").join();
     var _ = sourceClient.kv().put(MirrorWorkload.NEW_KEYS + "a", "3").join();
 
@@ -203,30 +205,31 @@ class MirrorIT {
         MirrorProcess.start(
                 directory,
                 "--from=" + source.endpoint(),
-                "--endpoints=" + copy.endpoint(),
+                "--endpoints=" + destination.endpoint(),
                 "--from-revision=" + saved)
             .awaitFollowing();
     var _ = sourceClient.kv().put(MirrorWorkload.LAST_KEY, "").join();
     var _ = mirror.stop();
 
-    assertThat(history(copyClient).get(MirrorWorkload.NEW_KEYS + "a"))
+    assertThat(history(destinationClient).get(MirrorWorkload.NEW_KEYS + "a"))
         .containsExactly("PUT 1", "PUT 2", "DELETE ", "PUT 3");
-    assertThat(keyValues(copyClient, saved - 1)).isEqualTo(keyValues(sourceClient, saved - 1));
+    assertThat(keyValues(destinationClient, saved - 1))
+        .isEqualTo(keyValues(sourceClient, saved - 1));
   }
 
-  private void restoreCopyFromSource() throws Exception {
+  private void restoreDestinationFromSource() throws Exception {
     Path file = directory.resolve("backup.db");
     var _ =
         ExternalProgram.kvorumCtl(directory)
             .runChecked("--endpoints=" + source.endpoint(), "snapshot", "save", file.toString());
     Path restored = Files.createDirectory(directory.resolve("restored"));
-    List<String> restore = ServerKind.restore();
+    List<String> restore = ServerKind.restoreCommand();
     restore.addAll(List.of(file.toString(), "--data-dir=" + restored.resolve("default.etcd")));
     assertThat(new ProcessBuilder(restore).inheritIO().start().waitFor()).isZero();
-    copyClient.close();
-    copy.close();
-    copy = ServerProcess.kvorum(restored);
-    copyClient = Client.of(copy.endpoint());
+    destinationClient.close();
+    destination.close();
+    destination = ServerProcess.kvorum(restored);
+    destinationClient = Client.of(destination.endpoint());
   }
 
   @Test
@@ -234,7 +237,7 @@ class MirrorIT {
     CertificateFiles files =
         new TestCertificateAuthority("source")
             .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
-    String plain = "http://127.0.0.1:" + Ports.free();
+    String plain = "http://127.0.0.1:" + Ports.allocate();
     Path own = Files.createDirectory(directory.resolve("secured"));
     try (ServerProcess secured =
             ServerProcess.withTls(own, files, List.of(plain), "--bcrypt-cost=4");
@@ -265,14 +268,14 @@ class MirrorIT {
                   "--from-key=" + files.key(),
                   "--from-user=bob:builder",
                   "--prefix=team/",
-                  "--endpoints=" + copy.endpoint())
+                  "--endpoints=" + destination.endpoint())
               .awaitFollowing();
       long lease = writer.lease().grant(Duration.ofMinutes(30)).join().getID();
       var _ = writer.kv().put(Put.of("team/after", "2").lease(lease)).join();
       var _ = writer.kv().put("secret", "3").join();
       var _ = mirror.stop();
 
-      assertThat(keyValues(copyClient, 0))
+      assertThat(keyValues(destinationClient, 0))
           .isEqualTo(Map.of("team/before", "1 0", "team/after", "2 " + Long.toHexString(lease)));
     }
   }
@@ -288,7 +291,7 @@ class MirrorIT {
     }
     try (MirrorProcess mirror =
         MirrorProcess.start(
-            directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
+            directory, "--from=" + source.endpoint(), "--endpoints=" + destination.endpoint())) {
       var _ = mirror.awaitFollowing();
 
       restoreSource();
@@ -298,7 +301,7 @@ class MirrorIT {
       }
 
       assertThat(mirror.stop().sourceRevision()).isEqualTo(3);
-      assertThat(keys(copyClient)).containsExactly("new", "saved");
+      assertThat(keys(destinationClient)).containsExactly("new", "saved");
     }
   }
 
@@ -314,7 +317,7 @@ class MirrorIT {
             MirrorProcess.start(
                 directory,
                 "--from=127.0.0.1:" + toSource.port(),
-                "--endpoints=" + copy.endpoint())) {
+                "--endpoints=" + destination.endpoint())) {
       var _ = mirror.awaitFollowing();
 
       toSource.refuse();
@@ -331,7 +334,7 @@ class MirrorIT {
         TimeUnit.MILLISECONDS.sleep(20);
       }
       assertThat(mirror.stop().sourceRevision()).isEqualTo(4);
-      assertThat(keys(copyClient)).containsExactly("missed", "new", "saved");
+      assertThat(keys(destinationClient)).containsExactly("missed", "new", "saved");
     }
   }
 
@@ -356,24 +359,24 @@ class MirrorIT {
   }
 
   @Test
-  void divergedCopy_mirrorStopped_reportsNoSyncPoint() throws Exception {
+  void divergedDestination_mirrorStopped_reportsNoSyncPoint() throws Exception {
     var _ = sourceClient.kv().put("a", "1").join();
     try (MirrorProcess mirror =
         MirrorProcess.start(
-            directory, "--from=" + source.endpoint(), "--endpoints=" + copy.endpoint())) {
+            directory, "--from=" + source.endpoint(), "--endpoints=" + destination.endpoint())) {
       var _ = mirror.awaitFollowing();
-      var _ = copyClient.kv().put("a", "2").join();
+      var _ = destinationClient.kv().put("a", "2").join();
 
       mirror.terminate();
 
       assertThat(mirror.awaitFailure()).contains("key \"a\" differs");
-      assertThat(keyValues(copyClient, 0)).isEqualTo(Map.of("a", "2 0"));
+      assertThat(keyValues(destinationClient, 0)).isEqualTo(Map.of("a", "2 0"));
     }
   }
 
   @Test
   void mirrorToSameCluster_isRejected() throws Exception {
-    String[] flags = {"--from=" + copy.endpoint(), "--endpoints=" + copy.endpoint()};
+    String[] flags = {"--from=" + destination.endpoint(), "--endpoints=" + destination.endpoint()};
 
     assertThat(MirrorProcess.start(directory, flags).awaitFailure())
         .contains("are the same cluster");

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// expire, are revoked, or are kept alive.
 ///
 /// Keys under [#OLD_KEYS] exist before the mirror starts and change continuously. Keys under
-/// [#NEW_KEYS] are written after [#beginHistory].
+/// [#NEW_KEYS] are written after [#startWritingNewKeys].
 final class MirrorWorkload implements AutoCloseable {
   static final String OLD_KEYS = "old/";
   static final String NEW_KEYS = "new/";
@@ -64,11 +64,11 @@ final class MirrorWorkload implements AutoCloseable {
 
   private void run() {
     try {
-      long beginNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       for (int i = 0; !stopping; i++) {
         write(next(i));
         long targetNanos = TimeUnit.SECONDS.toNanos(i) / MAX_WRITES_PER_SECOND;
-        TimeUnit.NANOSECONDS.sleep(targetNanos - (System.nanoTime() - beginNanos));
+        TimeUnit.NANOSECONDS.sleep(targetNanos - (System.nanoTime() - startNanos));
       }
       permits.acquire(IN_FLIGHT);
       result.complete(null);
@@ -144,7 +144,7 @@ final class MirrorWorkload implements AutoCloseable {
   }
 
   /// Starts writing new keys as well.
-  void beginHistory() {
+  void startWritingNewKeys() {
     prefix = NEW_KEYS;
   }
 

@@ -49,7 +49,7 @@ class SecretLeakIT {
 
   @Test
   void passwordsAndSimpleTokens_areNeitherLoggedNorStored() throws Exception {
-    String token = useAndStop("simple");
+    String token = runAuthScenario("simple");
 
     assertNotLeaked(token, token.substring(0, token.indexOf('.')));
   }
@@ -58,14 +58,14 @@ class SecretLeakIT {
   void passwordsAndJwts_areNeitherLoggedNorStored() throws Exception {
     Path key = Files.writeString(directory.resolve("key"), SIGNING_KEY);
 
-    String token = useAndStop("jwt,sign-method=HS256,priv-key=" + key);
+    String token = runAuthScenario("jwt,sign-method=HS256,priv-key=" + key);
 
     assertNotLeaked(SIGNING_KEY, token, token.substring(token.lastIndexOf('.') + 1));
   }
 
   /// Starts a member with maximum logging, including every request and command as if it were slow.
   /// Authenticates with correct and incorrect passwords, and returns the token.
-  private String useAndStop(String tokens) throws IOException {
+  private String runAuthScenario(String tokens) throws IOException {
     try (ServerProcess server =
         ServerProcess.kvorum(
             home,
@@ -76,7 +76,7 @@ class SecretLeakIT {
             "--auth-token=" + tokens)) {
       ManagedChannel channel = server.newChannel();
       try {
-        return use(AuthGrpc.newBlockingStub(channel));
+        return exerciseAuth(AuthGrpc.newBlockingStub(channel));
       } finally {
         channel.shutdownNow();
         int _ = server.terminate();
@@ -84,7 +84,7 @@ class SecretLeakIT {
     }
   }
 
-  private static String use(AuthBlockingStub auth) {
+  private static String exerciseAuth(AuthBlockingStub auth) {
     var _ =
         auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword(PASSWORD).build());
     var _ =

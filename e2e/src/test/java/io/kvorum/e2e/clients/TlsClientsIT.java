@@ -54,10 +54,10 @@ class TlsClientsIT {
 
   @ParameterizedTest
   @EnumSource
-  void cliClient_withCertificate_readsWhatItWrote(CliClient control) throws Exception {
+  void cliClient_withCertificate_readsWhatItWrote(CliClient cliClient) throws Exception {
     List<String> endpoints = List.of(url, socketUrl);
     ExternalProgram program =
-        control
+        cliClient
             .locate(directory)
             .with("ETCDCTL_CACERT", user.trustedCas().toString())
             .with("ETCDCTL_CERT", user.certificate().toString())
@@ -65,8 +65,8 @@ class TlsClientsIT {
     for (String endpoint : endpoints) {
       ExternalProgram connected = program.with("ETCDCTL_ENDPOINTS", endpoint);
 
-      assertThat(connected.runChecked("put", control.name(), endpoint)).isEqualTo("OK\n");
-      assertThat(connected.runChecked("get", control.name(), "--print-value-only"))
+      assertThat(connected.runChecked("put", cliClient.name(), endpoint)).isEqualTo("OK\n");
+      assertThat(connected.runChecked("get", cliClient.name(), "--print-value-only"))
           .isEqualTo(endpoint + "\n");
     }
   }

@@ -111,7 +111,7 @@ class BadPeersIT {
   }
 
   @Test
-  void knownMemberWithDifferentStore_isRejectedWithReason() throws Exception {
+  void existingMemberIdWithDifferentStore_isRejectedWithReason() throws Exception {
     LogTail logTail = LogTail.of(cluster.member(0));
     long known = cluster.member(1).id();
     try (RawPeer peer = RawPeer.dial(cluster.member(0))) {

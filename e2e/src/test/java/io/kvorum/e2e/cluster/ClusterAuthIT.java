@@ -46,8 +46,8 @@ class ClusterAuthIT {
   /// Short enough that a member needs a snapshot after downtime.
   private static final String SHORT_LOG = "--snapshot-catchup-entries=20";
 
-  private static final ByteString FIRST = ByteString.copyFromUtf8("a/");
-  private static final ByteString END = ByteString.copyFromUtf8("a0");
+  private static final ByteString PREFIX = ByteString.copyFromUtf8("a/");
+  private static final ByteString PREFIX_END = ByteString.copyFromUtf8("a0");
 
   @TempDir private Path directory;
   private final List<Client> clients = new ArrayList<>();
@@ -64,7 +64,7 @@ class ClusterAuthIT {
     auth.addUser("root", "root").join();
     auth.addUser("alice", "alice").join();
     auth.addRole("writer").join();
-    auth.grantPermission("writer", permission(FIRST, END)).join();
+    auth.grantPermission("writer", permission(PREFIX, PREFIX_END)).join();
     auth.grantRole("alice", "writer").join();
     auth.grantRole("root", "root").join();
     auth.enable().join();
@@ -215,7 +215,7 @@ class ClusterAuthIT {
         String name = "user" + i % NAMES;
         attempt(auth.addUser(name, "password " + i));
         attempt(auth.addRole(name));
-        attempt(auth.grantPermission(name, permission(FIRST, END)));
+        attempt(auth.grantPermission(name, permission(PREFIX, PREFIX_END)));
         attempt(auth.grantRole(name, name));
         attempt(auth.grantPermission("writer", permission(TOGGLED_KEY, ByteString.EMPTY)));
         attempt(alice.kv().put("b", "allowed " + i));
@@ -270,7 +270,7 @@ class ClusterAuthIT {
     root.kv().get("a/1").join(); // completes once a new leader is elected
     root.kv().put("a/2", "v").join();
     assertThat(recordingListener.next()).isEqualTo("a/2");
-    root.auth().revokePermission("writer", FIRST, END).join();
+    root.auth().revokePermission("writer", PREFIX, PREFIX_END).join();
     root.kv().put("a/3", "v").join();
 
     assertThat(recordingListener.next()).endsWith("desc = etcdserver: permission denied");

@@ -69,8 +69,8 @@ class ClusterIT {
   }
 
   private void cutBothWays(Route route) {
-    cluster.network().cut(route);
-    cluster.network().cut(route.reverse());
+    cluster.network().block(route);
+    cluster.network().block(route.reverse());
   }
 
   @Test
@@ -88,8 +88,8 @@ class ClusterIT {
 
   @Test
   void memberThatCannotSend_isAlsoIsolated() {
-    cluster.network().cut(new Route(0, 1));
-    cluster.network().cut(new Route(0, 2));
+    cluster.network().block(new Route(0, 1));
+    cluster.network().block(new Route(0, 2));
 
     assertIsolated(0);
     assertThat(put(1, "by the majority")).isPositive();

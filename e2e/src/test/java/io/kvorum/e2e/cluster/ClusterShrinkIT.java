@@ -18,7 +18,8 @@ class ClusterShrinkIT {
   @TempDir private Path directory;
 
   @Test
-  void leaderOfTwoRemoved_otherKilledRightAfterResponse_leadsAloneAfterRestart() throws Exception {
+  void leaderOfTwoRemoved_survivorKilledRightAfterResponse_becomesLeaderAfterRestart()
+      throws Exception {
     try (Cluster cluster =
         Cluster.builder(directory).size(2).stableLeader().flags(NO_STRICT_CHECK).start()) {
       ClusterMember leader = cluster.leader();

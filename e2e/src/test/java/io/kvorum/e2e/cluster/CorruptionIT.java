@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CorruptionIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String INITIAL_CHECK = "--feature-gates=InitialCorruptCheck=true";
-  private static final String PERIODIC = "--corrupt-check-time=500ms";
+  private static final String PERIODIC_CHECK = "--corrupt-check-time=500ms";
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final int SIGTERM_STATUS = 143;
 
@@ -40,7 +40,7 @@ class CorruptionIT {
 
   @Test
   void corruptMember_doesNotServe_orRaisesAlarmThatBlocksWrites() throws Exception {
-    try (Cluster cluster = Cluster.start(directory, PERIODIC)) {
+    try (Cluster cluster = Cluster.start(directory, PERIODIC_CHECK)) {
       ClusterMember leader = cluster.leader();
       ClusterMember healthy = cluster.followers().getFirst();
       ClusterMember corrupted = cluster.followers().getLast();

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DiscoveryIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String DOMAIN = "kvorum.test";
-  private static final String PLAIN = "_etcd-server._tcp." + DOMAIN;
-  private static final String ENCRYPTED = "_etcd-server-ssl._tcp." + DOMAIN;
+  private static final String HTTP_SRV_NAME = "_etcd-server._tcp." + DOMAIN;
+  private static final String HTTPS_SRV_NAME = "_etcd-server-ssl._tcp." + DOMAIN;
 
   @TempDir private Path directory;
   private Cluster cluster;
@@ -91,7 +91,7 @@ class DiscoveryIT {
   @Test
   void srvRecords_listInitialMembers_andAreNotQueriedOnRestart() throws Exception {
     try (NameServer dns = NameServer.start()) {
-      dns.put(PLAIN, members.stream().map(DiscoveryIT::targetOf).toList());
+      dns.put(HTTP_SRV_NAME, members.stream().map(DiscoveryIT::targetOf).toList());
       discoverThrough(dns);
       assertOneCluster(
           members.stream()
@@ -104,8 +104,8 @@ class DiscoveryIT {
   @Test
   void srvRecords_missingLocalMember_areRejected() throws Exception {
     try (NameServer dns = NameServer.start()) {
-      dns.put(PLAIN, List.of(targetOf(members.get(0))));
-      dns.put(ENCRYPTED, List.of(targetOf(members.get(1))));
+      dns.put(HTTP_SRV_NAME, List.of(targetOf(members.get(0))));
+      dns.put(HTTPS_SRV_NAME, List.of(targetOf(members.get(1))));
       dns.put("_etcd-server-a._tcp." + DOMAIN, List.of(targetOf(members.get(1))));
       discoverThrough(dns);
 

@@ -34,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// Two of three members are lost, and the third is restarted with `--force-new-cluster`.
 class ForceNewClusterIT {
   private static final String FORCE = "--force-new-cluster";
-  private static final String UNCHECKED = "--strict-reconfig-check=false";
+  private static final String NO_STRICT_CHECK = "--strict-reconfig-check=false";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration TTL = Duration.ofMinutes(10);
-  private static final long WITHOUT_QUORUM_MILLIS = 2_000;
+  private static final long NO_QUORUM_WAIT_MILLIS = 2_000;
   private static final int WRITES = 200;
 
   @TempDir private Path directory;
@@ -49,7 +49,7 @@ class ForceNewClusterIT {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = Cluster.start(directory, UNCHECKED);
+    cluster = Cluster.start(directory, NO_STRICT_CHECK);
     ClusterMember leader = cluster.leader();
     survivor = cluster.followers().getFirst();
     lost = List.of(leader, cluster.followers().getLast());
@@ -69,7 +69,7 @@ class ForceNewClusterIT {
 
   /// Kills a follower and later the leader while clients write. The survivor then holds everything
   /// that was acknowledged, but has not learned that the last entries are committed.
-  private Acknowledged writeAndLoseTwo() throws Exception {
+  private Acknowledged writeAndKillTwoMembers() throws Exception {
     List<String> keys = new ArrayList<>();
     CountDownLatch enough = new CountDownLatch(WRITES);
     try (Client client = Client.of(lost.getFirst().endpoint())) {
@@ -101,7 +101,7 @@ class ForceNewClusterIT {
     }
   }
 
-  private void assertAlone() {
+  private void assertSingleMemberCluster() {
     assertThat(members()).containsExactly(before.getHeader().getMemberId());
     assertThat(survivor.status().getHeader().getClusterId())
         .isEqualTo(before.getHeader().getClusterId());
@@ -162,19 +162,19 @@ class ForceNewClusterIT {
   }
 
   @Test
-  void lastOfThree_forced_keepsAcknowledgedWrites_andCanGrow() throws Exception {
-    Acknowledged written = writeAndLoseTwo();
+  void lastSurvivorOfThree_forceNewCluster_keepsAcknowledgedWritesAndCanGrow() throws Exception {
+    Acknowledged written = writeAndKillTwoMembers();
     survivor.kill();
-    assertDoesNotServeAlone();
+    assertUnavailableWithoutQuorum();
 
     survivor.restart(FORCE);
-    assertAlone();
+    assertSingleMemberCluster();
     assertContains(written);
     assertThat(survivor.logFile()).content().contains("FORCING A NEW CLUSTER");
 
     survivor.kill(); // its state was not flushed yet, so it replays the log
     survivor.restart(FORCE);
-    assertAlone();
+    assertSingleMemberCluster();
     assertContains(written);
 
     List<ClusterMember> grown = grow();
@@ -188,9 +188,9 @@ class ForceNewClusterIT {
   }
 
   /// Checks that the survivor has no quorum without the flag.
-  private void assertDoesNotServeAlone() throws Exception {
+  private void assertUnavailableWithoutQuorum() throws Exception {
     survivor.start();
-    TimeUnit.MILLISECONDS.sleep(WITHOUT_QUORUM_MILLIS);
+    TimeUnit.MILLISECONDS.sleep(NO_QUORUM_WAIT_MILLIS);
     assertThat(survivor.isRunning()).isTrue();
     assertThat(canConnect(survivor.clientPort())).isFalse();
   }
@@ -219,25 +219,25 @@ class ForceNewClusterIT {
   @Test
   @Tag("slow")
   void oldMembers_restarted_learnOfTheirRemoval_andDoNotDisruptCluster() throws Exception {
-    Acknowledged written = writeAndLoseTwo();
+    Acknowledged written = writeAndKillTwoMembers();
     survivor.restart(FORCE);
     long term = survivor.status().getRaftTerm();
 
-    startLost();
+    startLostMembers();
     assertLostMembersExit();
     assertThat(survivor.status().getRaftTerm()).isEqualTo(term);
-    assertAlone();
+    assertSingleMemberCluster();
 
     survivor
         .kill(); // its log still has the old configuration, in which the other two form a quorum
-    startLost();
+    startLostMembers();
     survivor.restart();
     assertLostMembersExit();
-    assertAlone();
+    assertSingleMemberCluster();
     assertContains(written);
   }
 
-  private void startLost() throws IOException {
+  private void startLostMembers() throws IOException {
     for (ClusterMember member : lost) {
       member.start();
     }

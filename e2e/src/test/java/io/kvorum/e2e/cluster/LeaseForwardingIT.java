@@ -70,15 +70,16 @@ class LeaseForwardingIT {
       long renewedNanos = System.nanoTime();
       assertThat(keepAlive(second, List.of(lease)).getFirst().getTTL()).isEqualTo(TTL.toSeconds());
       clients.get(second).kv().put(Put.of("k" + i, "v").lease(lease)).get();
-      LeaseTimeToLiveResponse asked = clients.get(third).lease().timeToLiveWithKeys(lease).get();
+      LeaseTimeToLiveResponse timeToLive =
+          clients.get(third).lease().timeToLiveWithKeys(lease).get();
 
       Duration minRemaining = TTL.minusNanos(System.nanoTime() - renewedNanos);
-      assertThat(asked.getTTL()).isBetween(minRemaining.toSeconds(), TTL.toSeconds());
-      assertThat(asked.getGrantedTTL()).isEqualTo(TTL.toSeconds());
-      assertThat(asked.getKeysList())
+      assertThat(timeToLive.getTTL()).isBetween(minRemaining.toSeconds(), TTL.toSeconds());
+      assertThat(timeToLive.getGrantedTTL()).isEqualTo(TTL.toSeconds());
+      assertThat(timeToLive.getKeysList())
           .extracting(key -> key.toStringUtf8())
           .containsExactly("k" + i);
-      assertThat(asked.getHeader().getMemberId())
+      assertThat(timeToLive.getHeader().getMemberId())
           .isEqualTo(cluster.member(third).status().getHeader().getMemberId());
       clients.get(third).lease().revoke(lease).get();
       assertThat(keepAlive(second, List.of(lease)).getFirst().getTTL()).isZero();
@@ -108,11 +109,11 @@ class LeaseForwardingIT {
   @Tag("slow")
   void leaderKilled_leaseRenewedViaFollowerSurvives_andExpiresWhenClientStops() throws Exception {
     int leader = leader();
-    Client keeper = clients.get((leader + 1) % MEMBERS);
+    Client followerClient = clients.get((leader + 1) % MEMBERS);
     Client other = clients.get((leader + 2) % MEMBERS);
     long lease = clients.get(leader).lease().grant(TTL).get().getID();
-    keeper.kv().put(Put.of("k", "v").lease(lease)).get();
-    KeepAlive renewer = keeper.lease().keepAlive(lease, TTL);
+    followerClient.kv().put(Put.of("k", "v").lease(lease)).get();
+    KeepAlive renewer = followerClient.lease().keepAlive(lease, TTL);
     awaitRenewals(renewer, 1);
 
     cluster.member(leader).kill();
@@ -142,7 +143,7 @@ class LeaseForwardingIT {
   /// Pipelines keep-alives for all leases on one stream.
   private List<LeaseKeepAliveResponse> keepAlive(int member, List<Long> leases) throws Exception {
     List<LeaseKeepAliveResponse> responses = new ArrayList<>();
-    CompletableFuture<List<LeaseKeepAliveResponse>> ended = new CompletableFuture<>();
+    CompletableFuture<List<LeaseKeepAliveResponse>> completed = new CompletableFuture<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(cluster.member(member).channel())
             .leaseKeepAlive(
@@ -154,16 +155,16 @@ class LeaseForwardingIT {
 
                   @Override
                   public void onError(Throwable failure) {
-                    ended.completeExceptionally(failure);
+                    completed.completeExceptionally(failure);
                   }
 
                   @Override
                   public void onCompleted() {
-                    ended.complete(responses);
+                    completed.complete(responses);
                   }
                 });
     leases.forEach(id -> requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
     requests.onCompleted();
-    return ended.get(WAIT_SECONDS, TimeUnit.SECONDS);
+    return completed.get(WAIT_SECONDS, TimeUnit.SECONDS);
   }
 }

@@ -14,7 +14,7 @@ class PeerMetricsIT {
   @TempDir private Path directory;
 
   @Test
-  void threeMembers_scraped_eachHasBytesAndRoundTripsOfBothOthers() throws Exception {
+  void threeMembers_scraped_eachReportsBytesAndRttForBothPeers() throws Exception {
     try (Cluster cluster = Cluster.start(directory)) {
       for (ClusterMember member : cluster.members()) {
         String self = hex(member.id());

@@ -38,14 +38,14 @@ class RollingRestartIT {
       load.awaitMoreWrites();
 
       for (ClusterMember member : order) {
-        boolean leads = member.isLeader();
+        boolean isLeader = member.isLeader();
         long termNanos = System.nanoTime();
         assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
         long exitNanos = System.nanoTime();
         load.awaitMoreWrites();
         System.out.printf(
             "%s %s stopped in %d ms, longest time without an acknowledged write: %d ms%n",
-            leads ? "leader" : "follower",
+            isLeader ? "leader" : "follower",
             member.name(),
             Duration.ofNanos(exitNanos - termNanos).toMillis(),
             load.maxWriteGapSince(termNanos).toMillis());

@@ -26,7 +26,8 @@ class StalledDiskIT {
   private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   @Test
-  void leader_syncsHang_handsOverAndLeasesSurvive(@TempDir Path directory) throws Exception {
+  void leader_fsyncHangs_transfersLeadershipAndLeasesSurvive(@TempDir Path directory)
+      throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     try (Cluster cluster =

@@ -41,7 +41,7 @@ class TlsMigrationIT {
       flags.add("--listen-client-urls=" + String.join(",", clientUrls));
       flags.add("--advertise-client-urls=" + String.join(",", clientUrls));
       flags.add("--listen-peer-urls=" + String.join(",", peerUrls));
-      flags.add("--listen-metrics-urls=http://127.0.0.1:" + Ports.free());
+      flags.add("--listen-metrics-urls=http://127.0.0.1:" + Ports.allocate());
       member.restart(flags.toArray(String[]::new));
     }
   }
@@ -56,7 +56,10 @@ class TlsMigrationIT {
         Path files = member.directory().resolve("certificates");
         members.add(
             new TlsMember(
-                member, ca.issueTo(files, member.name(), "127.0.0.1"), Ports.free(), Ports.free()));
+                member,
+                ca.issueTo(files, member.name(), "127.0.0.1"),
+                Ports.allocate(),
+                Ports.allocate()));
       }
       try (SteadyLoad load = SteadyLoad.with(clients(members, user))) {
         for (TlsMember each : members) {

@@ -33,7 +33,7 @@ class UpgradeIT {
 
   /// Runs the corruption check continuously, so the old and new binaries must compute the same
   /// hashes.
-  private static final String CHECKS = "--corrupt-check-time=500ms";
+  private static final String PERIODIC_CORRUPT_CHECK = "--corrupt-check-time=500ms";
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
@@ -63,7 +63,7 @@ class UpgradeIT {
   @Test
   @Tag("slow")
   void rollingUpgradeUnderLoad_noCallFails_levelRisesAfterLastMember() throws Exception {
-    try (Cluster cluster = Cluster.start(directory, CHECKS)) {
+    try (Cluster cluster = Cluster.start(directory, PERIODIC_CORRUPT_CHECK)) {
       List<ClusterMember> order = new ArrayList<>(cluster.followers());
       order.add(cluster.leader());
       upgradeUnderLoad(cluster, order);
@@ -106,16 +106,16 @@ class UpgradeIT {
       replace(order.getFirst());
       load.awaitMoreWrites();
       assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
-      assertMixed(order);
+      assertMixedVersions(order);
 
       cluster.transferLeadership(order.getFirst());
       load.awaitMoreWrites();
-      assertMixed(order);
+      assertMixedVersions(order);
 
       replace(order.get(1));
       load.awaitMoreWrites();
       assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
-      assertMixed(order);
+      assertMixedVersions(order);
 
       replace(order.getLast());
       load.awaitMoreWrites();
@@ -134,7 +134,7 @@ class UpgradeIT {
     member.restart();
   }
 
-  private static void assertMixed(List<ClusterMember> order) throws Exception {
+  private static void assertMixedVersions(List<ClusterMember> order) throws Exception {
     assertSameKeys(order);
     assertThat(level(order.getFirst())).isEqualTo(NEXT_LEVEL - 1);
   }

@@ -68,7 +68,7 @@ class CrashIT {
         lostSectors += loss.sectors();
         lostGrowthBytes += loss.truncatedBytes();
       }
-      server = restarted(data, power, audit(data, power, kill));
+      server = restartAndCheckHash(data, power, restartAndVerify(data, power, kill));
     }
     assertThat(server.terminate()).as("exit status of a graceful stop").isEqualTo(143);
     record();
@@ -96,11 +96,12 @@ class CrashIT {
 
   /// Restarts the server, verifies its full history, and writes once more. Returns the hash of all
   /// data.
-  private HashKVResponse audit(Path data, PowerFailure power, int kill) throws Exception {
+  private HashKVResponse restartAndVerify(Path data, PowerFailure power, int kill)
+      throws Exception {
     String context = "seed %d, kill %d of %d".formatted(SEED, kill, KILLS);
     Map<Long, List<WriteJournal.Change>> history;
-    try (ServerProcess auditor = ServerProcess.kvorum(data, power.environment())) {
-      ManagedChannel channel = channel(auditor);
+    try (ServerProcess verifier = ServerProcess.kvorum(data, power.environment())) {
+      ManagedChannel channel = channel(verifier);
       history = History.read(channel);
       assertThat(writeJournal.compare(history)).as(context).isEmpty();
       Map<Long, List<WriteJournal.Change>> sample = latest(history, 300);
@@ -114,8 +115,8 @@ class CrashIT {
   }
 
   /// Restarts the server again and checks that the hash is unchanged.
-  private static ServerProcess restarted(Path data, PowerFailure power, HashKVResponse before)
-      throws Exception {
+  private static ServerProcess restartAndCheckHash(
+      Path data, PowerFailure power, HashKVResponse before) throws Exception {
     ServerProcess restarted = ServerProcess.kvorum(data, power.environment());
     ManagedChannel channel = channel(restarted);
     HashKVResponse after = hash(channel);

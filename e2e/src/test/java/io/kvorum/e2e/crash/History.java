@@ -29,7 +29,7 @@ final class History {
   /// Returns all changes up to the server's current revision.
   static Map<Long, List<WriteJournal.Change>> read(Channel channel) throws InterruptedException {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-    long newest = revision(kv);
+    long currentRevision = revision(kv);
     Map<Long, List<WriteJournal.Change>> history = new TreeMap<>();
     BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     StreamObserver<WatchRequest> requests =
@@ -40,10 +40,11 @@ final class History {
                 WatchCreateRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setStartRevision(1))
             .build());
     long reached = 1;
-    while (reached < newest) {
+    while (reached < currentRevision) {
       WatchResponse response = responses.poll(30, TimeUnit.SECONDS);
       if (response == null) {
-        throw new IllegalStateException("no event after revision " + reached + " of " + newest);
+        throw new IllegalStateException(
+            "no event after revision " + reached + " of " + currentRevision);
       }
       for (Event event : response.getEventsList()) {
         reached = event.getKv().getModRevision();

@@ -16,22 +16,22 @@ import org.junit.jupiter.api.io.TempDir;
 /// Checks what remains of a file after a simulated power failure. The file is written by commands
 /// that use the same system calls as the server.
 class PowerFailureIT {
-  private static final int OLD_BYTES = 2_000;
-  private static final int TRIES = 20;
+  private static final int INITIAL_BYTES = 2_000;
+  private static final int TRIALS = 20;
 
   @TempDir private Path work;
   @TempDir private Path root;
 
-  /// Runs the command on a file of [#OLD_BYTES] bytes and simulates a power failure, [#TRIES]
+  /// Runs the command on a file of [#INITIAL_BYTES] bytes and simulates a power failure, [#TRIALS]
   /// times. Returns the resulting file sizes.
   private long[] sizesAfter(String... program) throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), work, root);
     Path file = root.resolve("file");
-    long[] sizes = new long[TRIES];
-    for (int i = 0; i < TRIES; i++) {
-      Files.write(file, new byte[OLD_BYTES]);
+    long[] sizes = new long[TRIALS];
+    for (int i = 0; i < TRIALS; i++) {
+      Files.write(file, new byte[INITIAL_BYTES]);
       ProcessBuilder builder = new ProcessBuilder(program).directory(root.toFile());
       builder.environment().putAll(power.environment());
       assertThat(builder.start().waitFor()).isZero();
@@ -53,8 +53,8 @@ class PowerFailureIT {
             "dd", "if=/dev/zero", "of=file", "bs=3000", "count=1", "oflag=append", "conv=notrunc");
 
     assertThat(Arrays.stream(sizes).summaryStatistics())
-        .satisfies(all -> assertThat(all.getMin()).isEqualTo(OLD_BYTES))
-        .satisfies(all -> assertThat(all.getMax()).isBetween(OLD_BYTES + 1L, 5_000L));
+        .satisfies(all -> assertThat(all.getMin()).isEqualTo(INITIAL_BYTES))
+        .satisfies(all -> assertThat(all.getMax()).isBetween(INITIAL_BYTES + 1L, 5_000L));
   }
 
   @Test

@@ -42,11 +42,11 @@ final class WriteJournal {
   /// contain exactly the acknowledged changes. Every other revision must match a request with an
   /// unknown outcome, each at most once.
   List<String> compare(Map<Long, List<Change>> history) {
-    List<String> wrong = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     byRevision.forEach(
         (revision, changes) -> {
           if (!changes.equals(history.get(revision))) {
-            wrong.add(
+            violations.add(
                 "revision %d: acknowledged %s, found %s"
                     .formatted(revision, changes, history.get(revision)));
           }
@@ -57,12 +57,12 @@ final class WriteJournal {
           if (!byRevision.containsKey(revision)) {
             String name = changes.getFirst().value();
             if (!changes.equals(unknownByValue.get(name))) {
-              wrong.add("revision %d: nobody asked for %s".formatted(revision, changes));
+              violations.add("revision %d: nobody asked for %s".formatted(revision, changes));
             } else if (seen.put(name, revision) != null) {
-              wrong.add("revision %d: %s was done twice".formatted(revision, changes));
+              violations.add("revision %d: %s was done twice".formatted(revision, changes));
             }
           }
         });
-    return wrong;
+    return violations;
   }
 }

@@ -71,16 +71,16 @@ final class AuthScript {
   private static final List<String> NAMES = List.of("alice", "alice", "bob", "carol", "root", "");
   private static final List<String> ROLES = List.of("one", "one", "two", "three", "root", "");
   private static final List<String> KEYS = List.of("a", "b", "c", "d", "e", "f");
-  private static final List<String> ENDS = List.of("", "c", "e", "", "\0", "a");
+  private static final List<String> RANGE_ENDS = List.of("", "c", "e", "", "\0", "a");
 
   /// Each kind of error is injected into one in this many requests.
   private static final int INVALID_ONE_IN = 20;
 
   private static final long UNKNOWN_MEMBER = 99;
-  private static final long FUTURE = 1_000_000;
+  private static final long FUTURE_REVISION = 1_000_000;
 
   /// Auth is re-enabled after this many requests, in case the script has disabled it.
-  private static final int ROUND = 50;
+  private static final int REQUESTS_PER_ROUND = 50;
 
   private final Rng rng;
   private int requests;
@@ -115,7 +115,7 @@ final class AuthScript {
   }
 
   Step next() {
-    int inRound = requests++ % ROUND;
+    int inRound = requests++ % REQUESTS_PER_ROUND;
     if (inRound < enableAuthSteps().size()) {
       return enableAuthSteps().get(inRound);
     }
@@ -216,7 +216,7 @@ final class AuthScript {
           new Step(
               principal,
               MaintenanceGrpc.getHashKVMethod(),
-              HashKVRequest.newBuilder().setRevision(rng.oneIn(3) ? FUTURE : 0).build());
+              HashKVRequest.newBuilder().setRevision(rng.oneIn(3) ? FUTURE_REVISION : 0).build());
       case 8 ->
           new Step(
               principal,
@@ -227,7 +227,7 @@ final class AuthScript {
               principal,
               KVGrpc.getCompactMethod(),
               CompactionRequest.newBuilder()
-                  .setRevision(rng.oneIn(3) ? FUTURE : rng.below(200))
+                  .setRevision(rng.oneIn(3) ? FUTURE_REVISION : rng.below(200))
                   .build());
     };
   }
@@ -252,7 +252,7 @@ final class AuthScript {
   }
 
   private ByteString endAfter(ByteString key) {
-    ByteString end = bytes(rng.oneOf(ENDS));
+    ByteString end = bytes(rng.oneOf(RANGE_ENDS));
     boolean isOpen = end.equals(Keys.ZERO);
     return isOpen || ByteString.unsignedLexicographicalComparator().compare(key, end) < 0
         ? end
@@ -265,7 +265,7 @@ final class AuthScript {
         .setKey(key)
         .setRangeEnd(endAfter(key))
         .setSerializable(rng.oneIn(2))
-        .setRevision(rng.oneIn(INVALID_ONE_IN) ? FUTURE : 0)
+        .setRevision(rng.oneIn(INVALID_ONE_IN) ? FUTURE_REVISION : 0)
         .build();
   }
 
@@ -396,7 +396,7 @@ final class AuthScript {
           .getPermBuilder()
           .setPermTypeValue(rng.below(3))
           .setKey(bytes(KEYS.get(key)))
-          .setRangeEnd(bytes(ENDS.get(key)));
+          .setRangeEnd(bytes(RANGE_ENDS.get(key)));
     }
     return new Step(principal, AuthGrpc.getRoleGrantPermissionMethod(), grant.build());
   }
@@ -409,7 +409,7 @@ final class AuthScript {
         AuthRoleRevokePermissionRequest.newBuilder()
             .setRole(role)
             .setKey(bytes(KEYS.get(key)))
-            .setRangeEnd(bytes(ENDS.get(key)))
+            .setRangeEnd(bytes(RANGE_ENDS.get(key)))
             .build());
   }
 }

@@ -78,7 +78,7 @@ class CertificatesDifferentialIT {
         null);
 
     for (Map.Entry<String, X509Bundle> entry : matrix.cases().entrySet()) {
-      SSLContext server = presenting(entry.getValue());
+      SSLContext server = sslContextWith(entry.getValue());
       etcdctl.put(entry.getKey(), etcdctlAccepts(server));
       kvorum.put(entry.getKey(), accepts(client, server));
     }
@@ -160,8 +160,8 @@ class CertificatesDifferentialIT {
     X509Bundle own = Objects.requireNonNull(matrix.cases().get("valid"));
     Path certificate = Files.writeString(home.resolve("tls.crt"), own.getCertificatePEM());
     Path key = Files.writeString(home.resolve("tls.key"), own.getPrivateKeyPEM());
-    int clientPort = Ports.free();
-    int peerPort = Ports.free();
+    int clientPort = Ports.allocate();
+    int peerPort = Ports.allocate();
     String clientUrl = "https://" + HOST + ":" + clientPort;
     String peerUrl = "https://" + HOST + ":" + peerPort;
     List<String> flags =
@@ -173,7 +173,7 @@ class CertificatesDifferentialIT {
                 "--listen-peer-urls=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=default=" + peerUrl,
-                "--listen-metrics-urls=http://" + HOST + ":" + Ports.free()));
+                "--listen-metrics-urls=http://" + HOST + ":" + Ports.allocate()));
     for (String prefix : List.of("--", "--peer-")) {
       flags.add(prefix + "cert-file=" + certificate);
       flags.add(prefix + "key-file=" + key);
@@ -198,7 +198,8 @@ class CertificatesDifferentialIT {
   /// Returns whether a request with this certificate gets a response.
   private static boolean isServed(X509Bundle certificate, int port, int attempts) throws Exception {
     for (int attempt = 0; attempt < attempts; attempt++) {
-      try (Socket socket = presenting(certificate).getSocketFactory().createSocket(HOST, port)) {
+      try (Socket socket =
+          sslContextWith(certificate).getSocketFactory().createSocket(HOST, port)) {
         socket.setSoTimeout(TIMEOUT_MILLIS);
         socket.setTcpNoDelay(true);
         socket
@@ -217,7 +218,7 @@ class CertificatesDifferentialIT {
   }
 
   /// Returns a context that presents this certificate regardless of the CAs the peer requests.
-  private static SSLContext presenting(X509Bundle certificate) throws Exception {
+  private static SSLContext sslContextWith(X509Bundle certificate) throws Exception {
     KeyManager keys = new FixedKeyManager(certificate);
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(

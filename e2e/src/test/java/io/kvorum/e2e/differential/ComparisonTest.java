@@ -79,7 +79,7 @@ class ComparisonTest {
   }
 
   @Test
-  void sortedRange_tiesCutByLimit_mayOmitAnyOfThem() {
+  void sortedRange_tiesTruncatedByLimit_mayOmitAnyOfThem() {
     Command.Range range = sorted(SortTarget.VERSION);
 
     assertThat(
@@ -127,11 +127,11 @@ class ComparisonTest {
 
   @Test
   void timeToLive_oneSecondApart_isEqual_twoDiffer() {
-    Command look = new Command.LeaseTimeToLive(LeaseTimeToLiveRequest.getDefaultInstance());
+    Command timeToLive = new Command.LeaseTimeToLive(LeaseTimeToLiveRequest.getDefaultInstance());
 
-    assertThat(Comparison.ofResults(look, remaining(60), remaining(59))).isEmpty();
-    assertThat(Comparison.ofResults(look, remaining(60), remaining(58))).isPresent();
-    assertThat(Comparison.ofResults(look, remaining(0), remaining(-1))).isPresent();
+    assertThat(Comparison.ofResults(timeToLive, remaining(60), remaining(59))).isEmpty();
+    assertThat(Comparison.ofResults(timeToLive, remaining(60), remaining(58))).isPresent();
+    assertThat(Comparison.ofResults(timeToLive, remaining(0), remaining(-1))).isPresent();
   }
 
   @Test
@@ -162,9 +162,9 @@ class ComparisonTest {
             .build());
   }
 
-  private static RpcResult rangeResult(boolean more, KeyValue... pairs) {
+  private static RpcResult rangeResult(boolean more, KeyValue... kvs) {
     return new RpcResult.Success(
-        RangeResponse.newBuilder().addAllKvs(List.of(pairs)).setMore(more).build());
+        RangeResponse.newBuilder().addAllKvs(List.of(kvs)).setMore(more).build());
   }
 
   private static RpcResult txnOf(RpcResult range) {

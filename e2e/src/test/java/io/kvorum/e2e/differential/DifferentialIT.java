@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
-import io.kvorum.e2e.differential.LeaseScript.Ids;
+import io.kvorum.e2e.differential.LeaseScript.IdAssignment;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -61,14 +61,15 @@ class DifferentialIT {
   @ParameterizedTest
   @CsvSource({"2, BY_CLIENT, 8000", "3, BY_SERVER, 4000"})
   @Tag("slow")
-  void fixedSeed_fullScript_matchesEtcd(long seed, Ids leaseIds, int requests) throws Exception {
+  void fixedSeed_fullScript_matchesEtcd(long seed, IdAssignment leaseIds, int requests)
+      throws Exception {
     try (ServerPair servers = ServerPair.start()) {
       DifferentialRun run = new DifferentialRun(seed, leaseIds, servers);
 
       OutcomeCounts outcomeCounts = run.run(requests);
 
       assertCompared(run, requests);
-      if (leaseIds == Ids.BY_CLIENT) {
+      if (leaseIds == IdAssignment.BY_CLIENT) {
         assertThat(REQUIRED_OUTCOMES)
             .allSatisfy(outcome -> assertThat(outcomeCounts.of(outcome)).isPositive());
       }
@@ -79,7 +80,8 @@ class DifferentialIT {
   @Test
   void newSeed_fullScript_matchesEtcd() throws Exception {
     try (ServerPair servers = ServerPair.start()) {
-      DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
+      DifferentialRun run =
+          new DifferentialRun(Seeds.forThisRun(), IdAssignment.BY_CLIENT, servers);
 
       int requests = Integer.getInteger("kvorum.requests", 2_500);
       OutcomeCounts _ = run.run(requests);
@@ -94,7 +96,7 @@ class DifferentialIT {
   void etcd34_fullScript_matchesExceptForKnownDifferences() throws Exception {
     assumeTrue(Processes.find("etcd").isPresent(), "install etcd-server");
     try (ServerPair servers = ServerPair.start(Implementation.ETCD_3_4, Implementation.KVORUM)) {
-      DifferentialRun run = new DifferentialRun(2, Ids.BY_CLIENT, servers);
+      DifferentialRun run = new DifferentialRun(2, IdAssignment.BY_CLIENT, servers);
 
       OutcomeCounts _ = run.run(4_000);
 
@@ -112,7 +114,8 @@ class DifferentialIT {
   @Tag("slow")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
     try (ServerPair servers = ServerPair.start(Implementation.ETCD, Implementation.ETCD)) {
-      DifferentialRun run = new DifferentialRun(Seeds.forThisRun(), Ids.BY_CLIENT, servers);
+      DifferentialRun run =
+          new DifferentialRun(Seeds.forThisRun(), IdAssignment.BY_CLIENT, servers);
 
       OutcomeCounts _ = run.run(1_000);
 

@@ -12,7 +12,7 @@ final class DifferentialRun {
   private final ScriptGenerator script;
   private int requestsAtLastSync;
 
-  DifferentialRun(long seed, LeaseScript.Ids leaseIds, ServerPair servers) {
+  DifferentialRun(long seed, LeaseScript.IdAssignment leaseIds, ServerPair servers) {
     this.servers =
         new LockStep(
             servers, "seed " + seed + " (replay with -Dkvorum.seed=" + seed + "), " + leaseIds);
@@ -25,7 +25,7 @@ final class DifferentialRun {
       step(script.next());
     }
     syncWatches();
-    return servers.tally();
+    return servers.outcomeCounts();
   }
 
   int requests() {

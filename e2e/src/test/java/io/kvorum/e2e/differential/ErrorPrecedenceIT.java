@@ -40,9 +40,9 @@ class ErrorPrecedenceIT {
   private static final long LEASE = 7;
   private static final long UNKNOWN_LEASE = 99;
   private static final long UNKNOWN_MEMBER = 99;
-  private static final int UNKNOWN_NUMBER = 9;
-  private static final long FUTURE = 1_000_000;
-  private static final long COMPACTED = 2;
+  private static final int UNKNOWN_ENUM_NUMBER = 9;
+  private static final long FUTURE_REVISION = 1_000_000;
+  private static final long COMPACTED_REVISION = 2;
   private static final ByteString PRESENT = ByteString.copyFromUtf8("present");
   private static final ByteString MISSING = ByteString.copyFromUtf8("missing");
   private static final ByteString VALUE = ByteString.copyFromUtf8("v");
@@ -62,7 +62,8 @@ class ErrorPrecedenceIT {
         servers.exchange(new Command.Put(put(PRESENT).build()));
       }
       servers.exchange(
-          new Command.Compact(CompactionRequest.newBuilder().setRevision(COMPACTED + 1).build()));
+          new Command.Compact(
+              CompactionRequest.newBuilder().setRevision(COMPACTED_REVISION + 1).build()));
 
       for (PutRequest put : puts()) {
         servers.exchange(new Command.Put(put));
@@ -76,7 +77,7 @@ class ErrorPrecedenceIT {
       for (TxnRequest txn : transactions()) {
         servers.exchange(new Command.Txn(txn));
       }
-      for (long revision : new long[] {-1, 0, COMPACTED, FUTURE}) {
+      for (long revision : new long[] {-1, 0, COMPACTED_REVISION, FUTURE_REVISION}) {
         servers.exchange(
             new Command.Compact(CompactionRequest.newBuilder().setRevision(revision).build()));
       }
@@ -88,8 +89,9 @@ class ErrorPrecedenceIT {
             new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
       }
 
-      assertThat(servers.tally().of("Txn: etcdserver: requested lease not found")).isPositive();
-      assertThat(servers.tally().of("Txn: etcdserver: duplicate key given in txn request"))
+      assertThat(servers.outcomeCounts().of("Txn: etcdserver: requested lease not found"))
+          .isPositive();
+      assertThat(servers.outcomeCounts().of("Txn: etcdserver: duplicate key given in txn request"))
           .isPositive();
     }
   }
@@ -127,9 +129,9 @@ class ErrorPrecedenceIT {
   private static List<RangeRequest> ranges() {
     List<RangeRequest> ranges = new ArrayList<>();
     for (ByteString key : List.of(ByteString.EMPTY, PRESENT)) {
-      for (int order : new int[] {0, 2, UNKNOWN_NUMBER}) {
-        for (int target : new int[] {0, 1, UNKNOWN_NUMBER}) {
-          for (long revision : new long[] {-1, 0, COMPACTED, FUTURE}) {
+      for (int order : new int[] {0, 2, UNKNOWN_ENUM_NUMBER}) {
+        for (int target : new int[] {0, 1, UNKNOWN_ENUM_NUMBER}) {
+          for (long revision : new long[] {-1, 0, COMPACTED_REVISION, FUTURE_REVISION}) {
             for (long filter : new long[] {0, 1}) {
               ranges.add(
                   RangeRequest.newBuilder()
@@ -197,10 +199,10 @@ class ErrorPrecedenceIT {
     for (RangeRequest.Builder range :
         List.of(
             RangeRequest.newBuilder(),
-            RangeRequest.newBuilder().setKey(PRESENT).setSortOrderValue(UNKNOWN_NUMBER),
+            RangeRequest.newBuilder().setKey(PRESENT).setSortOrderValue(UNKNOWN_ENUM_NUMBER),
             RangeRequest.newBuilder().setKey(PRESENT).setRevision(-1),
-            RangeRequest.newBuilder().setKey(PRESENT).setRevision(COMPACTED),
-            RangeRequest.newBuilder().setKey(PRESENT).setRevision(FUTURE))) {
+            RangeRequest.newBuilder().setKey(PRESENT).setRevision(COMPACTED_REVISION),
+            RangeRequest.newBuilder().setKey(PRESENT).setRevision(FUTURE_REVISION))) {
       operations.add(RequestOp.newBuilder().setRequestRange(range).build());
     }
     return operations;
@@ -256,7 +258,8 @@ class ErrorPrecedenceIT {
           outcome(cluster::memberRemove, MemberRemoveRequest.newBuilder().setID(id).build()));
     }
     outcomes.add(
-        outcome(maintenance::hashKV, HashKVRequest.newBuilder().setRevision(FUTURE).build()));
+        outcome(
+            maintenance::hashKV, HashKVRequest.newBuilder().setRevision(FUTURE_REVISION).build()));
     return outcomes;
   }
 
@@ -267,8 +270,8 @@ class ErrorPrecedenceIT {
         .build();
   }
 
-  private static <Q extends Message> String outcome(
-      Function<Q, ? extends Message> call, Q request) {
+  private static <ReqT extends Message> String outcome(
+      Function<ReqT, ? extends Message> call, ReqT request) {
     try {
       return call.apply(request).getDescriptorForType().getName();
     } catch (StatusRuntimeException e) {

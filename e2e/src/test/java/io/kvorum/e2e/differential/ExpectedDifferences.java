@@ -32,7 +32,7 @@ final class ExpectedDifferences {
   record KvorumOnly(String expectation, Predicate<RpcResult> isExpected) implements Handling {}
 
   /// Sends the command to both servers and compares only part of each result.
-  record Reduced(UnaryOperator<RpcResult> reduction) implements Handling {}
+  record PartialComparison(UnaryOperator<RpcResult> projection) implements Handling {}
 
   record Row(String section, String description, Predicate<Command> applies, Handling handling) {}
 
@@ -81,7 +81,7 @@ final class ExpectedDifferences {
               command ->
                   command instanceof Command.Put(var request)
                       && request.getSerializedSize() > MAX_MESSAGE_BYTES,
-              new Reduced(ExpectedDifferences::withoutMessage)));
+              new PartialComparison(ExpectedDifferences::withoutMessage)));
 
   private static final List<Row> ETCD_3_4_ONLY =
       List.of(
@@ -122,7 +122,7 @@ final class ExpectedDifferences {
               "a transaction with several errors: 3.4 checks puts before ranges, and keys before"
                   + " leases",
               command -> command instanceof Command.Txn,
-              new Reduced(
+              new PartialComparison(
                   rpcResult ->
                       rpcResult instanceof RpcResult.Failed
                           ? new RpcResult.Failed(Status.Code.UNKNOWN, "refused")
@@ -131,7 +131,7 @@ final class ExpectedDifferences {
               "§5",
               "the header of an Alarm answer: 3.4 has none",
               command -> command instanceof Command.Alarm,
-              new Reduced(ExpectedDifferences::withoutAlarmHeader)));
+              new PartialComparison(ExpectedDifferences::withoutAlarmHeader)));
 
   private ExpectedDifferences() {}
 

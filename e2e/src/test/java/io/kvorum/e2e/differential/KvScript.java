@@ -57,7 +57,7 @@ final class KvScript {
   }
 
   RangeRequest range() {
-    RangeRequest.Builder range = plainRange();
+    RangeRequest.Builder range = baseRange();
     if (rng.oneIn(3)) {
       SortOrder order = rng.oneOf(List.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND));
       range.setSortOrder(order).setSortTargetValue(rng.below(SortTarget.VALUE_VALUE + 1));
@@ -75,14 +75,14 @@ final class KvScript {
 
   /// Generates a key-ordered range without filters, as RangeStream requires.
   RangeRequest streamedRange() {
-    RangeRequest.Builder range = plainRange();
+    RangeRequest.Builder range = baseRange();
     if (rng.oneIn(4)) {
       range.setSortOrder(SortOrder.ASCEND);
     }
     return range.build();
   }
 
-  private RangeRequest.Builder plainRange() {
+  private RangeRequest.Builder baseRange() {
     ByteString key = key();
     RangeRequest.Builder range = RangeRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd(key));
     if (rng.oneIn(3)) {
@@ -154,7 +154,7 @@ final class KvScript {
 
   /// Generates a put whose value is too large for the log, or even for the transport (spec/api.md
   /// §4.2).
-  PutRequest tooLarge() {
+  PutRequest oversizedPut() {
     return PutRequest.newBuilder()
         .setKey(rng.oneOf(Keys.ALL))
         .setValue(ByteString.copyFrom(new byte[rng.oneIn(2) ? 1_600_000 : 2_200_000]))

@@ -30,10 +30,11 @@ class LeaseExpiryIT {
 
   @ParameterizedTest
   @EnumSource
-  void twoLeases_expire_deleteTheirKeysAsInEtcd(LeaseScript.Ids ids) throws Exception {
+  void twoLeases_expire_deleteTheirKeysAsInEtcd(LeaseScript.IdAssignment idAssignment)
+      throws Exception {
     try (ServerPair pair = ServerPair.startWithShortLeases()) {
-      LockStep servers = new LockStep(pair, "lease expiry, ids " + ids);
-      boolean serverAssigned = ids == LeaseScript.Ids.BY_SERVER;
+      LockStep servers = new LockStep(pair, "lease expiry, ids " + idAssignment);
+      boolean serverAssigned = idAssignment == LeaseScript.IdAssignment.BY_SERVER;
       long shorter = serverAssigned ? LeaseAliases.FIRST : -7;
       long longer = serverAssigned ? LeaseAliases.FIRST + 1 : 8;
       grant(servers, serverAssigned ? 0 : longer, serverAssigned ? SHORT_SECONDS : LONGER_SECONDS);
@@ -60,7 +61,7 @@ class LeaseExpiryIT {
       servers.exchange(
           new Command.Range(
               RangeRequest.newBuilder().setKey(Keys.ZERO).setRangeEnd(Keys.ZERO).build()));
-      assertThat(servers.tally().of("LeaseRevoke: etcdserver: requested lease not found"))
+      assertThat(servers.outcomeCounts().of("LeaseRevoke: etcdserver: requested lease not found"))
           .isEqualTo(2);
     }
   }

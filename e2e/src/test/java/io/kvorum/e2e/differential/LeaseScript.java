@@ -12,30 +12,30 @@ import java.util.List;
 final class LeaseScript {
 
   /// Whether the client or the server assigns lease IDs.
-  enum Ids {
+  enum IdAssignment {
     BY_CLIENT,
     BY_SERVER
   }
 
-  private static final List<Long> CHOSEN_IDS =
+  private static final List<Long> EXPLICIT_IDS =
       List.of(1L, 2L, 3L, 4L, 77L, -1L, -5L, Long.MAX_VALUE, Long.MIN_VALUE);
   private static final long NEVER_GRANTED = 424_242;
-  private static final long TOO_LONG_SECONDS = 9_000_000_001L;
+  private static final long TTL_ABOVE_MAX_SECONDS = 9_000_000_001L;
   private static final List<Long> LONG_TTLS = List.of(600L, 3_600L, 86_400L, 9_000_000_000L);
   private static final List<Long> TTLS_BELOW_MINIMUM = List.of(0L, 1L, -1L, Long.MIN_VALUE);
 
   private final Rng rng;
   private final ScriptState state;
-  private final Ids ids;
+  private final IdAssignment idAssignment;
 
-  LeaseScript(Rng rng, ScriptState state, Ids ids) {
+  LeaseScript(Rng rng, ScriptState state, IdAssignment idAssignment) {
     this.rng = rng;
     this.state = state;
-    this.ids = ids;
+    this.idAssignment = idAssignment;
   }
 
-  Ids ids() {
-    return ids;
+  IdAssignment ids() {
+    return idAssignment;
   }
 
   /// Picks the lease to attach a key to, usually an existing one.
@@ -49,7 +49,9 @@ final class LeaseScript {
     if (!existing.isEmpty() && rng.oneIn(2)) {
       return rng.oneOf(existing);
     }
-    return ids == Ids.BY_SERVER || rng.oneIn(4) ? NEVER_GRANTED : rng.oneOf(CHOSEN_IDS);
+    return idAssignment == IdAssignment.BY_SERVER || rng.oneIn(4)
+        ? NEVER_GRANTED
+        : rng.oneOf(EXPLICIT_IDS);
   }
 
   /// Generates one or more lease commands.
@@ -65,16 +67,16 @@ final class LeaseScript {
   }
 
   private Command grant() {
-    if (ids == Ids.BY_SERVER && state.leases().size() > 8) {
+    if (idAssignment == IdAssignment.BY_SERVER && state.leases().size() > 8) {
       return revoke(rng.oneOf(state.leases()));
     }
-    return grant(rng.oneIn(12) ? TOO_LONG_SECONDS : rng.oneOf(LONG_TTLS));
+    return grant(rng.oneIn(12) ? TTL_ABOVE_MAX_SECONDS : rng.oneOf(LONG_TTLS));
   }
 
   private Command grant(long ttlSeconds) {
     return new Command.LeaseGrant(
         LeaseGrantRequest.newBuilder()
-            .setID(ids == Ids.BY_SERVER ? 0 : rng.oneOf(CHOSEN_IDS))
+            .setID(idAssignment == IdAssignment.BY_SERVER ? 0 : rng.oneOf(EXPLICIT_IDS))
             .setTTL(ttlSeconds)
             .build());
   }
@@ -82,7 +84,7 @@ final class LeaseScript {
   /// Grants a lease with the minimum TTL, queries and renews it, and revokes it before it can
   /// expire.
   private List<Command> shortLived() {
-    if (ids == Ids.BY_SERVER) {
+    if (idAssignment == IdAssignment.BY_SERVER) {
       return List.of(grant());
     }
     Command grant = grant(rng.oneOf(TTLS_BELOW_MINIMUM));

@@ -44,22 +44,23 @@ final class LockStep {
     return requests;
   }
 
-  OutcomeCounts tally() {
+  OutcomeCounts outcomeCounts() {
     return outcomeCounts;
   }
 
   /// Sends a command to both servers, unless an expected difference applies. Returns the
   /// reference's result, if the command was sent to it.
   Optional<RpcResult> exchange(Command command) throws InterruptedException {
-    Optional<ExpectedDifferences.Row> row = ExpectedDifferences.find(command, reference.program());
+    Optional<ExpectedDifferences.Row> row =
+        ExpectedDifferences.find(command, reference.implementation());
     if (row.isEmpty()) {
       return Optional.of(sendToBoth(command, UnaryOperator.identity()));
     }
     return switch (row.get().handling()) {
-      case ExpectedDifferences.Reduced(var reduction) ->
-          Optional.of(sendToBoth(command, reduction));
+      case ExpectedDifferences.PartialComparison(var projection) ->
+          Optional.of(sendToBoth(command, projection));
       case ExpectedDifferences.KvorumOnly kvorumOnly -> {
-        if (subject.program() == Implementation.KVORUM) {
+        if (subject.implementation() == Implementation.KVORUM) {
           sendToKvorum(command, kvorumOnly);
         }
         yield Optional.empty();
@@ -67,7 +68,7 @@ final class LockStep {
     };
   }
 
-  private RpcResult sendToBoth(Command command, UnaryOperator<RpcResult> reduction)
+  private RpcResult sendToBoth(Command command, UnaryOperator<RpcResult> projection)
       throws InterruptedException {
     appendToTail(command.line());
     requests++;
@@ -75,8 +76,8 @@ final class LockStep {
         command instanceof Command.WatchCreate create && create.request().getStartRevision() > 0;
     CompletableFuture<RpcResult> left = reference.send(command);
     CompletableFuture<RpcResult> right = subject.send(command);
-    RpcResult expected = reduction.apply(await(left));
-    RpcResult actual = reduction.apply(await(right));
+    RpcResult expected = projection.apply(await(left));
+    RpcResult actual = projection.apply(await(right));
     appendToTail("  " + expected.line());
     Optional<String> difference = Comparison.ofResults(command, expected, actual);
     if (difference.isPresent()) {
@@ -88,7 +89,7 @@ final class LockStep {
 
   private void sendToKvorum(Command command, ExpectedDifferences.KvorumOnly kvorumOnly)
       throws InterruptedException {
-    appendToTail(command.line() + "   (only to " + subject.program() + ")");
+    appendToTail(command.line() + "   (only to " + subject.implementation() + ")");
     requests++;
     RpcResult rpcResult = await(subject.send(command));
     if (!kvorumOnly.isExpected().test(rpcResult)) {
@@ -147,12 +148,13 @@ final class LockStep {
     for (ServerDriver serverDriver : List.of(reference, subject)) {
       Optional<String> missing = serverDriver.watches().awaitCaughtUp(revision);
       if (missing.isPresent()) {
-        throw failure("events of " + serverDriver.program(), missing.get());
+        throw failure("events of " + serverDriver.implementation(), missing.get());
       }
       List<String> violations = serverDriver.watches().violations();
       if (!violations.isEmpty()) {
         throw failure(
-            "watch rules broken by " + serverDriver.program(), String.join("\n", violations));
+            "watch rules broken by " + serverDriver.implementation(),
+            String.join("\n", violations));
       }
     }
     Optional<String> difference =
@@ -176,7 +178,7 @@ final class LockStep {
 
   private AssertionError failure(String summary, String details) {
     List<String> lines = new ArrayList<>();
-    lines.add(summary + " (" + reference.program() + ", " + subject.program() + "):");
+    lines.add(summary + " (" + reference.implementation() + ", " + subject.implementation() + "):");
     lines.add(details);
     lines.add("after " + requests + " requests of " + origin + "; the last ones were");
     lines.addAll(tail);

@@ -82,14 +82,14 @@ class LocksDifferentialIT {
     server.recordCall(() -> server.unlock("a/1"));
     server.recorded(second);
 
-    Context.CancellableContext given = Context.current().withCancellation();
+    Context.CancellableContext cancellable = Context.current().withCancellation();
     Thread.startVirtualThread(
-        given.wrap(
+        cancellable.wrap(
             () -> {
               String _ = server.outcome(() -> server.lock("a", 4));
             }));
     server.awaitKeys("a", 3);
-    given.cancel(null);
+    cancellable.cancel(null);
     server.awaitKeys("a", 2);
 
     server.revoke(3);

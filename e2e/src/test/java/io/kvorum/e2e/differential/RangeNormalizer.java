@@ -26,7 +26,7 @@ final class RangeNormalizer {
       List<KeyValue> ties = new ArrayList<>(response.getKvsList().subList(from, to));
       boolean isTruncated = to == response.getKvsCount() && response.getMore();
       if (isTruncated && !isByKey(request)) {
-        ties.replaceAll(kv -> onlySortedField(request, kv));
+        ties.replaceAll(kv -> sortFieldOnly(request, kv));
       }
       ties.sort(BY_KEY);
       normalized.addAll(ties);
@@ -39,10 +39,10 @@ final class RangeNormalizer {
   }
 
   private static int endOfTies(RangeRequest request, RangeResponse response, int from) {
-    KeyValue first = onlySortedField(request, response.getKvs(from));
+    KeyValue first = sortFieldOnly(request, response.getKvs(from));
     int to = from + 1;
     while (to < response.getKvsCount()
-        && onlySortedField(request, response.getKvs(to)).equals(first)) {
+        && sortFieldOnly(request, response.getKvs(to)).equals(first)) {
       to++;
     }
     return to;
@@ -54,7 +54,7 @@ final class RangeNormalizer {
 
   /// Returns the key-value with only its sort field set. With keys_only, all key-values tie when
   /// sorted by value.
-  private static KeyValue onlySortedField(RangeRequest request, KeyValue kv) {
+  private static KeyValue sortFieldOnly(RangeRequest request, KeyValue kv) {
     KeyValue.Builder sorted = KeyValue.newBuilder();
     return switch (request.getSortTarget()) {
       case KEY, UNRECOGNIZED -> sorted.setKey(kv.getKey()).build();

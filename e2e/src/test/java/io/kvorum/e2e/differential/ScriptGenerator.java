@@ -19,7 +19,7 @@ final class ScriptGenerator {
   private final Queue<Command> planned = new ArrayDeque<>();
   private int generated;
 
-  ScriptGenerator(long seed, LeaseScript.Ids leaseIds) {
+  ScriptGenerator(long seed, LeaseScript.IdAssignment leaseIds) {
     rng = new Rng(new SplittableRandom(seed));
     leases = new LeaseScript(rng, state, leaseIds);
     kv = new KvScript(rng, state, leases);
@@ -70,7 +70,7 @@ final class ScriptGenerator {
     } else if (roll < 998) {
       planned.add(new Command.Compact(kv.compaction()));
     } else {
-      planned.add(new Command.Put(kv.tooLarge()));
+      planned.add(new Command.Put(kv.oversizedPut()));
     }
   }
 }

@@ -31,7 +31,7 @@ final class ServerDriver implements AutoCloseable {
   private final KVGrpc.KVStub kv;
   private final LeaseGrpc.LeaseStub leases;
   private final MaintenanceGrpc.MaintenanceStub maintenance;
-  private final KeepAlives keepAlives;
+  private final ScriptKeepAliveStream keepAlives;
   private final WatchLog watches = new WatchLog();
 
   ServerDriver(Implementation implementation, String endpoint) {
@@ -46,7 +46,7 @@ final class ServerDriver implements AutoCloseable {
     leases = LeaseGrpc.newStub(channel);
     maintenance = MaintenanceGrpc.newStub(channel);
     identity = identify();
-    keepAlives = new KeepAlives(leases);
+    keepAlives = new ScriptKeepAliveStream(leases);
     openBaselineWatch();
   }
 
@@ -87,7 +87,7 @@ final class ServerDriver implements AutoCloseable {
     return stream;
   }
 
-  Implementation program() {
+  Implementation implementation() {
     return implementation;
   }
 
@@ -135,14 +135,14 @@ final class ServerDriver implements AutoCloseable {
     return watches.stream(slot).orElseThrow();
   }
 
-  private <Q extends Message, A extends Message> CompletableFuture<RpcResult> call(
-      BiConsumer<Q, StreamObserver<A>> method, Q request) {
+  private <ReqT extends Message, RespT extends Message> CompletableFuture<RpcResult> call(
+      BiConsumer<ReqT, StreamObserver<RespT>> method, ReqT request) {
     return callRaw(method, aliases.toServer(request)).thenApply(this::masked);
   }
 
-  private static <Q extends Message, A extends Message> CompletableFuture<RpcResult> callRaw(
-      BiConsumer<Q, StreamObserver<A>> method, Q request) {
-    UnaryObserver<A> response = new UnaryObserver<>();
+  private static <ReqT extends Message, RespT extends Message> CompletableFuture<RpcResult> callRaw(
+      BiConsumer<ReqT, StreamObserver<RespT>> method, ReqT request) {
+    UnaryObserver<RespT> response = new UnaryObserver<>();
     method.accept(request, response);
     return response.result();
   }

@@ -19,7 +19,7 @@ record ServerPair(
     ServerDriver reference,
     ServerDriver subject)
     implements AutoCloseable {
-  private static final Path MEMORY = Path.of("/dev/shm");
+  private static final Path TMPFS = Path.of("/dev/shm");
 
   /// These settings give a minimum lease TTL of 6 s, so leases survive a brief machine stall.
   private static final String[] SLOW_ELECTIONS = {
@@ -78,8 +78,8 @@ record ServerPair(
   }
 
   private static Path freshDirectory() throws IOException {
-    return Files.isWritable(MEMORY)
-        ? Files.createTempDirectory(MEMORY, "kvorum-differential-")
+    return Files.isWritable(TMPFS)
+        ? Files.createTempDirectory(TMPFS, "kvorum-differential-")
         : Files.createTempDirectory("kvorum-differential-");
   }
 

@@ -197,7 +197,7 @@ final class TxnScript {
     compare.setResultValue(
         rng.oneIn(40) ? UNKNOWN_ENUM_NUMBER : rng.below(CompareResult.NOT_EQUAL_VALUE + 1));
     setOperand(compare, rng.oneIn(20) ? rng.below(6) : compare.getTargetValue());
-    if (leases.ids() == LeaseScript.Ids.BY_SERVER
+    if (leases.ids() == LeaseScript.IdAssignment.BY_SERVER
         && compare.getTarget() == CompareTarget.LEASE
         && compare.getResult() != CompareResult.NOT_EQUAL) {
       compare.setResult(

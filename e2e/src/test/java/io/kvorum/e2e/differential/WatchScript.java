@@ -10,7 +10,7 @@ import java.util.List;
 final class WatchScript {
   private static final int STREAMS = 3;
   private static final int MAX_WATCHERS_PER_STREAM = 7;
-  private static final List<Long> CHOSEN_IDS = List.of(2L, 5L, 9L, -3L, Long.MAX_VALUE);
+  private static final List<Long> EXPLICIT_IDS = List.of(2L, 5L, 9L, -3L, Long.MAX_VALUE);
   private static final long NEVER_CREATED = 4_711;
   private static final int UNKNOWN_ENUM_NUMBER = 9;
 
@@ -70,7 +70,7 @@ final class WatchScript {
     if (rng.oneIn(4)) {
       create.setWatchId(
           stream.watchers.isEmpty() || rng.oneIn(2)
-              ? rng.oneOf(CHOSEN_IDS)
+              ? rng.oneOf(EXPLICIT_IDS)
               : rng.oneOf(new ArrayList<>(stream.watchers)));
     }
     return create.build();

@@ -162,8 +162,8 @@ final class WatchStream implements ClientResponseObserver<WatchRequest, WatchRes
   }
 
   private void onCanceled(WatchResponse response) {
-    CompletableFuture<RpcResult> answer = cancellations.remove(response.getWatchId());
-    if (answer == null) {
+    CompletableFuture<RpcResult> future = cancellations.remove(response.getWatchId());
+    if (future == null) {
       violations.add("a cancellation that was not asked for: " + response);
       return;
     }
@@ -171,20 +171,20 @@ final class WatchStream implements ClientResponseObserver<WatchRequest, WatchRes
     if (watcher != null) {
       violations.addAll(watcher.violations());
     }
-    answer.complete(new RpcResult.Success(response));
+    future.complete(new RpcResult.Success(response));
   }
 
   @Override
   public void onError(Throwable cause) {
-    log.locked(() -> onBroken(Status.fromThrowable(cause).toString()));
+    log.locked(() -> onStreamFailed(Status.fromThrowable(cause).toString()));
   }
 
   @Override
   public void onCompleted() {
-    log.locked(() -> onBroken("ended by the server"));
+    log.locked(() -> onStreamFailed("ended by the server"));
   }
 
-  private void onBroken(String reason) {
+  private void onStreamFailed(String reason) {
     if (!abandoned) {
       violations.add("stream broken: " + reason);
     }

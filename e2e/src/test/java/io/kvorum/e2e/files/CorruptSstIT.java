@@ -89,7 +89,7 @@ class CorruptSstIT {
     member.close();
   }
 
-  private void assertStopsWithFileNameAndAdvice() throws Exception {
+  private void assertExitsWithFileNameAndHint() throws Exception {
     assertThat(member.awaitExit(TIMEOUT)).isEqualTo(74);
     assertThat(Files.readAllLines(member.logFile()))
         .filteredOn(line -> line.contains("storage failure; stopping member"))
@@ -107,7 +107,7 @@ class CorruptSstIT {
         CompletableFuture.supplyAsync(
             () -> KVGrpc.newBlockingStub(channel).range(get), Thread::startVirtualThread);
 
-    assertStopsWithFileNameAndAdvice();
+    assertExitsWithFileNameAndHint();
     assertThatThrownBy(result::get).hasCauseInstanceOf(StatusRuntimeException.class);
   }
 
@@ -118,14 +118,14 @@ class CorruptSstIT {
 
     assertThatThrownBy(backup::hasNext).isInstanceOf(StatusRuntimeException.class);
 
-    assertStopsWithFileNameAndAdvice();
+    assertExitsWithFileNameAndHint();
   }
 
   @Test
   void corruptSst_sentToNewMember_isNotInstalledAndStopsSender() throws Exception {
     Path home = Files.createDirectory(directory.resolve("new"));
-    String peer = "http://127.0.0.1:" + Ports.free();
-    int port = Ports.free();
+    String peer = "http://127.0.0.1:" + Ports.allocate();
+    int port = Ports.allocate();
     MemberAddResponse added =
         ClusterGrpc.newBlockingStub(channel)
             .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peer).setIsLearner(true).build());
@@ -146,7 +146,7 @@ class CorruptSstIT {
 
     try (ServerProcess joiner =
         ServerProcess.spawn(ServerKind.KVORUM, home, Map.of(), port, flags)) {
-      assertStopsWithFileNameAndAdvice();
+      assertExitsWithFileNameAndHint();
 
       Path received = home.resolve("data/member/snap");
       await().atMost(TIMEOUT).until(() -> hasDiscardedSnapshot(joiner, received));

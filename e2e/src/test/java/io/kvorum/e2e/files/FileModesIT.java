@@ -49,7 +49,7 @@ class FileModesIT {
   private Path serve(List<String> program, Path created) throws Exception {
     Path socket = directory.resolve("socket");
     Path backups = created.resolve("backups/new");
-    String plain = "http://127.0.0.1:" + Ports.free();
+    String plain = "http://127.0.0.1:" + Ports.allocate();
     try (ServerProcess server =
         ServerProcess.spawn(
             program,
@@ -62,10 +62,10 @@ class FileModesIT {
                 "--snapshot-dir=" + backups,
                 "--log-outputs=stderr," + created.resolve("logs/member.log"),
                 "--auto-tls",
-                "--listen-peer-urls=http://127.0.0.1:" + Ports.free(),
+                "--listen-peer-urls=http://127.0.0.1:" + Ports.allocate(),
                 "--advertise-client-urls=" + plain,
                 "--listen-client-urls=%s,https://127.0.0.1:%d,unix://%s"
-                    .formatted(plain, Ports.free(), socket)))) {
+                    .formatted(plain, Ports.allocate(), socket)))) {
       server.awaitHealthy();
       while (!Files.readString(server.logFile()).contains("saved backup")) {
         assertThat(server.isAlive()).isTrue();

@@ -65,7 +65,7 @@ enum Attack {
   PUTS,
   READ_ONLY_COMPARES,
   WRITING_COMPARES,
-  LOGINS,
+  AUTHENTICATIONS,
   LARGE_WATCH_KEYS,
   MANY_WATCHES,
   PENDING_LOCKS,
@@ -131,7 +131,7 @@ enum Attack {
         RequestOp.Builder put = RequestOp.newBuilder().setRequestPut(smallPut());
         attacker.flood(1, 1, Flood.of(getTxnMethod(), rangeCompares().addSuccess(put)));
       }
-      case LOGINS -> attacker.flood(10, 100, authenticate(attacker));
+      case AUTHENTICATIONS -> attacker.flood(10, 100, authenticate(attacker));
       case LARGE_WATCH_KEYS -> attacker.flood(2, 4, watch(1 << 20).streaming(100));
       case MANY_WATCHES -> attacker.flood(2, 4, watch(8).streaming(100_000));
       case PENDING_LOCKS -> {
@@ -236,7 +236,8 @@ enum Attack {
 
   /// An attacker without a token does not know the password either.
   private static Flood authenticate(Attacker attacker) {
-    AuthenticateRequest.Builder authenticate = Testbed.User.LOGIN_FLOODER.login().toBuilder();
+    AuthenticateRequest.Builder authenticate =
+        Testbed.User.AUTH_FLOODER.authenticateRequest().toBuilder();
     return Flood.of(
         AuthGrpc.getAuthenticateMethod(),
         attacker.token().isPresent() ? authenticate : authenticate.setPassword("wrong"));

@@ -66,14 +66,14 @@ final class Attacker implements AutoCloseable {
     return token;
   }
 
-  /// Keeps `connections` × `callsEach` gRPC calls in flight.
-  void flood(int connections, int callsEach, Flood flood) {
+  /// Keeps `connections` × `callsPerConnection` gRPC calls in flight.
+  void flood(int connections, int callsPerConnection, Flood flood) {
     byte[] headerBlock = flood.headerBlock(token);
     connect(
         connections,
         target.clientPort(),
         (socket, progress) ->
-            new FloodConnection(socket, flood, headerBlock, progress).run(callsEach));
+            new FloodConnection(socket, flood, headerBlock, progress).run(callsPerConnection));
   }
 
   /// Sends the same bytes on each connection, and holds it open until the server closes it.

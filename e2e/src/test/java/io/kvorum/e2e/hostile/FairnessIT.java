@@ -68,7 +68,7 @@ class FairnessIT {
   /// A client blocked by each Txn would complete at most one round per Txn.
   @ParameterizedTest
   @EnumSource(names = {"READ_ONLY_COMPARES", "WRITING_COMPARES"})
-  void backToBackLongTxns_keepAlivesAndSmallReads_overtakeThem(Attack attack) throws Exception {
+  void backToBackLongTxns_keepAlivesAndSmallReads_areNotBlocked(Attack attack) throws Exception {
     try (WellBehavedClient client = new WellBehavedClient(testbed, member, Duration.ofMinutes(5))) {
       client.keepAlive(); // loads the classes of both calls
       client.list();

@@ -52,7 +52,7 @@ class HostileSoakIT {
   private final List<Attack> attacks = selected("kvorum.hostile.attacks", Attack.values());
   private final List<User> users =
       selected("kvorum.hostile.users", User.ANONYMOUS, User.NO_ROLES, User.PERMITTED);
-  private final List<Choice> deck = new ArrayList<>();
+  private final List<Choice> remainingChoices = new ArrayList<>();
   private final List<List<Choice>> rounds = new ArrayList<>();
   private final List<WellBehavedClient> clients = new ArrayList<>();
 
@@ -96,7 +96,9 @@ class HostileSoakIT {
     long endNanos = System.nanoTime() + duration.toNanos();
     while (endNanos - System.nanoTime() > 0) {
       rounds.add(
-          Stream.generate(this::draw).limit(Math.min(ATTACKS_PER_ROUND, attacks.size())).toList());
+          Stream.generate(this::nextChoice)
+              .limit(Math.min(ATTACKS_PER_ROUND, attacks.size()))
+              .toList());
       runRound(testbed, rounds.getLast());
       assertThat(testbed.terms()).as("Raft terms").isEqualTo(terms);
       for (Member member : testbed.members()) {
@@ -107,14 +109,14 @@ class HostileSoakIT {
   }
 
   /// Samples without replacement, so that every attack runs as every user before any repeats.
-  private Choice draw() {
-    if (deck.isEmpty()) {
+  private Choice nextChoice() {
+    if (remainingChoices.isEmpty()) {
       for (Attack attack : attacks) {
-        users.forEach(user -> deck.add(new Choice(attack, user, random.nextInt(3))));
+        users.forEach(user -> remainingChoices.add(new Choice(attack, user, random.nextInt(3))));
       }
-      Collections.shuffle(deck, random);
+      Collections.shuffle(remainingChoices, random);
     }
-    return deck.removeLast();
+    return remainingChoices.removeLast();
   }
 
   private void runRound(Testbed testbed, List<Choice> round) throws Exception {
@@ -140,7 +142,8 @@ class HostileSoakIT {
       }
       System.out.printf(
           "round %d: worst latency in ms per member: %s%n",
-          rounds.size(), clients.stream().map(WellBehavedClient::takeRecentWorstMillis).toList());
+          rounds.size(),
+          clients.stream().map(WellBehavedClient::takeRecentMaxLatencyMillis).toList());
     }
   }
 
@@ -162,7 +165,7 @@ class HostileSoakIT {
           member.process().isAlive()
               ? "peak RSS " + (member.peakResidentBytes() >> 20) + " MiB"
               : "exited",
-          clients.get(i).worstMillis());
+          clients.get(i).maxLatencyMillis());
     }
   }
 

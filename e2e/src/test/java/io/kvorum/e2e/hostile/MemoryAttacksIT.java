@@ -130,7 +130,7 @@ class MemoryAttacksIT {
   }
 
   @Test
-  void smallValuesReplacedByLargeOnes_readAtTheOldRevision_takeLittleMemory() throws Exception {
+  void smallValuesReplacedByLargeOnes_readAtOldRevision_useLittleMemory() throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);
         Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
       long revision = 0;

@@ -37,19 +37,19 @@ class SchedulingIT {
       Member member = testbed.leader();
       for (int i = 0; i < 10; i++) {
         sessions.add(testbed.connect(member, User.ANONYMOUS));
-        sessions.getLast().auth().authenticate(User.WELL_BEHAVED.login()); // connects
+        sessions.getLast().auth().authenticate(User.WELL_BEHAVED.authenticateRequest()); // connects
       }
 
-      List<Future<AuthenticateResponse>> logins = new ArrayList<>();
+      List<Future<AuthenticateResponse>> authentications = new ArrayList<>();
       for (int i = 0; i < 300; i++) {
         Session session = sessions.get(i % sessions.size());
-        logins.add(
+        authentications.add(
             CompletableFuture.supplyAsync(
-                () -> session.auth().authenticate(User.WELL_BEHAVED.login()),
+                () -> session.auth().authenticate(User.WELL_BEHAVED.authenticateRequest()),
                 Thread::startVirtualThread));
       }
 
-      for (Future<AuthenticateResponse> login : logins) {
+      for (Future<AuthenticateResponse> login : authentications) {
         assertThat(login.get().getToken()).isNotEmpty();
       }
     } finally {

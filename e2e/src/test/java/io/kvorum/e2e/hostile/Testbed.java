@@ -53,14 +53,14 @@ final class Testbed implements AutoCloseable {
     /// Can read and write `good/` and `shared/`.
     WELL_BEHAVED,
     /// Only authenticates, so that a flood of new tokens does not evict any that a test uses.
-    LOGIN_FLOODER,
+    AUTH_FLOODER,
     ROOT;
 
     String userName() {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    AuthenticateRequest login() {
+    AuthenticateRequest authenticateRequest() {
       return AuthenticateRequest.newBuilder().setName(userName()).setPassword("secret").build();
     }
   }
@@ -158,7 +158,7 @@ final class Testbed implements AutoCloseable {
           .userAdd(
               AuthUserAddRequest.newBuilder()
                   .setName(user.userName())
-                  .setPassword(user.login().getPassword())
+                  .setPassword(user.authenticateRequest().getPassword())
                   .build());
     }
     grant(session, User.ROOT);
@@ -166,7 +166,7 @@ final class Testbed implements AutoCloseable {
     grant(session, User.WELL_BEHAVED, "good", "shared");
     session.auth().authEnable(AuthEnableRequest.getDefaultInstance());
     for (User user : users) {
-      tokens.put(user, session.auth().authenticate(user.login()).getToken());
+      tokens.put(user, session.auth().authenticate(user.authenticateRequest()).getToken());
     }
   }
 

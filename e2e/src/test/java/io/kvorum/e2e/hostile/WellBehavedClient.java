@@ -45,8 +45,8 @@ final class WellBehavedClient implements AutoCloseable {
   private final BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> keepAlives;
   private final BlockingClientCall<WatchRequest, WatchResponse> watch;
   private final List<Loop> loops = new ArrayList<>();
-  private final Map<String, Long> worstMillis = new ConcurrentSkipListMap<>();
-  private final AtomicLong recentWorstMillis = new AtomicLong();
+  private final Map<String, Long> maxLatencyMillis = new ConcurrentSkipListMap<>();
+  private final AtomicLong recentMaxLatencyMillis = new AtomicLong();
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
 
   private interface Step {
@@ -126,8 +126,8 @@ final class WellBehavedClient implements AutoCloseable {
               long startNanos = System.nanoTime();
               step.run();
               long millis = (System.nanoTime() - startNanos) / 1_000_000;
-              worstMillis.merge(name, millis, Math::max);
-              recentWorstMillis.accumulateAndGet(millis, Math::max);
+              maxLatencyMillis.merge(name, millis, Math::max);
+              recentMaxLatencyMillis.accumulateAndGet(millis, Math::max);
               rounds.release();
               Thread.sleep(PAUSE);
             }
@@ -152,13 +152,13 @@ final class WellBehavedClient implements AutoCloseable {
   }
 
   /// Returns the maximum latency so far for each kind of call.
-  Map<String, Long> worstMillis() {
-    return worstMillis;
+  Map<String, Long> maxLatencyMillis() {
+    return maxLatencyMillis;
   }
 
   /// Returns the maximum latency of any call since this method was last called.
-  long takeRecentWorstMillis() {
-    return recentWorstMillis.getAndSet(0);
+  long takeRecentMaxLatencyMillis() {
+    return recentMaxLatencyMillis.getAndSet(0);
   }
 
   @Override

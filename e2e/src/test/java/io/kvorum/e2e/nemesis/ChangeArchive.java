@@ -39,10 +39,10 @@ final class ChangeArchive implements WatchListener, AutoCloseable {
   @Override
   public synchronized void onEvents(List<Event> events) {
     long nowNanos = System.nanoTime();
-    record.events(events.stream().map(ChangeArchive::recorded).toList());
+    record.events(events.stream().map(ChangeArchive::toRecordedEvent).toList());
     for (Event event : events) {
       long revision = event.getKv().getModRevision();
-      Change change = recorded(event).change();
+      Change change = toRecordedEvent(event).change();
       revisions.computeIfAbsent(revision, _ -> new ArrayList<>()).add(change);
       if (change.value().isEmpty()) {
         deletedNanos.put(change.key(), nowNanos);
@@ -59,7 +59,7 @@ final class ChangeArchive implements WatchListener, AutoCloseable {
   }
 
   /// Converts an event to the type used by the checkers.
-  static WatchRecord.Event recorded(Event event) {
+  static WatchRecord.Event toRecordedEvent(Event event) {
     String key = text(event.getKv().getKey());
     Change change =
         event.getType() == EventType.DELETE

@@ -2,7 +2,7 @@ package io.kvorum.e2e.nemesis;
 
 import io.kvorum.e2e.PowerFailure;
 import io.kvorum.e2e.Tmpfs;
-import io.kvorum.e2e.cluster.ClockJumps;
+import io.kvorum.e2e.cluster.ClockFaults;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.cluster.SyncFaults;
@@ -29,7 +29,7 @@ final class ClusterFaultInjector {
   private final NetworkFaults network;
   private final SplittableRandom random;
   private Optional<ClusterMember> replaced = Optional.empty();
-  private PowerFailure.Loss lost = new PowerFailure.Loss(0, 0);
+  private PowerFailure.Loss dataLoss = new PowerFailure.Loss(0, 0);
 
   ClusterFaultInjector(
       Cluster cluster,
@@ -49,7 +49,7 @@ final class ClusterFaultInjector {
       case KILL_ONE -> kill(kind, List.of(pickVictim()));
       case KILL_MAJORITY -> kill(kind, pickMembers(cluster.members().size() / 2 + 1));
       case KILL_ALL -> kill(kind, cluster.members());
-      case POWER_LOSS -> losePower(random.nextInt(1, cluster.members().size() + 1));
+      case POWER_LOSS -> injectPowerLoss(random.nextInt(1, cluster.members().size() + 1));
       case TERMINATE -> terminate(pickVictim());
       case REPLACE -> replace(pickVictim());
       case PAUSE -> pause(pickVictim());
@@ -68,8 +68,8 @@ final class ClusterFaultInjector {
   }
 
   /// Returns the total data lost to power failures.
-  PowerFailure.Loss lost() {
-    return lost;
+  PowerFailure.Loss dataLoss() {
+    return dataLoss;
   }
 
   private ClusterMember pickVictim() {
@@ -102,13 +102,14 @@ final class ClusterFaultInjector {
         });
   }
 
-  private Fault losePower(int count) throws IOException {
+  private Fault injectPowerLoss(int count) throws IOException {
     Fault killed = kill(FaultKind.POWER_LOSS, pickMembers(count));
     for (ClusterMember victim : killed.victims()) {
       PowerFailure.Loss loss = victim.processFaults().orElseThrow().power().simulate(random);
-      lost =
+      dataLoss =
           new PowerFailure.Loss(
-              lost.sectors() + loss.sectors(), lost.truncatedBytes() + loss.truncatedBytes());
+              dataLoss.sectors() + loss.sectors(),
+              dataLoss.truncatedBytes() + loss.truncatedBytes());
     }
     return killed;
   }
@@ -207,9 +208,9 @@ final class ClusterFaultInjector {
   }
 
   private Fault setClock(ClusterMember victim) throws IOException {
-    ClockJumps clock = victim.processFaults().orElseThrow().clock();
-    clock.jumpTo(Duration.ofSeconds(random.nextLong(-MAX_JUMP_SECONDS, MAX_JUMP_SECONDS)));
-    return new Fault(FaultKind.CLOCK_JUMP, List.of(victim), () -> clock.jumpTo(Duration.ZERO));
+    ClockFaults clock = victim.processFaults().orElseThrow().clock();
+    clock.setOffset(Duration.ofSeconds(random.nextLong(-MAX_JUMP_SECONDS, MAX_JUMP_SECONDS)));
+    return new Fault(FaultKind.CLOCK_JUMP, List.of(victim), () -> clock.setOffset(Duration.ZERO));
   }
 
   private static void restart(ClusterMember victim) throws IOException {

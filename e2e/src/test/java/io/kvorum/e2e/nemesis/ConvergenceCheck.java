@@ -12,7 +12,7 @@ import io.kvorum.client.Watcher;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.CommittedHistory;
-import io.kvorum.e2e.history.WatchCheck;
+import io.kvorum.e2e.history.WatchChecker;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -50,7 +50,7 @@ final class ConvergenceCheck {
 
   /// Waits for convergence. Any condition not met in time is a violation.
   void await() throws InterruptedException {
-    if (!areHealthy()) {
+    if (!allHealthy()) {
       return;
     }
     awaitLeaseExpiry();
@@ -71,7 +71,7 @@ final class ConvergenceCheck {
     violations.add(text.formatted(details));
   }
 
-  private boolean areHealthy() {
+  private boolean allHealthy() {
     for (ClusterMember member : cluster.members()) {
       try {
         member.awaitHealthy();
@@ -89,13 +89,13 @@ final class ConvergenceCheck {
   private void awaitLeaseExpiry() throws InterruptedException {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     try (Client client = clusterConnector.client(clusterConnector.endpoints(), CALL_TIMEOUT)) {
-      long left = leasedKeys(client);
-      while (left > 0 && System.nanoTime() < deadlineNanos) {
+      long remaining = leasedKeys(client);
+      while (remaining > 0 && System.nanoTime() < deadlineNanos) {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-        left = leasedKeys(client);
+        remaining = leasedKeys(client);
       }
-      if (left > 0) {
-        fail("%d keys of leases that nobody renews are still there after %s", left, TIMEOUT);
+      if (remaining > 0) {
+        fail("%d keys of leases that nobody renews are still there after %s", remaining, TIMEOUT);
       }
     }
   }
@@ -138,9 +138,9 @@ final class ConvergenceCheck {
           MaintenanceGrpc.newBlockingStub(member)
               .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .hashKV(HashKVRequest.getDefaultInstance());
-      HashKVResponse.Builder bare = hash.toBuilder();
-      bare.getHeaderBuilder().clearMemberId().clearRaftTerm().clearClusterId();
-      return Optional.of(bare.build());
+      HashKVResponse.Builder stripped = hash.toBuilder();
+      stripped.getHeaderBuilder().clearMemberId().clearRaftTerm().clearClusterId();
+      return Optional.of(stripped.build());
     } catch (StatusRuntimeException _) {
       return Optional.empty();
     }
@@ -154,11 +154,11 @@ final class ConvergenceCheck {
       var _ = KvWorker.readAll(nemesisWorkload.recorder(), name, client, false);
       HistoryCollector collector = new HistoryCollector(compactedRevision + 1);
       try (Watcher _ = client.watch().watch(collector.spec(), collector)) {
-        collector.whole.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+        collector.complete.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
       } catch (CompletionException e) {
         fail("%s does not show its history up to %d: %s", member.name(), revision, firstLine(e));
       }
-      WatchCheck.violations(collector.record, committed, revision)
+      WatchChecker.violations(collector.record, committed, revision)
           .forEach(violation -> fail("%s: %s", name, violation));
     }
   }
@@ -174,7 +174,7 @@ final class ConvergenceCheck {
 
   /// Collects a member's full history.
   private final class HistoryCollector implements WatchListener {
-    final CompletableFuture<Boolean> whole = new CompletableFuture<>();
+    final CompletableFuture<Boolean> complete = new CompletableFuture<>();
     final WatchRecord record;
     private final long start;
 
@@ -182,7 +182,7 @@ final class ConvergenceCheck {
       this.start = start;
       record = new WatchRecord("", "\uffff", start);
       if (start > revision) {
-        whole.complete(true);
+        complete.complete(true);
       }
     }
 
@@ -192,15 +192,15 @@ final class ConvergenceCheck {
 
     @Override
     public void onEvents(List<Event> events) {
-      record.events(events.stream().map(ChangeArchive::recorded).toList());
+      record.events(events.stream().map(ChangeArchive::toRecordedEvent).toList());
       if (events.getLast().getKv().getModRevision() >= revision) {
-        whole.complete(true);
+        complete.complete(true);
       }
     }
 
     @Override
     public void onError(ClientException reason) {
-      whole.completeExceptionally(reason);
+      complete.completeExceptionally(reason);
     }
   }
 }

@@ -11,7 +11,7 @@ import io.kvorum.client.Put;
 import io.kvorum.client.Txn;
 import io.kvorum.e2e.history.Change;
 import io.kvorum.e2e.history.ObservedKeyValue;
-import io.kvorum.e2e.history.Outcome.Done;
+import io.kvorum.e2e.history.Outcome.Completed;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -100,7 +100,7 @@ final class KvWorker {
             name,
             new Request.Put(key, value),
             () -> client.kv().put(key, value),
-            response -> Done.write(response.getHeader().getRevision()))
+            response -> Completed.write(response.getHeader().getRevision()))
         .ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
   }
 
@@ -142,9 +142,9 @@ final class KvWorker {
             KvWorker::txnOutcome);
   }
 
-  private static Done txnOutcome(TxnResponse response) {
+  private static Completed txnOutcome(TxnResponse response) {
     long revision = response.getHeader().getRevision();
-    return response.getSucceeded() ? Done.write(revision) : Done.unchanged(revision);
+    return response.getSucceeded() ? Completed.write(revision) : Completed.unchanged(revision);
   }
 
   private void delete(String key) {
@@ -155,20 +155,22 @@ final class KvWorker {
             () -> client.kv().delete(Delete.of(key)),
             response -> {
               long revision = response.getHeader().getRevision();
-              return response.getDeleted() > 0 ? Done.write(revision) : Done.unchanged(revision);
+              return response.getDeleted() > 0
+                  ? Completed.write(revision)
+                  : Completed.unchanged(revision);
             });
   }
 
   private void read(Request.Range range) {
     read(recorder, name, client, range)
         .getKvsList()
-        .forEach(pair -> lastSeen.put(ChangeArchive.text(pair.getKey()), pair.getModRevision()));
+        .forEach(kv -> lastSeen.put(ChangeArchive.text(kv.getKey()), kv.getModRevision()));
   }
 
   /// Reads a key at an earlier revision, which may have been compacted.
   private void readHistorical(String key) {
-    long newest = lastSeen.values().stream().mapToLong(Long::longValue).max().orElse(0);
-    long revision = newest - random.nextInt(MAX_REVISIONS_BACK);
+    long latest = lastSeen.values().stream().mapToLong(Long::longValue).max().orElse(0);
+    long revision = latest - random.nextInt(MAX_REVISIONS_BACK);
     if (revision < 1) {
       return;
     }
@@ -196,23 +198,23 @@ final class KvWorker {
         .orElse(RangeResponse.getDefaultInstance());
   }
 
-  private static Done readOutcome(RangeResponse response) {
-    return new Done(
+  private static Completed readOutcome(RangeResponse response) {
+    return new Completed(
         response.getHeader().getRevision(),
         false,
-        response.getKvsList().stream().map(KvWorker::pair).toList());
+        response.getKvsList().stream().map(KvWorker::toObserved).toList());
   }
 
   private static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
   }
 
-  private static ObservedKeyValue pair(KeyValue pair) {
+  private static ObservedKeyValue toObserved(KeyValue kv) {
     return new ObservedKeyValue(
-        ChangeArchive.text(pair.getKey()),
-        ChangeArchive.text(pair.getValue()),
-        pair.getCreateRevision(),
-        pair.getModRevision(),
-        pair.getVersion());
+        ChangeArchive.text(kv.getKey()),
+        ChangeArchive.text(kv.getValue()),
+        kv.getCreateRevision(),
+        kv.getModRevision(),
+        kv.getVersion());
   }
 }

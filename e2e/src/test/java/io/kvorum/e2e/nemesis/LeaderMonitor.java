@@ -59,13 +59,13 @@ final class LeaderMonitor implements AutoCloseable {
   }
 
   private void pollLoop() {
-    Set<Long> ledTerms = new HashSet<>();
+    Set<Long> termsWithLeader = new HashSet<>();
     try {
       while (true) {
         for (int i = 0; i < members.size(); i++) {
-          poll(i, ledTerms);
+          poll(i, termsWithLeader);
         }
-        terms = ledTerms.size();
+        terms = termsWithLeader.size();
         TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
       }
     } catch (InterruptedException _) {
@@ -73,7 +73,7 @@ final class LeaderMonitor implements AutoCloseable {
     }
   }
 
-  private void poll(int member, Set<Long> ledTerms) {
+  private void poll(int member, Set<Long> termsWithLeader) {
     try {
       StatusResponse status =
           MaintenanceGrpc.newBlockingStub(members.get(member))
@@ -82,7 +82,7 @@ final class LeaderMonitor implements AutoCloseable {
       ids.put(member, status.getHeader().getMemberId());
       if (status.getLeader() != 0 && status.getLeader() == status.getHeader().getMemberId()) {
         leader = OptionalInt.of(member);
-        ledTerms.add(status.getRaftTerm());
+        termsWithLeader.add(status.getRaftTerm());
       }
     } catch (StatusRuntimeException _) {
       return; // an unresponsive member does not count as the leader

@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Client;
 import io.kvorum.client.Put;
 import io.kvorum.e2e.history.LeaseRecord;
-import io.kvorum.e2e.history.Outcome.Done;
+import io.kvorum.e2e.history.Outcome.Completed;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -108,7 +108,7 @@ final class LeaseHolder implements AutoCloseable {
             name,
             new Request.Put(key, value),
             () -> client.kv().put(Put.of(key, value).lease(lease)),
-            response -> Done.write(response.getHeader().getRevision()));
+            response -> Completed.write(response.getHeader().getRevision()));
   }
 
   /// Sends a keep-alive to one member. Returns whether the lease may still exist.
@@ -130,7 +130,7 @@ final class LeaseHolder implements AutoCloseable {
       recorder.count("keep-alive", "done");
       return true;
     }
-    lease.goneAt(returnedNanos);
+    lease.absentAt(returnedNanos);
     recorder.count("keep-alive", "not done");
     return false;
   }

@@ -44,7 +44,7 @@ class LocksUnderFaultsIT {
   private static final int CONTENDERS = 50;
 
   /// Every fifth contender uses the server's Lock service.
-  private static final int SERVICE_SHARE = 5;
+  private static final int LOCK_SERVICE_ONE_IN = 5;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -89,7 +89,7 @@ class LocksUnderFaultsIT {
   private void run(Cluster cluster, List<TcpProxy> proxies) throws Exception {
     startContenders(proxies.stream().map(proxy -> "127.0.0.1:" + proxy.port()).toList());
     SplittableRandom cuts = random.split();
-    Thread cutting = start("cuts", () -> cutRepeatedly(proxies, cuts));
+    Thread cutting = start("cuts", () -> disconnectRepeatedly(proxies, cuts));
     Map<FaultKind, Integer> faults = injectFaults(cluster);
     cutting.interrupt();
     cutting.join();
@@ -134,7 +134,7 @@ class LocksUnderFaultsIT {
       String name = "client " + i;
       SplittableRandom own = random.split();
       LockClient contender =
-          i % SERVICE_SHARE == 0
+          i % LOCK_SERVICE_ONE_IN == 0
               ? new LockClient.ServiceBased(name, client, channels, own.split())
               : new LockClient.SessionBased(name, client);
       threads.add(start(name, () -> contend(contender, own)));
@@ -176,7 +176,7 @@ class LocksUnderFaultsIT {
   }
 
   /// Cuts connections between clients and members.
-  private static void cutRepeatedly(List<TcpProxy> proxies, SplittableRandom random)
+  private static void disconnectRepeatedly(List<TcpProxy> proxies, SplittableRandom random)
       throws InterruptedException {
     while (true) {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(1_500));

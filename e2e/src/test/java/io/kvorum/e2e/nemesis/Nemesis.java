@@ -25,7 +25,7 @@ final class Nemesis {
   private static final int MAX_QUIET_MILLIS = 2_500;
   private static final int MIN_FAULT_MILLIS = 300;
   private static final int MAX_FAULT_MILLIS = 4_000;
-  private static final int RECOVERED_WRITES = 20;
+  private static final int MIN_WRITES_FOR_RECOVERY = 20;
   private static final int MAX_RECOVERY_MILLIS = 20_000;
 
   private final Cluster cluster;
@@ -120,7 +120,7 @@ final class Nemesis {
   }
 
   private void awaitRecovery() throws InterruptedException {
-    long enough = acknowledgedWrites.getAsLong() + RECOVERED_WRITES;
+    long enough = acknowledgedWrites.getAsLong() + MIN_WRITES_FOR_RECOVERY;
     for (int waited = 0;
         waited < MAX_RECOVERY_MILLIS && acknowledgedWrites.getAsLong() < enough;
         waited += MIN_QUIET_MILLIS) {

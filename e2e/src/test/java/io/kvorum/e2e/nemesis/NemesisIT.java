@@ -76,7 +76,7 @@ class NemesisIT {
     }
     Report first = reports.getFirst();
     if (reports.size() * first.settings().duration().toSeconds() >= SECONDS_FOR_ALL_FAULTS) {
-      assertThat(seen).containsAll(first.available());
+      assertThat(seen).containsAll(first.supportedFaults());
     }
   }
 }

@@ -10,10 +10,10 @@ import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterBuilder;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.CommittedHistory;
-import io.kvorum.e2e.history.HistoryCheck;
-import io.kvorum.e2e.history.LeaseCheck;
+import io.kvorum.e2e.history.LeaseChecker;
 import io.kvorum.e2e.history.LeaseRecord;
-import io.kvorum.e2e.history.WatchCheck;
+import io.kvorum.e2e.history.LinearizabilityChecker;
+import io.kvorum.e2e.history.WatchChecker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,21 +32,20 @@ import java.util.stream.Stream;
 ///
 /// The seed determines the workload and the faults, but not process and thread timing.
 final class NemesisRun {
-  private static final int DISK_MEBIBYTES = 600;
+  private static final int DISK_MIB = 600;
   private static final String SNAPSHOT_INSTALLED = "\"msg\":\"installed snapshot\"";
   private static final int[] SNAPSHOT_COUNTS = {100, 1_000, 10_000};
 
   /// With a small value, a member that was down for a while needs a snapshot.
   private static final int[] CATCH_UP_ENTRIES = {20, 200, 5_000};
 
-  /// [ConvergenceCheck] checks that leases eventually expire, so [LeaseCheck] gets no limit.
+  /// [ConvergenceCheck] checks that leases eventually expire, so [LeaseChecker] gets no limit.
   private static final long NO_LIMIT_NANOS = Duration.ofDays(1).toNanos();
 
   /// The settings of a run.
   ///
-  /// @param isEncrypted whether members and clients use mutual TLS
-  record Settings(
-      ServerKind kind, int members, long seed, Duration duration, boolean isEncrypted) {}
+  /// @param usesTls whether members and clients use mutual TLS
+  record Settings(ServerKind kind, int members, long seed, Duration duration, boolean usesTls) {}
 
   private final Settings settings;
   private final Path directory;
@@ -81,7 +80,7 @@ final class NemesisRun {
   /// Returns the kinds of faults supported by this server and machine. Per-member disks require
   /// permission to mount. Fsync and clock faults require a C compiler and a server that uses the
   /// system libc.
-  private Set<FaultKind> available() {
+  private Set<FaultKind> supportedFaults() {
     Set<FaultKind> kinds = EnumSet.allOf(FaultKind.class);
     if (!hasDisks) {
       kinds.remove(FaultKind.FULL_DISK);
@@ -118,7 +117,7 @@ final class NemesisRun {
 
   private Report run() throws IOException, InterruptedException {
     Optional<TestCertificateAuthority> authority =
-        settings.isEncrypted()
+        settings.usesTls()
             ? Optional.of(new TestCertificateAuthority("nemesis"))
             : Optional.empty();
     ClusterBuilder builder =
@@ -128,7 +127,7 @@ final class NemesisRun {
             .proxied()
             .flags(flags());
     if (hasDisks) {
-      builder.diskMebibytes(DISK_MEBIBYTES);
+      builder.diskMebibytes(DISK_MIB);
     }
     compiler().ifPresent(builder::processFaults);
     authority.ifPresent(builder::tls);
@@ -147,7 +146,7 @@ final class NemesisRun {
         MembershipAdmin membershipAdmin = new MembershipAdmin(clusterConnector);
         NemesisWorkload nemesisWorkload =
             new NemesisWorkload(settings.kind(), clusterConnector, random.split())) {
-      Set<FaultKind> kinds = available();
+      Set<FaultKind> kinds = supportedFaults();
       ClusterFaultInjector faults =
           new ClusterFaultInjector(cluster, leaderMonitor, membershipAdmin, random.split());
       Nemesis nemesis =
@@ -170,10 +169,11 @@ final class NemesisRun {
           nemesisWorkload.recorder().counts(),
           kinds,
           nemesis.counts(),
-          faults.lost(),
+          faults.dataLoss(),
           leaderMonitor.terms(),
           snapshots(cluster),
-          Unavailability.between(startNanos, endNanos, nemesisWorkload.recorder().writesNanos()),
+          Unavailability.between(
+              startNanos, endNanos, nemesisWorkload.recorder().writeTimesNanos()),
           violations);
     }
   }
@@ -195,16 +195,17 @@ final class NemesisRun {
     List<LeaseRecord> leases = nemesisWorkload.leases();
     List<String> violations = new ArrayList<>();
     violations.addAll(
-        HistoryCheck.violations(nemesisWorkload.recorder().operations(), committed, leases));
-    violations.addAll(WatchCheck.violations(changeArchive.record(), committed, lastRevision));
+        LinearizabilityChecker.violations(
+            nemesisWorkload.recorder().operations(), committed, leases));
+    violations.addAll(WatchChecker.violations(changeArchive.record(), committed, lastRevision));
     violations.addAll(nemesisWorkload.watchers().violations(committed, lastRevision));
     for (LeaseRecord lease : leases) {
       violations.addAll(
           switch (settings.kind()) {
-            case KVORUM -> LeaseCheck.violations(lease, committed, NO_LIMIT_NANOS);
+            case KVORUM -> LeaseChecker.violations(lease, committed, NO_LIMIT_NANOS);
             // In etcd, a paused or partitioned leader can keep renewing and revoking leases for a
             // while after a new leader is elected: https://github.com/etcd-io/etcd/issues/15247.
-            case ETCD -> LeaseCheck.atomicityViolations(lease, committed);
+            case ETCD -> LeaseChecker.atomicityViolations(lease, committed);
           });
     }
     return violations;

@@ -52,9 +52,9 @@ final class NetworkFaults {
     int member = random.nextInt(members);
     List<Integer> others = others(member);
     switch (random.nextInt(3)) {
-      case 0 -> others.forEach(other -> network.cut(new Route(member, other)));
-      case 1 -> others.forEach(other -> network.cut(new Route(other, member)));
-      default -> network.cut(new Route(others.get(random.nextInt(others.size())), member));
+      case 0 -> others.forEach(other -> network.block(new Route(member, other)));
+      case 1 -> others.forEach(other -> network.block(new Route(other, member)));
+      default -> network.block(new Route(others.get(random.nextInt(others.size())), member));
     }
     return healer();
   }
@@ -105,8 +105,8 @@ final class NetworkFaults {
   }
 
   private void cutBothWays(Route route) {
-    network.cut(route);
-    network.cut(route.reverse());
+    network.block(route);
+    network.block(route.reverse());
   }
 
   private List<Integer> others(int member) {

@@ -3,7 +3,7 @@ package io.kvorum.e2e.nemesis;
 import io.kvorum.client.ClientException;
 import io.kvorum.e2e.history.Operation;
 import io.kvorum.e2e.history.Outcome;
-import io.kvorum.e2e.history.Outcome.Done;
+import io.kvorum.e2e.history.Outcome.Completed;
 import io.kvorum.e2e.history.Request;
 import java.util.List;
 import java.util.Map;
@@ -21,42 +21,44 @@ import java.util.function.Supplier;
 /// Records every client request in a run and its outcome as seen by the client. Thread-safe.
 final class Recorder {
   private final Queue<Operation> operations = new ConcurrentLinkedQueue<>();
-  private final Queue<Long> writesNanos = new ConcurrentLinkedQueue<>();
+  private final Queue<Long> writeTimesNanos = new ConcurrentLinkedQueue<>();
   private final LongAdder writes = new LongAdder();
   private final Map<String, LongAdder> counts = new ConcurrentSkipListMap<>();
 
   /// Makes a call and records it in the history. Returns the response, if any.
   ///
   /// @param toOutcome converts the response to an outcome
-  <A> Optional<A> call(
+  <RespT> Optional<RespT> call(
       String client,
       Request request,
-      Supplier<CompletableFuture<A>> call,
-      Function<A, Done> toOutcome) {
+      Supplier<CompletableFuture<RespT>> call,
+      Function<RespT, Completed> toOutcome) {
     long invokedNanos = System.nanoTime();
     try {
-      A response = call.get().join();
+      RespT response = call.get().join();
       long returnedNanos = System.nanoTime();
-      Done outcome = toOutcome.apply(response);
+      Completed outcome = toOutcome.apply(response);
       add(new Operation(client, invokedNanos, returnedNanos, request, outcome));
       if (request instanceof Request.Write && outcome.succeeded()) {
-        writesNanos.add(returnedNanos);
+        writeTimesNanos.add(returnedNanos);
         writes.increment();
       }
       count(kind(request), "done");
       return Optional.of(response);
     } catch (CompletionException e) {
       ClientException.Outcome outcome = outcomeOf(e);
-      add(new Operation(client, invokedNanos, System.nanoTime(), request, recorded(outcome)));
+      add(
+          new Operation(
+              client, invokedNanos, System.nanoTime(), request, toHistoryOutcome(outcome)));
       count(kind(request), name(outcome));
       return Optional.empty();
     }
   }
 
   /// Makes a call that does not directly modify a key, and only counts its outcome.
-  <A> Optional<A> callUnrecorded(String kind, Supplier<CompletableFuture<A>> call) {
+  <RespT> Optional<RespT> callUnrecorded(String kind, Supplier<CompletableFuture<RespT>> call) {
     try {
-      A response = call.get().join();
+      RespT response = call.get().join();
       count(kind, "done");
       return Optional.of(response);
     } catch (CompletionException e) {
@@ -82,17 +84,17 @@ final class Recorder {
 
   /// A write that was applied but whose response was lost has no known revision, so its outcome
   /// also counts as unknown.
-  private static Outcome recorded(ClientException.Outcome outcome) {
+  private static Outcome toHistoryOutcome(ClientException.Outcome outcome) {
     return switch (outcome) {
-      case NOT_DONE -> new Outcome.Rejected();
-      case DONE, UNKNOWN -> new Outcome.Unknown();
+      case NOT_APPLIED -> new Outcome.Rejected();
+      case APPLIED, UNKNOWN -> new Outcome.Unknown();
     };
   }
 
   private static String name(ClientException.Outcome outcome) {
     return switch (outcome) {
-      case NOT_DONE -> "not done";
-      case DONE -> "done, no answer";
+      case NOT_APPLIED -> "not done";
+      case APPLIED -> "done, no answer";
       case UNKNOWN -> "unknown";
     };
   }
@@ -118,8 +120,8 @@ final class Recorder {
   }
 
   /// Returns the times at which writes were acknowledged, in order.
-  List<Long> writesNanos() {
-    return writesNanos.stream().sorted().toList();
+  List<Long> writeTimesNanos() {
+    return writeTimesNanos.stream().sorted().toList();
   }
 
   /// Returns the call counts, keyed by `kind outcome`.

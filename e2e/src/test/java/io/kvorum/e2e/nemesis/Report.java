@@ -14,16 +14,16 @@ import java.util.stream.Collectors;
 ///
 /// @param directory contains the members' output
 /// @param calls the number of calls by kind and outcome
-/// @param available the kinds of faults that were supported
-/// @param lost the data lost to power failures
+/// @param supportedFaults the kinds of faults that were supported
+/// @param dataLoss the data lost to power failures
 /// @param termsWithLeader the number of terms in which a leader was observed
 record Report(
     Settings settings,
     Path directory,
     Map<String, Long> calls,
-    Set<FaultKind> available,
+    Set<FaultKind> supportedFaults,
     Map<FaultKind, Integer> faults,
-    PowerFailure.Loss lost,
+    PowerFailure.Loss dataLoss,
     int termsWithLeader,
     long snapshots,
     Unavailability unavailability,
@@ -33,16 +33,19 @@ record Report(
   Report {
     calls = new TreeMap<>(calls);
     faults = new TreeMap<>(faults);
-    available = Set.copyOf(available);
+    supportedFaults = Set.copyOf(supportedFaults);
     violations = List.copyOf(violations);
   }
 
   /// Returns the number of acknowledged key writes.
   long acknowledgedWrites() {
-    return done("put") + done("txn") + done("cas") + done("delete");
+    return acknowledgedCount("put")
+        + acknowledgedCount("txn")
+        + acknowledgedCount("cas")
+        + acknowledgedCount("delete");
   }
 
-  private long done(String kind) {
+  private long acknowledgedCount(String kind) {
     return calls.getOrDefault(kind + " done", 0L);
   }
 
@@ -64,25 +67,25 @@ record Report(
         """
         .formatted(
             settings.kind(),
-            encryption(),
+            tlsLabel(),
             settings.members(),
             settings.seed(),
             settings.duration().toSeconds(),
             formatCounts(calls),
             formatCounts(faults),
-            lost.sectors(),
-            lost.truncatedBytes(),
+            dataLoss.sectors(),
+            dataLoss.truncatedBytes(),
             termsWithLeader,
             snapshots,
             seconds(unavailability.total()),
-            seconds(unavailability.longest()),
+            seconds(unavailability.maxGap()),
             violations.isEmpty()
                 ? "none"
                 : violations.size() + ", see " + directory + formatViolations());
   }
 
-  private String encryption() {
-    return settings.isEncrypted() ? " with TLS" : "";
+  private String tlsLabel() {
+    return settings.usesTls() ? " with TLS" : "";
   }
 
   private static String formatCounts(Map<?, ? extends Number> numbers) {
@@ -109,7 +112,7 @@ record Report(
             date,
             commit,
             settings.kind(),
-            encryption(),
+            tlsLabel(),
             settings.members(),
             settings.seed(),
             settings.duration().toSeconds(),

@@ -8,7 +8,7 @@ import io.kvorum.client.WatchSpec;
 import io.kvorum.client.Watcher;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.history.CommittedHistory;
-import io.kvorum.e2e.history.WatchCheck;
+import io.kvorum.e2e.history.WatchChecker;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.mvcc.Event;
 import java.util.ArrayList;
@@ -61,9 +61,9 @@ final class WatchWorkload implements AutoCloseable {
       if (active.size() >= MAX_OPEN_WATCHERS) {
         active.remove(random.nextInt(active.size())).watcher.close();
       }
-      TrackedWatcher come = new TrackedWatcher();
-      all.add(come);
-      active.add(come);
+      TrackedWatcher newWatcher = new TrackedWatcher();
+      all.add(newWatcher);
+      active.add(newWatcher);
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
       requestProgress();
     }
@@ -92,9 +92,10 @@ final class WatchWorkload implements AutoCloseable {
   List<String> violations(CommittedHistory committed, long lastRevision) {
     List<String> violations = new ArrayList<>();
     for (TrackedWatcher tracked : all) {
-      boolean stayed = active.contains(tracked) && !tracked.isCompacted;
+      boolean isStillActive = active.contains(tracked) && !tracked.isCompacted;
       violations.addAll(
-          WatchCheck.violations(tracked.record, committed, stayed ? lastRevision : 0).stream()
+          WatchChecker.violations(tracked.record, committed, isStillActive ? lastRevision : 0)
+              .stream()
               .map(violation -> tracked.watchRange + ": " + violation)
               .toList());
       violations.addAll(tracked.rejections);
@@ -136,7 +137,7 @@ final class WatchWorkload implements AutoCloseable {
 
     @Override
     public void onEvents(List<Event> events) {
-      record.events(events.stream().map(ChangeArchive::recorded).toList());
+      record.events(events.stream().map(ChangeArchive::toRecordedEvent).toList());
       notifiedRevision = events.getLast().getKv().getModRevision();
       recorder.count("watch", "events");
     }

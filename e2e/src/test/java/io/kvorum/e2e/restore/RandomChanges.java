@@ -75,25 +75,25 @@ final class RandomChanges {
   }
 
   private Future<TxnResponse> send(TxnRequest request) {
-    CompletableFuture<TxnResponse> answer = new CompletableFuture<>();
+    CompletableFuture<TxnResponse> future = new CompletableFuture<>();
     KVGrpc.newStub(channel)
         .txn(
             request,
             new StreamObserver<>() {
               @Override
               public void onNext(TxnResponse response) {
-                answer.complete(response);
+                future.complete(response);
               }
 
               @Override
               public void onError(Throwable failure) {
-                answer.completeExceptionally(failure);
+                future.completeExceptionally(failure);
               }
 
               @Override
               public void onCompleted() {}
             });
-    return answer;
+    return future;
   }
 
   private static long awaitAll(Deque<Future<TxnResponse>> pending) throws Exception {

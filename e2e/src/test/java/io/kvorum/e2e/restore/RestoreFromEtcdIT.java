@@ -118,7 +118,7 @@ class RestoreFromEtcdIT {
     SplittableRandom random = new SplittableRandom(seed + 2);
     Path data = directory.resolve("killed");
     Path output = Files.createDirectory(directory.resolve("killed-output"));
-    List<String> command = ServerKind.restore();
+    List<String> command = ServerKind.restoreCommand();
     command.addAll(List.of(file.toString(), "--data-dir=" + data));
     for (int i = 0; i < KILLS; i++) {
       Process restore = new ProcessBuilder(command).inheritIO().start();
@@ -127,13 +127,13 @@ class RestoreFromEtcdIT {
       if (hasExited || Files.exists(data.resolve("member"))) {
         Directories.delete(data);
       } else if (Files.exists(data.resolve("restoring"))) {
-        int port = Ports.free();
+        int port = Ports.allocate();
         List<String> flags =
             List.of(
                 "--data-dir=" + data,
                 "--listen-client-urls=http://127.0.0.1:" + port,
                 "--advertise-client-urls=http://127.0.0.1:" + port,
-                "--listen-peer-urls=http://127.0.0.1:" + Ports.free());
+                "--listen-peer-urls=http://127.0.0.1:" + Ports.allocate());
         try (ServerProcess server =
             ServerProcess.spawn(ServerKind.KVORUM, output, Map.of(), port, flags)) {
           assertThat(server.awaitExit(Duration.ofMinutes(1))).isEqualTo(1);
@@ -161,7 +161,7 @@ class RestoreFromEtcdIT {
     Cluster cluster = Cluster.builder(directory).size(MEMBERS).stableLeader().build();
     opened.add(cluster);
     for (ClusterMember member : cluster.members()) {
-      List<String> command = ServerKind.restore();
+      List<String> command = ServerKind.restoreCommand();
       command.add(file.toString());
       command.addAll(
           List.of(

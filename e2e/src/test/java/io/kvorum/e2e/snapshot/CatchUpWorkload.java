@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 
 /// Writes that make a member fall behind, and a check that it has caught up.
 final class CatchUpWorkload {
-  /// Reads the key that [#writeWithout] writes last. Its value is its own revision.
+  /// Reads the key that [#writeExcluding] writes last. Its value is its own revision.
   static final RangeRequest GET_LAST =
       RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("last")).build();
 
@@ -39,9 +39,9 @@ final class CatchUpWorkload {
 
   /// Writes through the other members, and lets them truncate their logs. Returns the last
   /// revision.
-  static long writeWithout(Cluster cluster, ClusterMember absent, int count, int valueBytes) {
+  static long writeExcluding(Cluster cluster, ClusterMember excluded, int count, int valueBytes) {
     List<ClusterMember> others =
-        cluster.members().stream().filter(member -> !member.equals(absent)).toList();
+        cluster.members().stream().filter(member -> !member.equals(excluded)).toList();
     byte[] value = new byte[valueBytes];
     long revision = 0;
     for (int i = 0; i < count; i++) {

@@ -111,7 +111,7 @@ class EtcdImportIT {
   void sameBackup_restoredByEitherTool_hasTheSameFingerprint() throws Exception {
     restore("--bump-revision=1000", "--mark-compacted");
     Path other = directory.resolve("other");
-    List<String> restore = ServerKind.restore();
+    List<String> restore = ServerKind.restoreCommand();
     restore.addAll(
         List.of(
             backup(),

@@ -93,12 +93,12 @@ final class RandomHistory implements AutoCloseable {
     for (int lease = 1; lease <= LEASES; lease++) {
       grant(lease);
     }
-    int made = 0;
+    int applied = 0;
     int untilCompaction = changes / COMPACTIONS;
-    while (made < changes) {
+    while (applied < changes) {
       int count = random.nextInt(1, 12);
       currentRevision = keys.txn(txn(count)).getHeader().getRevision();
-      made += count;
+      applied += count;
       untilCompaction -= count;
       if (random.nextInt(400) == 0) {
         int lease = random.nextInt(1, LEASES + 1);

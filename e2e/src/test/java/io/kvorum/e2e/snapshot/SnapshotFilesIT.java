@@ -42,8 +42,8 @@ class SnapshotFilesIT {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     long seed = Seeds.forThisRun();
     Path file = directory.resolve("backup.db");
-    Path ofEtcd = Files.createDirectory(directory.resolve("etcd"));
-    Path ofKvorum = Files.createDirectory(directory.resolve("kvorum"));
+    Path etcdDir = Files.createDirectory(directory.resolve("etcd"));
+    Path kvorumDir = Files.createDirectory(directory.resolve("kvorum"));
     try (ServerProcess kvorum = ServerProcess.kvorum(directory, "--bcrypt-cost=4");
         RandomHistory source = new RandomHistory(kvorum, seed)) {
       source.write(CHANGES);
@@ -53,14 +53,14 @@ class SnapshotFilesIT {
           .contains("Snapshot saved at " + file, "Server version 3.7.0");
       assertThat(run("etcdutl", "snapshot", "status", file, "-w", "json"))
           .contains("\"revision\":" + source.currentRevision() + ",", "\"version\":\"3.7.0\"");
-      run("etcdutl", "snapshot", "restore", file, "--data-dir", ofEtcd.resolve("default.etcd"));
-      List<String> restore = ServerKind.restore();
-      restore.addAll(List.of(file.toString(), "--data-dir=" + ofKvorum.resolve("default.etcd")));
+      run("etcdutl", "snapshot", "restore", file, "--data-dir", etcdDir.resolve("default.etcd"));
+      List<String> restore = ServerKind.restoreCommand();
+      restore.addAll(List.of(file.toString(), "--data-dir=" + kvorumDir.resolve("default.etcd")));
       String _ = run(restore);
 
-      try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), ofEtcd);
+      try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), etcdDir);
           RandomHistory first = new RandomHistory(etcd, seed);
-          ServerProcess another = ServerProcess.kvorum(ofKvorum);
+          ServerProcess another = ServerProcess.kvorum(kvorumDir);
           RandomHistory second = new RandomHistory(another, seed)) {
         first.authenticate();
         second.authenticate();
@@ -75,7 +75,7 @@ class SnapshotFilesIT {
   }
 
   @Test
-  void backup_fetchedInJson_isRestored() throws Exception {
+  void backup_fetchedViaGateway_canBeRestored() throws Exception {
     Path file = directory.resolve("backup.db");
     try (ServerProcess kvorum = ServerProcess.kvorum(directory);
         Client client = Client.of(kvorum.endpoint());
@@ -94,7 +94,7 @@ class SnapshotFilesIT {
       }
     }
 
-    List<String> restore = ServerKind.restore();
+    List<String> restore = ServerKind.restoreCommand();
     restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
     assertThat(run(restore)).contains("at revision 2", "watchers", "--bump-revision");
   }

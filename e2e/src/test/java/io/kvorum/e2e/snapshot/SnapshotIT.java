@@ -4,7 +4,7 @@ import static io.kvorum.e2e.snapshot.CatchUpWorkload.GET_LAST;
 import static io.kvorum.e2e.snapshot.CatchUpWorkload.assertConverges;
 import static io.kvorum.e2e.snapshot.CatchUpWorkload.localRevision;
 import static io.kvorum.e2e.snapshot.CatchUpWorkload.put;
-import static io.kvorum.e2e.snapshot.CatchUpWorkload.writeWithout;
+import static io.kvorum.e2e.snapshot.CatchUpWorkload.writeExcluding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -72,7 +72,7 @@ class SnapshotIT {
   @Test
   void followerKilled_logCompactedMeanwhile_catchesUpFromSnapshot() throws Exception {
     follower.kill();
-    long last = writeWithout(cluster, follower, WRITES, 100);
+    long last = writeExcluding(cluster, follower, WRITES, 100);
 
     follower.restart();
 
@@ -105,11 +105,10 @@ class SnapshotIT {
   }
 
   @Test
-  void followerPaused_withAWatchOpen_installsWhileServingAndTheWatchMissesNothing()
-      throws Exception {
+  void pausedFollowerWithOpenWatch_installsSnapshotWhileServing_missesNoEvents() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
-    long last = writeWithout(cluster, follower, MANY_WRITES, 100);
+    long last = writeExcluding(cluster, follower, MANY_WRITES, 100);
 
     follower.resume();
     CompletableFuture<Long> serializable = CompletableFuture.supplyAsync(() -> readUntil(last));
@@ -148,10 +147,10 @@ class SnapshotIT {
   void followerPaused_historyCompactedMeanwhile_watchIsCanceledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
-    long written = writeWithout(cluster, follower, MANY_WRITES, 100);
+    long written = writeExcluding(cluster, follower, MANY_WRITES, 100);
     ClusterMember other = cluster.leader();
     var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(written).build());
-    long last = writeWithout(cluster, follower, WRITES, 100);
+    long last = writeExcluding(cluster, follower, WRITES, 100);
 
     follower.resume();
 
@@ -182,7 +181,7 @@ class SnapshotIT {
 
   @Test
   @Tag("slow")
-  void senderKilled_duringTheTransfer_theFollowerGetsItFromTheNextLeader() throws Exception {
+  void senderKilled_duringTransfer_followerGetsSnapshotFromNextLeader() throws Exception {
     long last = loadWithoutFollower();
     ClusterMember leader = cluster.leader();
     follower.start();
@@ -195,7 +194,7 @@ class SnapshotIT {
 
   private long loadWithoutFollower() throws Exception {
     follower.kill();
-    return writeWithout(cluster, follower, 40, 1 << 20);
+    return writeExcluding(cluster, follower, 40, 1 << 20);
   }
 
   private void awaitTransfer() throws InterruptedException {

@@ -57,7 +57,7 @@ public final class CallAccount {
   /// Charges memory that is about to be allocated. Returns false without charging if the client is
   /// over its share.
   public boolean tryCharge(long bytes) {
-    if (!connection.admits(bytes)) {
+    if (!connection.canAllocate(bytes)) {
       return false;
     }
     charge(bytes);

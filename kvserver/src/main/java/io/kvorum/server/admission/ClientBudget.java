@@ -69,11 +69,11 @@ public final class ClientBudget {
       this.isAnonymous = tenant instanceof Tenant.Anonymous;
     }
 
-    private long openBytes() {
+    private long openConnectionBytes() {
       return connections.stream().mapToLong(ConnectionAccount::chargedBytes).sum();
     }
 
-    private Optional<ConnectionAccount> largest() {
+    private Optional<ConnectionAccount> largestConnection() {
       return connections.stream().max(Comparator.comparingLong(ConnectionAccount::chargedBytes));
     }
   }
@@ -157,10 +157,11 @@ public final class ClientBudget {
   /// Anonymous and authenticated connections only evict connections of the same kind.
   @GuardedBy("lock")
   private Eviction freeSlotFor(ConnectionAccount newConnection) {
-    Share own = newConnection.share();
-    ToLongFunction<Share> others = share -> share.connections.size() - (share.equals(own) ? 1 : 0);
+    Share newShare = newConnection.share();
+    ToLongFunction<Share> otherConnections =
+        share -> share.connections.size() - (share.equals(newShare) ? 1 : 0);
     return evict(
-        heaviest(own.isAnonymous, others).stream()
+        heaviest(newShare.isAnonymous, otherConnections).stream()
             .flatMap(share -> share.connections.stream())
             .filter(account -> !account.equals(newConnection))
             .min(Comparator.comparingLong(ConnectionAccount::retentionPriority))
@@ -178,12 +179,12 @@ public final class ClientBudget {
 
   /// A client is over its share if it would use at least half as much as the heaviest one. The
   /// margin keeps equally greedy clients from evading rejection by alternating in second place.
-  boolean admits(ConnectionAccount account, long bytes) {
+  boolean canAllocate(ConnectionAccount account, long bytes) {
     if (usedBytes.get() + bytes <= softLimitBytes()) {
       return true;
     }
-    long ownBytes = account.chargedBytes() + bytes;
-    if (ownBytes <= MIN_SHARE_BYTES) {
+    long projectedBytes = account.chargedBytes() + bytes;
+    if (projectedBytes <= MIN_SHARE_BYTES) {
       return true;
     }
     if (isOvercommitted()) {
@@ -193,11 +194,11 @@ public final class ClientBudget {
     synchronized (lock) {
       Share share = account.share();
       long heaviestBytes = selectVictim(share, each -> each.bytes.get()).bytes.get();
-      long largestBytes = share.largest().map(ConnectionAccount::chargedBytes).orElse(0L);
+      long largestBytes = share.largestConnection().map(ConnectionAccount::chargedBytes).orElse(0L);
       boolean isOverShare =
           share.isAnonymous == shouldShedAnonymous(share, each -> each.bytes.get())
               && share.bytes.get() + bytes >= heaviestBytes / 2
-              && ownBytes >= largestBytes / 2;
+              && projectedBytes >= largestBytes / 2;
       if (isOverShare) {
         rejections.incrementAndGet();
       }
@@ -205,26 +206,27 @@ public final class ClientBudget {
     }
   }
 
-  /// Evicts connections until usage is within the limit. Called after `cause` has been charged.
-  void reclaim(ConnectionAccount cause) {
-    if (usedBytes.get() <= limitBytes || cause.isClosed()) {
+  /// Evicts connections until usage is within the limit. Called after `trigger` has been charged.
+  void reclaim(ConnectionAccount trigger) {
+    if (usedBytes.get() <= limitBytes || trigger.isClosed()) {
       return;
     }
     List<Eviction> evicted = new ArrayList<>();
     synchronized (lock) {
       while (usedBytes.get() - closingBytes.get() > limitBytes
-          && !cause.isClosed()
-          && !isWithinReserve(cause.share())) {
-        Share payer = selectVictim(cause.share(), Share::openBytes);
-        evicted.add(evict(payer.largest().orElse(cause), "out of memory"));
+          && !trigger.isClosed()
+          && !isWithinReserve(trigger.share())) {
+        Share victim = selectVictim(trigger.share(), Share::openConnectionBytes);
+        evicted.add(evict(victim.largestConnection().orElse(trigger), "out of memory"));
       }
       if (isOvercommitted()
-          && !cause.isClosed()
-          && !isWithinReserve(cause.share())
-          && cause.chargedBytes() > MIN_SHARE_BYTES / 8
-          && (cause.share().bytes.get() > limitBytes / 2
-              || selectVictim(cause.share(), share -> share.bytes.get()).equals(cause.share()))) {
-        evicted.add(evict(cause, "out of memory"));
+          && !trigger.isClosed()
+          && !isWithinReserve(trigger.share())
+          && trigger.chargedBytes() > MIN_SHARE_BYTES / 8
+          && (trigger.share().bytes.get() > limitBytes / 2
+              || selectVictim(trigger.share(), share -> share.bytes.get())
+                  .equals(trigger.share()))) {
+        evicted.add(evict(trigger, "out of memory"));
       }
     }
     evicted.forEach(Eviction::execute);
@@ -245,18 +247,18 @@ public final class ClientBudget {
 
   @GuardedBy("lock")
   private boolean shouldShedAnonymous(Share requester, ToLongFunction<Share> bytes) {
-    return requester.isAnonymous || anonymousExceedReserve(bytes);
+    return requester.isAnonymous || isAnonymousOverReserve(bytes);
   }
 
   /// If authenticated users have exhausted the limit, the anonymous reserve is granted on top of it
   /// and reclaimed from them on their next allocation.
   @GuardedBy("lock")
   private boolean isWithinReserve(Share requester) {
-    return requester.isAnonymous && !anonymousExceedReserve(share -> share.bytes.get());
+    return requester.isAnonymous && !isAnonymousOverReserve(share -> share.bytes.get());
   }
 
   @GuardedBy("lock")
-  private boolean anonymousExceedReserve(ToLongFunction<Share> bytes) {
+  private boolean isAnonymousOverReserve(ToLongFunction<Share> bytes) {
     return shares.values().stream().filter(share -> share.isAnonymous).mapToLong(bytes).sum()
         > limitBytes / ANONYMOUS_RESERVE_DIVISOR;
   }

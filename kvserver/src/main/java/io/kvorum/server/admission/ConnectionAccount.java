@@ -22,7 +22,7 @@ public final class ConnectionAccount {
   private final AtomicInteger tasks = new AtomicInteger();
   private volatile ClientId client;
   private volatile String lastToken = "";
-  private volatile boolean hasCalled;
+  private volatile boolean hasMadeCall;
   private volatile boolean isClosed;
 
   @GuardedBy("this")
@@ -34,11 +34,11 @@ public final class ConnectionAccount {
   private static final class Usage {
     long heapBytes;
     long bufferBytes;
-    long prepaidBytes;
+    long reservedBytes;
     long freedBufferBytes;
 
     long chargedBytes() {
-      return heapBytes + Math.max(0, bufferBytes - prepaidBytes);
+      return heapBytes + Math.max(0, bufferBytes - reservedBytes);
     }
   }
 
@@ -56,7 +56,7 @@ public final class ConnectionAccount {
 
   /// Opens an account for a call. The caller must [finish][CallAccount#finish] it.
   public CallAccount openCall() {
-    hasCalled = true;
+    hasMadeCall = true;
     openCalls.incrementAndGet();
     return new CallAccount(this);
   }
@@ -89,12 +89,12 @@ public final class ConnectionAccount {
 
   /// Returns whether the client can allocate another `bytes`. If not, the request should be
   /// rejected or delayed.
-  public boolean admits(long bytes) {
-    return !isClosed && budget.admits(this, bytes);
+  public boolean canAllocate(long bytes) {
+    return !isClosed && budget.canAllocate(this, bytes);
   }
 
   /// Returns whether a request of this size could be admitted on an otherwise idle member.
-  public boolean couldAdmit(long bytes) {
+  public boolean canEverAllocate(long bytes) {
     return bytes <= budget.softLimitBytes();
   }
 
@@ -126,9 +126,9 @@ public final class ConnectionAccount {
   }
 
   /// Records buffer memory reserved from another budget, or releases it if `bytes` is negative.
-  public synchronized void prepay(long bytes) {
+  public synchronized void addReservedBytes(long bytes) {
     long before = usage.chargedBytes();
-    usage.prepaidBytes += bytes;
+    usage.reservedBytes += bytes;
     reportUsage(before);
   }
 
@@ -161,8 +161,8 @@ public final class ConnectionAccount {
     return usage.freedBufferBytes;
   }
 
-  public synchronized boolean hasPrepaidBuffers() {
-    return usage.prepaidBytes > 0;
+  public synchronized boolean hasReservedBuffers() {
+    return usage.reservedBytes > 0;
   }
 
   /// Returns the number of this connection's tasks queued or running in any [FairExecutor].
@@ -217,7 +217,7 @@ public final class ConnectionAccount {
     if (openCalls.get() > 0) {
       return Long.MAX_VALUE - id;
     }
-    return hasCalled ? id : Long.MIN_VALUE + id;
+    return hasMadeCall ? id : Long.MIN_VALUE + id;
   }
 
   /// Identifies the client that work is attributed to. Resources are shared equally among tenants,

@@ -41,7 +41,7 @@ public final class ReadBudget {
 
   /// A client can pause for allocation or GC while it assembles a huge response. Unless another
   /// tenant is waiting, the stall timeout grows by one second per this many bytes.
-  private static final long BYTES_PER_STALL_SECOND = 16 << 20;
+  private static final long STALL_GRACE_BYTES_PER_SECOND = 16 << 20;
 
   /// A reservation held this long is assumed not to be released soon.
   private static final long SLOW_THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -67,7 +67,7 @@ public final class ReadBudget {
   private final Map<Reservation, FairQueue<Reservation>.Entry> waiting = new LinkedHashMap<>();
 
   @GuardedBy("lock")
-  private final Set<Reservation> held = new LinkedHashSet<>();
+  private final Set<Reservation> activeReservations = new LinkedHashSet<>();
 
   public ReadBudget(Limits limits, LongSupplier nanoClock) {
     this.limits = limits;
@@ -202,27 +202,27 @@ public final class ReadBudget {
     long now = nanoClock.getAsLong();
     List<Reservation> timedOut;
     List<Reservation> granted;
-    Set<Reservation> overdue = new LinkedHashSet<>();
+    Set<Reservation> toPreempt = new LinkedHashSet<>();
     synchronized (lock) {
       timedOut =
           waiting.keySet().stream()
-              .takeWhile(oldest -> now - oldest.sinceNanos >= limits.maxWait().toNanos())
+              .takeWhile(oldest -> now - oldest.startNanos >= limits.maxWait().toNanos())
               .toList();
       timedOut.forEach(this::dequeue);
       granted = grantWaiting();
       granted.addAll(backfill(now));
       Set<Tenant> waiters =
           waiting.keySet().stream().map(each -> each.client.tenant()).collect(toSet());
-      for (Reservation reservation : held) {
+      for (Reservation reservation : activeReservations) {
         if (reservation.isStalledAndBlocking(waiters, now)
-            || now - reservation.sinceNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
-          overdue.add(reservation);
+            || now - reservation.startNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
+          toPreempt.add(reservation);
         }
       }
-      selectVictim(now).ifPresent(overdue::add);
+      selectVictim(now).ifPresent(toPreempt::add);
     }
     notifyCallbacks(granted, timedOut);
-    overdue.forEach(reservation -> reservation.callback.onPreempted());
+    toPreempt.forEach(reservation -> reservation.callback.onPreempted());
   }
 
   /// Lets responses that fit bypass a queue head that is blocked by slow consumers. This does not
@@ -230,15 +230,15 @@ public final class ReadBudget {
   @GuardedBy("lock")
   private List<Reservation> backfill(long now) {
     long slowBytes =
-        held.stream()
-            .filter(each -> now - each.sinceNanos >= SLOW_THRESHOLD_NANOS)
+        activeReservations.stream()
+            .filter(each -> now - each.startNanos >= SLOW_THRESHOLD_NANOS)
             .mapToLong(each -> each.bytes)
             .sum();
     if (queue.isEmpty() || queue.peek().item().bytes <= limits.budgetBytes() - slowBytes) {
       return List.of();
     }
     Set<ClientId> holders =
-        held.stream().map(each -> each.client).collect(toCollection(HashSet::new));
+        activeReservations.stream().map(each -> each.client).collect(toCollection(HashSet::new));
     List<Reservation> granted = new ArrayList<>();
     for (Reservation next : List.copyOf(waiting.keySet())) {
       if (fits(next) && holders.add(next.client)) {
@@ -258,10 +258,10 @@ public final class ReadBudget {
     if (waiting.isEmpty()) {
       return Optional.empty();
     }
-    Set<ClientId> holders = held.stream().map(each -> each.client).collect(toSet());
+    Set<ClientId> holders = activeReservations.stream().map(each -> each.client).collect(toSet());
     Optional<Tenant> starved =
         waiting.keySet().stream()
-            .takeWhile(oldest -> now - oldest.sinceNanos >= STARVATION_TIMEOUT_NANOS)
+            .takeWhile(oldest -> now - oldest.startNanos >= STARVATION_TIMEOUT_NANOS)
             .filter(each -> !holders.contains(each.client))
             .findFirst()
             .map(each -> each.client.tenant());
@@ -270,11 +270,11 @@ public final class ReadBudget {
     }
     Function<Reservation, Object> owner =
         each -> each.client.tenant().equals(starved.get()) ? each.client : each.client.tenant();
-    return held.stream().collect(groupingBy(owner)).values().stream()
-        .filter(all -> all.size() > 1 || all.getFirst().bytes > limits.budgetBytes() / 2)
-        .max(Comparator.comparingLong(all -> all.stream().mapToLong(each -> each.bytes).sum()))
+    return activeReservations.stream().collect(groupingBy(owner)).values().stream()
+        .filter(group -> group.size() > 1 || group.getFirst().bytes > limits.budgetBytes() / 2)
+        .max(Comparator.comparingLong(group -> group.stream().mapToLong(each -> each.bytes).sum()))
         .map(List::getFirst)
-        .filter(oldest -> now - oldest.sinceNanos >= STARVATION_TIMEOUT_NANOS);
+        .filter(oldest -> now - oldest.startNanos >= STARVATION_TIMEOUT_NANOS);
   }
 
   /// Returns the bytes reserved for responses that are being built or sent.
@@ -322,10 +322,10 @@ public final class ReadBudget {
 
   @GuardedBy("lock")
   private void grant(Reservation next) {
-    held.add(next);
-    account(next, 1);
-    next.sinceNanos = nanoClock.getAsLong();
-    next.recordProgress(next.sinceNanos);
+    activeReservations.add(next);
+    updateUsage(next, 1);
+    next.startNanos = nanoClock.getAsLong();
+    next.recordProgress(next.startNanos);
   }
 
   @GuardedBy("lock")
@@ -335,14 +335,14 @@ public final class ReadBudget {
   }
 
   @GuardedBy("lock")
-  private void account(Reservation reservation, int sign) {
+  private void updateUsage(Reservation reservation, int sign) {
     reservedBytes += sign * reservation.bytes;
     reservedHeapBytes += sign * reservation.size.heapBytes();
-    reservation.connection.prepay(sign * reservation.bytes);
+    reservation.connection.addReservedBytes(sign * reservation.bytes);
   }
 
-  private static void notifyCallbacks(List<Reservation> granted, List<Reservation> refused) {
-    refused.forEach(
+  private static void notifyCallbacks(List<Reservation> granted, List<Reservation> rejected) {
+    rejected.forEach(
         reservation -> reservation.callback.onRejected(new RejectionCause.Overloaded()));
     granted.forEach(reservation -> reservation.callback.onGranted(reservation));
   }
@@ -354,8 +354,8 @@ public final class ReadBudget {
     private final Size size;
     private final long bytes;
     private final Callback callback;
-    private long sinceNanos = nanoClock.getAsLong(); // when it was queued or granted
-    private long progressNanos;
+    private long startNanos = nanoClock.getAsLong(); // when it was queued or granted
+    private long lastProgressNanos;
     private long freedBytesAtProgress;
 
     private Reservation(CallAccount call, Size size, long bytes, Callback callback) {
@@ -373,13 +373,14 @@ public final class ReadBudget {
         recordProgress(now);
       }
       long extraSeconds =
-          waiters.equals(Set.of(client.tenant())) ? bytes / BYTES_PER_STALL_SECOND : 0;
+          waiters.equals(Set.of(client.tenant())) ? bytes / STALL_GRACE_BYTES_PER_SECOND : 0;
       return !waiters.isEmpty()
-          && now - progressNanos >= STALL_TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(extraSeconds);
+          && now - lastProgressNanos
+              >= STALL_TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(extraSeconds);
     }
 
     private void recordProgress(long now) {
-      progressNanos = now;
+      lastProgressNanos = now;
       freedBytesAtProgress = connection.freedBufferBytes();
     }
 
@@ -387,8 +388,8 @@ public final class ReadBudget {
     public void release() {
       List<Reservation> granted;
       synchronized (lock) {
-        if (held.remove(this)) {
-          account(this, -1);
+        if (activeReservations.remove(this)) {
+          updateUsage(this, -1);
         } else {
           dequeue(this);
         }

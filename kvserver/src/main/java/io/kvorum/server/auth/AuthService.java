@@ -75,7 +75,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
           .build();
 
   private final WriteExecutor writeExecutor;
-  private final ReadIndexBarrier reads;
+  private final ReadIndexBarrier readBarrier;
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final Authenticator authenticator;
@@ -83,7 +83,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   /// @param tokens the result of [#tokenProvider]
   public AuthService(ServiceContext context, TokenProvider tokens, int bcryptCost) {
     this.writeExecutor = context.writes();
-    this.reads = context.reads();
+    this.readBarrier = context.reads();
     this.headers = context.headers();
     this.access = context.access();
     this.authenticator =
@@ -111,7 +111,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
     Reply<AuthenticateResponse> reply = Reply.to(observer);
-    reads.runLinearizable(reply, () -> authenticator.authenticate(request, reply));
+    readBarrier.runLinearizable(reply, () -> authenticator.authenticate(request, reply));
   }
 
   @Override
@@ -247,10 +247,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
   }
 
-  private <A> void proposeChange(
+  private <RespT> void proposeChange(
       UnaryOperator<AuthChange.Builder> change,
-      Reply<A> reply,
-      Function<ResponseHeader, A> response) {
+      Reply<RespT> reply,
+      Function<ResponseHeader, RespT> response) {
     writeExecutor.propose(
         LogCommand.newBuilder().setAuthChange(change.apply(AuthChange.newBuilder())),
         0,
@@ -262,7 +262,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
     Reply<AuthStatusResponse> reply = Reply.to(observer);
     read(
-        RequiredAccess.NOTHING,
+        RequiredAccess.NONE,
         reply,
         state ->
             reply.send(
@@ -349,7 +349,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   /// Performs a linearizable read of the auth state and passes it to `action` if the caller is
   /// authorized.
   private void read(RequiredAccess required, Reply<?> reply, Consumer<AuthState> action) {
-    reads.runLinearizable(
+    readBarrier.runLinearizable(
         reply,
         () -> {
           AuthState state = access.state();

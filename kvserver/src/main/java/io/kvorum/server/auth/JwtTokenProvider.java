@@ -103,7 +103,7 @@ final class JwtTokenProvider implements TokenProvider {
     if (options.algorithm().startsWith("HS")) {
       Path file = options.privateKey().orElseThrow(JwtTokenProvider::missingKey);
       Key secret =
-          secret(Files.readAllBytes(file), Integer.parseInt(options.algorithm().substring(2)));
+          hmacKey(Files.readAllBytes(file), Integer.parseInt(options.algorithm().substring(2)));
       return new Keys(Optional.of(secret), secret);
     }
     Optional<Key> local = Optional.empty();
@@ -121,7 +121,7 @@ final class JwtTokenProvider implements TokenProvider {
 
   /// Returns an HMAC key. Unlike etcd, the library rejects short keys, so they are padded with
   /// zeros, which does not change the signature.
-  private static Key secret(byte[] bytes, int bits) {
+  private static Key hmacKey(byte[] bytes, int bits) {
     return new SecretKeySpec(
         Arrays.copyOf(bytes, Math.max(bytes.length, bits / Byte.SIZE)), "HmacSHA" + bits);
   }
@@ -134,7 +134,7 @@ final class JwtTokenProvider implements TokenProvider {
   private void checkKeys() throws InvalidKeyException {
     Optional<String> local = issue(new Principal.User(AuthState.ROOT, 0));
     try {
-      parser.parseSignedClaims(local.orElseGet(this::badlySignedToken));
+      parser.parseSignedClaims(local.orElseGet(this::tokenWithInvalidSignature));
     } catch (SignatureException e) {
       if (local.isPresent()) {
         throw new InvalidKeyException("auth: public and private keys don't match", e);
@@ -143,7 +143,7 @@ final class JwtTokenProvider implements TokenProvider {
   }
 
   /// Returns a token with an invalid signature.
-  private String badlySignedToken() {
+  private String tokenWithInvalidSignature() {
     String header = "{\"alg\":\"" + options.algorithm() + "\"}";
     Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
     return base64.encodeToString(header.getBytes(StandardCharsets.US_ASCII)) + ".e30.AAAA";
@@ -194,7 +194,7 @@ final class JwtTokenProvider implements TokenProvider {
 
   /// Tokens have no `iat` claim, so this compares the expiry with that of a freshly issued token.
   @Override
-  public boolean isJustIssued(String token) {
+  public boolean isRecentlyIssued(String token) {
     Instant expiry = now().plus(options.timeToLive());
     return Optional.ofNullable(cache.get(token))
         .or(() -> verify(token))

@@ -5,9 +5,9 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.Foundation;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
@@ -50,7 +50,7 @@ public final class Bootstrapper {
             config.storage().engineMemoryBytes(),
             logOptions,
             identity.mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
-                ? Optional.of(MemberIds.sortedUrls(identity.advertised().peerUrls()))
+                ? Optional.of(MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()))
                 : Optional.empty()));
   }
 
@@ -66,7 +66,7 @@ public final class Bootstrapper {
   /// @param ownUrls this member's peer URLs, which this process has not bound yet
   public static Optional<String> findDuplicate(
       MemberConfig config, MemberId self, long clusterId, List<String> ownUrls) {
-    return RemoteClusterClient.findDuplicate(self, clusterId, ownUrls, config.encryption().peers());
+    return RemoteClusterClient.findDuplicate(self, clusterId, ownUrls, config.tls().peers());
   }
 
   /// Completes a join: requests promotion to voter in the background until the leader accepts it or
@@ -84,21 +84,21 @@ public final class Bootstrapper {
   /// @param version the API version that this member supports
   /// @throws DataDirectoryException with etcd's message, if the configuration or the peers do not
   ///   allow bootstrapping
-  private static Foundation bootstrap(MemberConfig config, ApiVersion version)
+  private static BootstrapInfo bootstrap(MemberConfig config, ApiVersion version)
       throws DataDirectoryException {
-    TlsConfig tls = config.encryption().peers();
+    TlsConfig tls = config.tls().peers();
     if (config.identity().discovery() instanceof Discovery.Join join) {
       return joinCluster(config.identity(), join, version, tls);
     }
-    MemberConfig.Identity named = resolveDns(config.identity());
-    return switch (named.cluster().state()) {
-      case NEW -> forNewCluster(resolveDiscovery(named), tls);
-      case EXISTING -> forExistingCluster(named, version, tls);
+    MemberConfig.Identity resolved = resolveDns(config.identity());
+    return switch (resolved.cluster().state()) {
+      case NEW -> forNewCluster(resolveDiscovery(resolved), tls);
+      case EXISTING -> forExistingCluster(resolved, version, tls);
     };
   }
 
   /// Adds this member to a running cluster and returns its bootstrap state.
-  private static Foundation joinCluster(
+  private static BootstrapInfo joinCluster(
       MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
       throws DataDirectoryException {
     ClusterJoiner.JoinResult cluster;
@@ -112,8 +112,11 @@ public final class Bootstrapper {
         .hasStarted(cluster.self())) {
       throw alreadyStarted(cluster.self());
     }
-    return new Foundation(
-        cluster.clusterId(), cluster.self(), cluster.members(), Foundation.Kind.JOINER);
+    return new BootstrapInfo(
+        cluster.clusterId(),
+        cluster.self(),
+        cluster.members(),
+        BootstrapInfo.Kind.EXISTING_CLUSTER);
   }
 
   /// Returns the identity with its member list resolved from the configuration or DNS.
@@ -152,17 +155,17 @@ public final class Bootstrapper {
   private static MemberConfig.Identity verify(MemberConfig.Identity identity)
       throws DataDirectoryException {
     Optional<String> error =
-        identity.cluster().verifyBootstrap(identity.name(), identity.advertised().peerUrls());
+        identity.cluster().verifyBootstrap(identity.name(), identity.advertisedUrls().peerUrls());
     if (error.isPresent()) {
       throw new DataDirectoryException(error.get());
     }
     return identity;
   }
 
-  private static Foundation forNewCluster(MemberConfig.Identity identity, TlsConfig tls)
+  private static BootstrapInfo forNewCluster(MemberConfig.Identity identity, TlsConfig tls)
       throws DataDirectoryException {
-    Foundation bootstrap =
-        Foundation.ofFounder(
+    BootstrapInfo bootstrap =
+        BootstrapInfo.forNewCluster(
             identity.name(), identity.cluster().members(), identity.cluster().token());
     if (RemoteClusterClient.forPeersOf(identity.name(), identity.cluster(), tls)
         .hasStarted(bootstrap.self())) {
@@ -171,7 +174,7 @@ public final class Bootstrapper {
     return bootstrap;
   }
 
-  private static Foundation forExistingCluster(
+  private static BootstrapInfo forExistingCluster(
       MemberConfig.Identity identity, ApiVersion version, TlsConfig tls)
       throws DataDirectoryException {
     RemoteClusterClient remote =
@@ -184,16 +187,18 @@ public final class Bootstrapper {
                     new DataDirectoryException(
                         "cannot fetch cluster info from peer urls: could not retrieve cluster"
                             + " information from the given URLs"));
-    Optional<String> mismatch = mismatch(identity.cluster().members(), info.members());
+    Optional<String> mismatch = describeMismatch(identity.cluster().members(), info.members());
     if (mismatch.isPresent()) {
       throw new DataDirectoryException("error validating peerURLs " + mismatch.get());
     }
     checkCompatible(remote, version);
-    MemberId self = Foundation.idOf(identity.name(), identity.cluster().members(), info.members());
+    MemberId self =
+        BootstrapInfo.findMemberId(identity.name(), identity.cluster().members(), info.members());
     if (info.hasStarted(self)) {
       throw alreadyStarted(self);
     }
-    return new Foundation(info.clusterId(), self, info.members(), Foundation.Kind.JOINER);
+    return new BootstrapInfo(
+        info.clusterId(), self, info.members(), BootstrapInfo.Kind.EXISTING_CLUSTER);
   }
 
   private static void checkCompatible(RemoteClusterClient remote, ApiVersion version)
@@ -219,7 +224,7 @@ public final class Bootstrapper {
 
   /// Describes how the initial cluster differs from the running one, or returns empty if their
   /// members match.
-  private static Optional<String> mismatch(
+  private static Optional<String> describeMismatch(
       Map<String, List<ListenUrl>> initial, List<Member> running) {
     String prefix = "{" + RemoteClusterClient.describe(running) + "}: ";
     if (initial.size() != running.size()) {

@@ -52,7 +52,8 @@ final class ClusterJoiner {
     StartupWait wait = StartupWait.begin("the cluster to add this member");
     try (wait;
         Client client = DiscoveryClientFactory.create(join.cluster())) {
-      return new ClusterJoiner(MemberIds.sortedUrls(identity.advertised().peerUrls()), tls, client)
+      return new ClusterJoiner(
+              MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()), tls, client)
           .joinCluster();
     }
   }
@@ -61,9 +62,9 @@ final class ClusterJoiner {
     String lastReason = "";
     while (true) {
       try {
-        Optional<JoinResult> admitted = findSelf(client.members().list().join());
-        if (admitted.isPresent()) {
-          return admitted.get();
+        Optional<JoinResult> joined = findSelf(client.members().list().join());
+        if (joined.isPresent()) {
+          return joined.get();
         }
         client.members().addLearner(localUrls).join();
       } catch (CompletionException e) {
@@ -78,7 +79,7 @@ final class ClusterJoiner {
           log.atWarn().addKeyValue("reason", reason).log("waiting to join the cluster");
           lastReason = reason;
         }
-        pause();
+        sleepBeforeRetry();
       }
     }
   }
@@ -134,7 +135,7 @@ final class ClusterJoiner {
         || code == Status.Code.UNIMPLEMENTED;
   }
 
-  private static void pause() throws DiscoveryException {
+  private static void sleepBeforeRetry() throws DiscoveryException {
     try {
       Thread.sleep(RETRY_INTERVAL);
     } catch (InterruptedException e) {

@@ -44,7 +44,7 @@ final class DnsDiscovery {
   private DnsDiscovery(Identity identity, SrvResolver resolver) throws DiscoveryException {
     this.self = identity.name();
     this.resolver = resolver;
-    for (ListenUrl url : identity.advertised().peerUrls()) {
+    for (ListenUrl url : identity.advertisedUrls().peerUrls()) {
       InetSocketAddress address = new InetSocketAddress(url.host(), url.port());
       if (address.isUnresolved()) {
         throw new DiscoveryException(
@@ -62,7 +62,7 @@ final class DnsDiscovery {
   static InitialCluster discover(Identity identity, Discovery.Dns dns) throws DiscoveryException {
     StartupWait wait = StartupWait.begin("the DNS SRV records of " + dns.domain());
     try (wait) {
-      return discover(identity, dns, SrvRecord::lookUp);
+      return discover(identity, dns, SrvRecord::lookup);
     }
   }
 

@@ -93,11 +93,11 @@ final class RemoteClusterClient {
     return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
   }
 
-  /// Returns the first of `ownUrls` at which another process responds as `self`.
+  /// Returns the first of `localUrls` at which another process responds as `self`.
   static Optional<String> findDuplicate(
-      MemberId self, long clusterId, List<String> ownUrls, TlsConfig tls) {
+      MemberId self, long clusterId, List<String> localUrls, TlsConfig tls) {
     return firstResponse(
-        ownUrls,
+        localUrls,
         tls,
         url -> Optional.of(url).filter(ignored -> isServedBy(url, self, clusterId, tls)));
   }
@@ -126,9 +126,9 @@ final class RemoteClusterClient {
 
   /// Returns the first valid response to a GET of `path`.
   private <T> Optional<T> get(
-      Duration timeout, String path, Function<PeerHttpResponse, Optional<T>> read) {
+      Duration timeout, String path, Function<PeerHttpResponse, Optional<T>> parser) {
     return firstResponse(
-        peers, tls, url -> PeerHttpResponse.get(url, path, timeout, tls).flatMap(read));
+        peers, tls, url -> PeerHttpResponse.get(url, path, timeout, tls).flatMap(parser));
   }
 
   /// Sends hedged requests and returns the first valid response. The next URL is tried as soon as a
@@ -155,10 +155,11 @@ final class RemoteClusterClient {
           responses.submit(() -> request.apply(url));
           inFlight++;
         }
-        Future<Optional<T>> done = responses.poll(HEDGING_DELAY.toMillis(), TimeUnit.MILLISECONDS);
-        if (done != null) {
+        Future<Optional<T>> completed =
+            responses.poll(HEDGING_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+        if (completed != null) {
           inFlight--;
-          Optional<T> response = done.get();
+          Optional<T> response = completed.get();
           if (response.isPresent()) {
             return response;
           }

@@ -43,7 +43,7 @@ final class V3Discovery {
   private V3Discovery(Identity identity, Discovery.Registry registry, Client client) {
     MemberId self =
         MemberIds.ofInitialMember(
-            MemberIds.sortedUrls(identity.advertised().peerUrls()), registry.token());
+            MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()), registry.token());
     this.identity = identity;
     this.root = "/_etcd/registry/" + registry.token();
     this.selfKey = membersPrefix() + self;
@@ -62,35 +62,35 @@ final class V3Discovery {
   }
 
   private InitialCluster join() throws DiscoveryException {
-    int size = size();
-    checkNotFull(members(), size);
+    int size = fetchClusterSize();
+    checkNotFull(fetchMembers(), size);
     String entry = identity.cluster().toString();
     withRetries("register self", () -> client.kv().put(selfKey, entry));
     log.atInfo().addKeyValue("key", selfKey).log("register itself successfully");
     List<KeyValue> members = awaitMembers(size);
     checkNotFull(members, size);
-    return clusterOf(members.subList(0, size));
+    return toInitialCluster(members.subList(0, size));
   }
 
   private String membersPrefix() {
     return root + "/members/";
   }
 
-  private int size() throws DiscoveryException {
+  private int fetchClusterSize() throws DiscoveryException {
     List<KeyValue> kvs =
         withRetries("cluster size", () -> client.kv().get(root + "/_config/size")).getKvsList();
     if (kvs.isEmpty()) {
       throw new DiscoveryException("discovery: size key not found");
     }
-    String text = kvs.getFirst().getValue().toStringUtf8();
-    if (!text.matches("\\+?[0-9]{1,9}") || Integer.parseInt(text) == 0) {
+    String value = kvs.getFirst().getValue().toStringUtf8();
+    if (!value.matches("\\+?[0-9]{1,9}") || Integer.parseInt(value) == 0) {
       throw new DiscoveryException("discovery: size key is bad");
     }
-    return Integer.parseInt(text);
+    return Integer.parseInt(value);
   }
 
   /// Returns the registered members in registration order.
-  private List<KeyValue> members() throws DiscoveryException {
+  private List<KeyValue> fetchMembers() throws DiscoveryException {
     return withRetries("members", () -> client.kv().get(Get.prefix(membersPrefix())))
         .getKvsList()
         .stream()
@@ -111,7 +111,7 @@ final class V3Discovery {
   private List<KeyValue> awaitMembers(int size) throws DiscoveryException {
     int lastCount = -1;
     while (true) {
-      List<KeyValue> members = members();
+      List<KeyValue> members = fetchMembers();
       if (members.size() >= size) {
         return members;
       }
@@ -122,21 +122,21 @@ final class V3Discovery {
             .addKeyValue("found-peers", lastCount)
             .log("waiting for peers from discovery service");
       }
-      pause(POLL_INTERVAL);
+      sleep(POLL_INTERVAL);
     }
   }
 
-  private InitialCluster clusterOf(List<KeyValue> members) throws DiscoveryException {
-    String text =
+  private InitialCluster toInitialCluster(List<KeyValue> members) throws DiscoveryException {
+    String value =
         members.stream()
             .map(member -> member.getValue().toStringUtf8().strip())
             .collect(Collectors.joining(","));
-    Optional<InitialCluster> cluster = identity.cluster().withMembers(text);
+    Optional<InitialCluster> cluster = identity.cluster().withMembers(value);
     if (cluster.isEmpty()) {
       throw new DiscoveryException("discovery: invalid peer URL");
     }
     if (cluster.get().members().size() != members.size()) {
-      throw new DiscoveryException("discovery cluster " + text + " has duplicate name");
+      throw new DiscoveryException("discovery cluster " + value + " has duplicate name");
     }
     return cluster.get();
   }
@@ -158,12 +158,12 @@ final class V3Discovery {
             .addKeyValue("backoff", backoff)
             .addKeyValue("error", String.valueOf(e.getCause().getMessage()))
             .log("retry connecting to discovery service");
-        pause(backoff);
+        sleep(backoff);
       }
     }
   }
 
-  private static void pause(Duration duration) throws DiscoveryException {
+  private static void sleep(Duration duration) throws DiscoveryException {
     try {
       Thread.sleep(duration);
     } catch (InterruptedException e) {

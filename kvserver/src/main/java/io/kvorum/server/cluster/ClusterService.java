@@ -36,7 +36,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Supplier<ClusterState> clusterState;
   private final ReconfigurationValidator validator;
   private final WriteExecutor writeExecutor;
-  private final ReadIndexBarrier reads;
+  private final ReadIndexBarrier readBarrier;
   private final ResponseHeaders headers;
   private final LongSupplier unixSeconds;
 
@@ -46,7 +46,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     this.clusterState = context.clusterState();
     this.validator = validator;
     this.writeExecutor = context.writes();
-    this.reads = context.reads();
+    this.readBarrier = context.reads();
     this.headers = context.headers();
     this.unixSeconds = unixSeconds;
   }
@@ -134,7 +134,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
     Reply<MemberListResponse> reply = Reply.to(observer);
     if (request.getLinearizable()) {
-      reads.runLinearizable(reply, () -> reply.send(memberList()));
+      readBarrier.runLinearizable(reply, () -> reply.send(memberList()));
     } else {
       reply.send(memberList());
     }
@@ -147,7 +147,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .build();
   }
 
-  private <A> void propose(MemberChange change, Reply<A> reply, Supplier<A> response) {
+  private <RespT> void propose(MemberChange change, Reply<RespT> reply, Supplier<RespT> response) {
     Optional<MembershipError> rejection = validator.validate(change);
     if (rejection.isPresent()) {
       reply.fail(GrpcErrors.statusOf(rejection.get()));
@@ -156,7 +156,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
   }
 
-  private <A> void submit(LogCommand.Builder command, Reply<A> reply, Supplier<A> response) {
+  private <RespT> void submit(
+      LogCommand.Builder command, Reply<RespT> reply, Supplier<RespT> response) {
     writeExecutor.proposeThen(command, 0, reply, (applied, header) -> reply.send(response.get()));
   }
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public record MemberConfig(
     Identity identity,
     Listeners listeners,
-    Encryption encryption,
+    TlsSettings tls,
     Consensus consensus,
     Storage storage,
     Requests requests,
@@ -36,9 +36,9 @@ public record MemberConfig(
     return reportedVersion.substring(0, reportedVersion.lastIndexOf('.')) + ".0";
   }
 
-  /// The member's identity and bootstrap configuration. `cluster` and `advertised` apply only to a
-  /// new data directory, which is also the only case in which [InitialCluster#verifyBootstrap] must
-  /// be called.
+  /// The member's identity and bootstrap configuration. `cluster` and `advertisedUrls` apply only
+  /// to a new data directory, which is also the only case in which [InitialCluster#verifyBootstrap]
+  /// must be called.
   ///
   /// With discovery, `cluster` is initially incomplete: it has no members for [Dns][Discovery.Dns]
   /// and [Join][Discovery.Join], and only this member for [Registry][Discovery.Registry].
@@ -46,7 +46,7 @@ public record MemberConfig(
       String name,
       Path dataDirectory,
       Path logDirectory,
-      Advertised advertised,
+      AdvertisedUrls advertisedUrls,
       InitialCluster cluster,
       Discovery discovery,
       BootstrapMode mode) {
@@ -54,7 +54,7 @@ public record MemberConfig(
     /// Returns a copy with the discovered cluster.
     public Identity withCluster(InitialCluster discovered) {
       return new Identity(
-          name, dataDirectory, logDirectory, advertised, discovered, discovery, mode);
+          name, dataDirectory, logDirectory, advertisedUrls, discovered, discovery, mode);
     }
   }
 
@@ -111,8 +111,8 @@ public record MemberConfig(
   }
 
   /// The URLs advertised to peers and clients.
-  public record Advertised(List<ListenUrl> peerUrls, List<ListenUrl> clientUrls) {
-    public Advertised {
+  public record AdvertisedUrls(List<ListenUrl> peerUrls, List<ListenUrl> clientUrls) {
+    public AdvertisedUrls {
       peerUrls = List.copyOf(peerUrls);
       clientUrls = List.copyOf(clientUrls);
     }
@@ -146,7 +146,7 @@ public record MemberConfig(
     public boolean hasClientTls() {
       return Stream.of(clientUrls, httpUrls, metricsUrls)
           .flatMap(List::stream)
-          .anyMatch(url -> url.scheme().isEncrypted());
+          .anyMatch(url -> url.scheme().usesTls());
     }
 
     /// A URL and the traffic it serves, as named in etcd's log message.
@@ -165,7 +165,7 @@ public record MemberConfig(
   /// TLS settings for client and peer connections.
   ///
   /// @param peers applies to both inbound and outbound peer connections
-  public record Encryption(TlsConfig clients, TlsConfig peers) {}
+  public record TlsSettings(TlsConfig clients, TlsConfig peers) {}
 
   /// TLS settings for either the client URLs or the peer URLs.
   ///
@@ -197,20 +197,20 @@ public record MemberConfig(
     /// @param caFile a PEM CA bundle; if empty, the JDK's trust store is used
     /// @param requiresClientCert whether a client certificate is required
     /// @param crlFile a certificate revocation list
-    /// @param commonNames if non-empty, the certificate's CN must be one of these
-    /// @param hostNames if non-empty, the certificate must be valid for one of these
+    /// @param allowedCommonNames if non-empty, the certificate's CN must be one of these
+    /// @param allowedHostnames if non-empty, the certificate must be valid for one of these
     /// @param verifiesClientSan whether the remote address must match the client certificate's
     ///   SANs; applies only to peers
     public record Trust(
         Optional<Path> caFile,
         boolean requiresClientCert,
         Optional<Path> crlFile,
-        List<String> commonNames,
-        List<String> hostNames,
+        List<String> allowedCommonNames,
+        List<String> allowedHostnames,
         boolean verifiesClientSan) {
       public Trust {
-        commonNames = List.copyOf(commonNames);
-        hostNames = List.copyOf(hostNames);
+        allowedCommonNames = List.copyOf(allowedCommonNames);
+        allowedHostnames = List.copyOf(allowedHostnames);
       }
     }
 
@@ -316,7 +316,7 @@ public record MemberConfig(
     /// be on heap, so it is capped at a quarter of the heap, but it always fits the largest
     /// request.
     public long clientMemoryBytes(long heapBytes) {
-      return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), 3L * sizes.readBytes());
+      return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), 3L * sizes.maxReceivedBytes());
     }
 
     /// Returns the process-wide limit for network buffers. The budgets keep client usage well below
@@ -368,8 +368,8 @@ public record MemberConfig(
   /// @param traces the trace collector, if tracing is enabled
   public record Observability(
       MetricsDetail metrics,
-      Duration slowRequest,
-      Duration slowApply,
+      Duration slowRequestThreshold,
+      Duration slowApplyThreshold,
       Optional<TraceCollector> traces) {}
 
   /// The OpenTelemetry collector that traces are exported to (`--enable-distributed-tracing`).

@@ -45,7 +45,8 @@ record CallHeaders(Metadata metadata, Optional<Duration> timeout) {
         .ifPresent(token -> put(AUTHORIZATION, token, metadata));
     Optional<String> timeout = request.header("grpc-timeout");
     return new CallHeaders(
-        metadata, timeout.isPresent() ? Optional.of(duration(timeout.get())) : Optional.empty());
+        metadata,
+        timeout.isPresent() ? Optional.of(parseTimeout(timeout.get())) : Optional.empty());
   }
 
   private static void put(String key, String value, Metadata metadata) {
@@ -54,7 +55,7 @@ record CallHeaders(Metadata metadata, Optional<Duration> timeout) {
     }
   }
 
-  private static Duration duration(String timeout) throws StatusException {
+  private static Duration parseTimeout(String timeout) throws StatusException {
     Matcher matcher = TIMEOUT.matcher(timeout);
     if (!matcher.matches()) {
       throw GatewayErrors.malformed("invalid grpc-timeout: " + timeout);

@@ -30,13 +30,13 @@ public final class Gateway implements HttpExchange.Handler {
   private final List<ServerStreamTracer.Factory> tracers;
   private final BooleanSupplier isCertAuthEnabled;
 
-  /// @param calls the gRPC services on this port
+  /// @param grpcServices the gRPC services on this port
   /// @param isCertAuthEnabled whether client certificate CNs are currently used as user names
-  public Gateway(GrpcServices calls, BooleanSupplier isCertAuthEnabled) {
-    this.tracers = calls.tracers();
+  public Gateway(GrpcServices grpcServices, BooleanSupplier isCertAuthEnabled) {
+    this.tracers = grpcServices.tracers();
     this.isCertAuthEnabled = isCertAuthEnabled;
-    for (ServerServiceDefinition service : calls.services()) {
-      for (ServerMethodDefinition<?, ?> method : calls.intercept(service).getMethods()) {
+    for (ServerServiceDefinition service : grpcServices.services()) {
+      for (ServerMethodDefinition<?, ?> method : grpcServices.intercept(service).getMethods()) {
         GatewayPaths.of(method.getMethodDescriptor().getFullMethodName())
             .forEach(path -> methods.put(path, method));
       }
@@ -80,7 +80,8 @@ public final class Gateway implements HttpExchange.Handler {
     exchange.send(GatewayErrors.toResponse(status, GatewayErrors.unaryError(status)));
   }
 
-  private <Q, A> void start(HttpExchange exchange, ServerMethodDefinition<Q, A> method) {
+  private <ReqT, RespT> void start(
+      HttpExchange exchange, ServerMethodDefinition<ReqT, RespT> method) {
     CallHeaders headers;
     try {
       headers = CallHeaders.of(exchange.request());
@@ -93,7 +94,7 @@ public final class Gateway implements HttpExchange.Handler {
       reject(exchange, Status.INVALID_ARGUMENT.withDescription("invalid WebSocket handshake"));
       return;
     }
-    MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
+    MethodDescriptor<ReqT, RespT> descriptor = method.getMethodDescriptor();
     List<ServerStreamTracer> callTracers =
         tracers.stream()
             .map(

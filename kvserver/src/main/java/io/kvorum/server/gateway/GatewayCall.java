@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// The handler can use the call from any thread; its operations run on the event loop, in order.
 /// All other state is confined to the event loop.
-final class GatewayCall<Q, A> extends ServerCall<Q, A> {
+final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
   private static final Logger log = LoggerFactory.getLogger(GatewayCall.class);
   private static final ByteBuffer EMPTY_OBJECT =
       ByteBuffer.wrap("{}".getBytes(StandardCharsets.US_ASCII)).asReadOnlyBuffer();
@@ -40,14 +40,14 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   private static final Status APPLICATION_ERROR =
       Status.UNKNOWN.withDescription("Application error processing RPC"); // as in grpc-java
 
-  private final ServerMethodDefinition<Q, A> method;
+  private final ServerMethodDefinition<ReqT, RespT> method;
   private final Descriptors.MethodDescriptor schema;
   private final HttpExchange exchange;
   private final List<ServerStreamTracer> tracers;
   private final GatewayResponseWriter responses;
   private final Context.CancellableContext context;
   private final JsonObjectSplitter splitter = new JsonObjectSplitter();
-  private Listener<Q> handler = new Listener<>() {};
+  private Listener<ReqT> handler = new Listener<>() {};
   private int demand;
   private volatile boolean isClosed;
 
@@ -55,7 +55,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   ///   streaming
   /// @param timeout the client's timeout for the whole call
   GatewayCall(
-      ServerMethodDefinition<Q, A> method,
+      ServerMethodDefinition<ReqT, RespT> method,
       Descriptors.MethodDescriptor schema,
       HttpExchange exchange,
       List<ServerStreamTracer> tracers,
@@ -75,8 +75,8 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
 
   /// Returns the context after applying each tracer's filter, as grpc-java does.
   private static Context tracedContext(List<ServerStreamTracer> tracers, CallStream body) {
-    Context opening = Context.ROOT.withValue(CallStream.OPENING, body);
-    Context before = opening.attach();
+    Context opening = Context.ROOT.withValue(CallStream.CONTEXT_KEY, body);
+    Context previous = opening.attach();
     try {
       Context traced = Context.ROOT;
       for (ServerStreamTracer tracer : tracers) {
@@ -84,7 +84,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
       }
       return traced;
     } finally {
-      opening.detach(before);
+      opening.detach(previous);
     }
   }
 
@@ -108,7 +108,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   }
 
   /// Dispatches an event to the listener unless the call is closed.
-  private void dispatch(Consumer<Listener<Q>> event) {
+  private void dispatch(Consumer<Listener<ReqT>> event) {
     if (!isClosed) {
       run(() -> event.accept(handler));
     }
@@ -147,16 +147,16 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   /// Parses the next message from the body received so far. If it is incomplete, this is called
   /// again when more data arrives.
   private void onBody(ByteBuffer body) {
-    boolean isEnd = exchange.body().isComplete();
+    boolean endOfInput = exchange.body().isComplete();
     try {
-      OptionalInt end = splitter.next(body, isEnd);
+      OptionalInt end = splitter.next(body, endOfInput);
       if (end.isPresent()) {
         ByteBuffer object = body.slice(0, end.getAsInt());
         body.position(end.getAsInt());
         receive(object);
-      } else if (isEnd && schema.isClientStreaming()) {
+      } else if (endOfInput && schema.isClientStreaming()) {
         halfClose();
-      } else if (isEnd) {
+      } else if (endOfInput) {
         receive(EMPTY_OBJECT); // a unary request can have an empty body
       }
     } catch (StatusException e) {
@@ -169,7 +169,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
         RequestTranscoder.transcode(object, schema.getInputType(), exchange.body().maxBytes());
     int bytes = encoded.available();
     tracers.forEach(tracer -> tracer.inboundWireSize(bytes));
-    Q message = method.getMethodDescriptor().parseRequest(encoded);
+    ReqT message = method.getMethodDescriptor().parseRequest(encoded);
     demand--;
     dispatch(listener -> listener.onMessage(message));
     if (schema.isClientStreaming()) {
@@ -189,7 +189,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   public void sendHeaders(Metadata headers) {}
 
   @Override
-  public void sendMessage(A message) {
+  public void sendMessage(RespT message) {
     try (InputStream encoded = method.getMethodDescriptor().streamResponse(message)) {
       int bytes = encoded.available();
       tracers.forEach(tracer -> tracer.outboundWireSize(bytes));
@@ -206,7 +206,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
 
   @Override
   public void close(Status status, Metadata trailers) {
-    responses.end(status, () -> terminate(status, Listener::onComplete));
+    responses.complete(status, () -> terminate(status, Listener::onComplete));
   }
 
   /// Fails the call because of invalid client input or a timeout.
@@ -217,7 +217,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  private void terminate(Status status, Consumer<Listener<Q>> event) {
+  private void terminate(Status status, Consumer<Listener<ReqT>> event) {
     if (!isClosed) {
       isClosed = true;
       exchange.body().discard();
@@ -234,7 +234,7 @@ final class GatewayCall<Q, A> extends ServerCall<Q, A> {
   }
 
   @Override
-  public MethodDescriptor<Q, A> getMethodDescriptor() {
+  public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
     return method.getMethodDescriptor();
   }
 }

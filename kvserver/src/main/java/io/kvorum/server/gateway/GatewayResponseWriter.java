@@ -38,7 +38,7 @@ final class GatewayResponseWriter implements CallStream {
   /// A message's memory is released in segments of this size.
   private static final int SEGMENT_BYTES = 64 << 10;
 
-  private static final int LENGTH_BYTES = 5;
+  private static final int MAX_LENGTH_PREFIX_BYTES = 5;
 
   /// An encoded message up to this size is transcoded in a single write, and therefore as a single
   /// chunk.
@@ -122,8 +122,8 @@ final class GatewayResponseWriter implements CallStream {
   private static void copy(InputStream message, int length, OutputStream target)
       throws IOException {
     OutputStream out =
-        new BufferedOutputStream(target, LENGTH_BYTES + Math.min(length, SEGMENT_BYTES));
-    CodedOutputStream prefix = CodedOutputStream.newInstance(out, LENGTH_BYTES);
+        new BufferedOutputStream(target, MAX_LENGTH_PREFIX_BYTES + Math.min(length, SEGMENT_BYTES));
+    CodedOutputStream prefix = CodedOutputStream.newInstance(out, MAX_LENGTH_PREFIX_BYTES);
     prefix.writeUInt32NoTag(length);
     prefix.flush();
     ((Drainable) message).drainTo(out);
@@ -177,7 +177,7 @@ final class GatewayResponseWriter implements CallStream {
   }
 
   /// Closes the call after the queued messages have been written, then runs `onSent`. Thread-safe.
-  void end(Status status, Runnable onSent) {
+  void complete(Status status, Runnable onSent) {
     exchange
         .loop()
         .execute(

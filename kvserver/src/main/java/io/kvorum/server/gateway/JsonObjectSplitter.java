@@ -18,9 +18,9 @@ final class JsonObjectSplitter {
   /// that case, call again with the same bytes followed by more.
   ///
   /// @param body starts right after the previous object
-  /// @param isEnd whether the end of input has been reached
+  /// @param endOfInput whether the end of input has been reached
   /// @throws StatusException if the input is not an object or is truncated
-  OptionalInt next(ByteBuffer body, boolean isEnd) throws StatusException {
+  OptionalInt next(ByteBuffer body, boolean endOfInput) throws StatusException {
     while (position < body.limit()) {
       byte next = body.get(position++);
       if (inString) {
@@ -36,7 +36,7 @@ final class JsonObjectSplitter {
         return end;
       }
     }
-    if (isEnd && depth > 0) {
+    if (endOfInput && depth > 0) {
       throw GatewayErrors.malformed("unexpected end of JSON");
     }
     return OptionalInt.empty();

@@ -151,8 +151,8 @@ final class RequestTranscoder {
 
   /// Returns the first field of the enclosing oneof, or the field itself if it is not in one.
   private static FieldDescriptor oneofSlot(FieldDescriptor field) {
-    OneofDescriptor choice = field.getContainingOneof();
-    return choice == null ? field : choice.getField(0);
+    OneofDescriptor oneof = field.getContainingOneof();
+    return oneof == null ? field : oneof.getField(0);
   }
 
   private void readValue(FieldDescriptor field) throws IOException, StatusException {
@@ -222,9 +222,9 @@ final class RequestTranscoder {
       request.writeVarintField(field.getNumber(), readInteger(field, -0x1p31, 0x1p31));
       return;
     }
-    EnumValueDescriptor named = field.getEnumType().findValueByName(json.getText());
-    if (named != null) {
-      request.writeVarintField(field.getNumber(), named.getNumber());
+    EnumValueDescriptor enumValue = field.getEnumType().findValueByName(json.getText());
+    if (enumValue != null) {
+      request.writeVarintField(field.getNumber(), enumValue.getNumber());
     }
   }
 
@@ -261,7 +261,7 @@ final class RequestTranscoder {
   private static final class ProtoOutput extends ByteArrayOutputStream {
     private static final int VARINT = 0;
     private static final int LENGTH_DELIMITED = 2;
-    private static final int LENGTH_BYTES = 5;
+    private static final int LENGTH_PREFIX_BYTES = 5;
 
     ProtoOutput(int expectedBytes) {
       super(expectedBytes);
@@ -278,13 +278,13 @@ final class RequestTranscoder {
     /// @return the start offset, to be passed to [#end]
     int begin(int field) {
       writeVarint(((long) field << 3) | LENGTH_DELIMITED);
-      writeBytes(new byte[LENGTH_BYTES]);
+      writeBytes(new byte[LENGTH_PREFIX_BYTES]);
       return size();
     }
 
     void end(int begin) {
       int remaining = size() - begin;
-      for (int i = begin - LENGTH_BYTES; i < begin; i++) {
+      for (int i = begin - LENGTH_PREFIX_BYTES; i < begin; i++) {
         buf[i] = (byte) ((remaining & 0x7f) | (i < begin - 1 ? 0x80 : 0));
         remaining >>>= 7;
       }

@@ -44,7 +44,7 @@ final class ResponseTranscoder {
 
   private long position; // offset in the response
 
-  private long number; // the bits read so far
+  private long partialVarint; // the bits read so far
   private int varintBits;
 
   private @Nullable FieldDescriptor field; // null unless a field value is being read
@@ -96,11 +96,11 @@ final class ResponseTranscoder {
   /// Consumes one varint byte: seven bits, least significant group first, and a continuation bit.
   private void readVarintByte(int next) {
     position++;
-    number |= (next & 0x7fL) << varintBits;
+    partialVarint |= (next & 0x7fL) << varintBits;
     varintBits += 7;
     if ((next & 0x80) == 0) {
-      long varint = number;
-      number = 0;
+      long varint = partialVarint;
+      partialVarint = 0;
       varintBits = 0;
       onVarint(varint);
     }
@@ -189,8 +189,8 @@ final class ResponseTranscoder {
 
   /// Returns the name of an enum value, or its number if it has no name.
   private static String enumName(FieldDescriptor descriptor, int value) {
-    EnumValueDescriptor named = descriptor.getEnumType().findValueByNumber(value);
-    return named == null ? Integer.toString(value) : "\"" + named.getName() + "\"";
+    EnumValueDescriptor enumValue = descriptor.getEnumType().findValueByNumber(value);
+    return enumValue == null ? Integer.toString(value) : "\"" + enumValue.getName() + "\"";
   }
 
   private void nextChunk() {

@@ -32,7 +32,7 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
         "/livez",
         List.of(
             new Check("serializable_read", probes::checkSerializableRead),
-            new Check("disk", outcome -> outcome.accept(probes.checkDiskLiveness()))),
+            new Check("disk", callback -> callback.accept(probes.checkDiskLiveness()))),
         listener);
   }
 
@@ -40,11 +40,11 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
     return new HealthCheckEndpoint(
         "/readyz",
         List.of(
-            new Check("data_corruption", outcome -> outcome.accept(checkCorruption(probes))),
+            new Check("data_corruption", callback -> callback.accept(checkCorruption(probes))),
             new Check("serializable_read", probes::checkSerializableRead),
             new Check("linearizable_read", probes::checkLinearizableRead),
-            new Check("non_learner", outcome -> outcome.accept(checkNotLearner(probes))),
-            new Check("disk", outcome -> outcome.accept(probes.checkDiskReadiness()))),
+            new Check("non_learner", callback -> callback.accept(checkNotLearner(probes))),
+            new Check("disk", callback -> callback.accept(probes.checkDiskReadiness()))),
         listener);
   }
 
@@ -70,9 +70,10 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
     RequestHead request = exchange.request();
     List<Check> selected = new ArrayList<>();
     for (Check check : checks) {
-      boolean named = request.path().equals(path + "/" + check.name());
-      boolean all = request.path().equals(path) || request.path().equals(path + "/");
-      if (named || (all && !request.parameters("exclude").contains(check.name()))) {
+      boolean isRequestedByName = request.path().equals(path + "/" + check.name());
+      boolean isAllRequested = request.path().equals(path) || request.path().equals(path + "/");
+      if (isRequestedByName
+          || (isAllRequested && !request.parameters("exclude").contains(check.name()))) {
         selected.add(check);
       }
     }

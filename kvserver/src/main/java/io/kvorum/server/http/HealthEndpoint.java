@@ -55,10 +55,10 @@ final class HealthEndpoint implements HttpExchange.Handler {
                         503,
                         "{\"health\":\"false\",\"reason\":\"%s\"}\n"
                             .formatted(reason.replace("\\", "\\\\").replace("\"", "\\\""))))
-            .orElseGet(() -> plain("{\"health\":\"true\",\"reason\":\"\"}")));
+            .orElseGet(() -> healthyResponse("{\"health\":\"true\",\"reason\":\"\"}")));
   }
 
-  private static SimpleHttpResponse plain(String body) {
+  private static SimpleHttpResponse healthyResponse(String body) {
     SimpleHttpResponse text = SimpleHttpResponse.text(200, body);
     return new SimpleHttpResponse(200, List.of(text.headers().getFirst()), text.body());
   }

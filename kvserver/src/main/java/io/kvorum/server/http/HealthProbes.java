@@ -20,9 +20,9 @@ interface HealthProbes {
   Optional<String> checkDiskLiveness();
 
   /// Performs a serializable read. Reports an error message, or empty on success.
-  void checkSerializableRead(Consumer<Optional<String>> outcome);
+  void checkSerializableRead(Consumer<Optional<String>> callback);
 
   /// Performs a linearizable read. Fails within the request timeout, or immediately if the disk is
   /// stalled.
-  void checkLinearizableRead(Consumer<Optional<String>> outcome);
+  void checkLinearizableRead(Consumer<Optional<String>> callback);
 }

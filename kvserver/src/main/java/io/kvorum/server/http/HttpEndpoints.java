@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 /// `/debug/vars`, and the JSON gateway (spec/operations.md §2).
 public final class HttpEndpoints implements HttpExchange.Handler {
   private final MemberConfig.HttpAccess access;
-  private final Map<String, HttpExchange.Handler> byPath;
+  private final Map<String, HttpExchange.Handler> handlersByPath;
   private final Optional<Gateway> gateway;
 
   /// Supplies the response bodies of the informational endpoints.
@@ -45,29 +45,30 @@ public final class HttpEndpoints implements HttpExchange.Handler {
         List.of(
             HealthCheckEndpoint.livez(probes, metrics.checkListener("livez")),
             HealthCheckEndpoint.readyz(probes, metrics.checkListener("readyz")))) {
-      checks.paths().forEach(path -> byPath.put(path, checks));
+      checks.paths().forEach(path -> handlersByPath.put(path, checks));
     }
-    byPath.put("/health", new HealthEndpoint(probes, metrics::recordHealthResult));
-    byPath.put(
+    handlersByPath.put("/health", new HealthEndpoint(probes, metrics::recordHealthResult));
+    handlersByPath.put(
         "/metrics",
         new MetricsEndpoint(bodies.metricsText(), renderExecutor, metrics::recordScrape));
-    byPath.put("/version", exchange -> exchange.send(json(bodies.versionJson().get())));
-    byPath.put("/debug/vars", exchange -> exchange.send(json(bodies.variablesJson().get())));
+    handlersByPath.put("/version", exchange -> exchange.send(json(bodies.versionJson().get())));
+    handlersByPath.put(
+        "/debug/vars", exchange -> exchange.send(json(bodies.variablesJson().get())));
   }
 
   private HttpEndpoints(
       MemberConfig.HttpAccess access,
-      Map<String, HttpExchange.Handler> byPath,
+      Map<String, HttpExchange.Handler> handlersByPath,
       Optional<Gateway> gateway) {
     this.access = access;
-    this.byPath = byPath;
+    this.handlersByPath = handlersByPath;
     this.gateway = gateway;
   }
 
   /// Returns the endpoints for a metrics URL, which serves only metrics and health
   /// (spec/operations.md §2).
   public static HttpEndpoints forMetricsUrl(HttpEndpoints clientUrl) {
-    Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientUrl.byPath);
+    Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientUrl.handlersByPath);
     handlers.keySet().removeAll(List.of("/version", "/debug/vars"));
     return new HttpEndpoints(clientUrl.access, handlers, Optional.empty());
   }
@@ -77,7 +78,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     RequestHead request = exchange.request();
     List<Header> corsHeaders = corsHeaders(request);
     exchange.addHeaders(corsHeaders);
-    HttpExchange.Handler endpoint = byPath.get(request.path());
+    HttpExchange.Handler endpoint = handlersByPath.get(request.path());
     if (!exchange.isEncrypted() && !isAllowedHost(request)) {
       exchange.send(
           SimpleHttpResponse.text(421, "request host is not whitelisted (--host-whitelist)\n"));

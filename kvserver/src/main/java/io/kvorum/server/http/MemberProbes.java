@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// Implements the health probes against the member's local state.
 public record MemberProbes(
     MvccStore store,
-    ServingState standing,
+    ServingState servingState,
     Supplier<Alarms> activeAlarms,
     LinearizableReads reads,
     DiskMonitor disk)
@@ -37,52 +37,52 @@ public record MemberProbes(
 
   @Override
   public boolean hasLeader() {
-    return standing.hasLeader();
+    return servingState.hasLeader();
   }
 
   @Override
   public boolean isLearner() {
-    return standing.isLearner();
+    return servingState.isLearner();
   }
 
   @Override
   public Optional<String> checkDiskReadiness() {
-    return disk.readinessProblem();
+    return disk.checkReadiness();
   }
 
   @Override
   public Optional<String> checkDiskLiveness() {
-    return disk.livenessProblem();
+    return disk.checkLiveness();
   }
 
   @Override
-  public void checkSerializableRead(Consumer<Optional<String>> outcome) {
+  public void checkSerializableRead(Consumer<Optional<String>> callback) {
     try (ReadTxn txn = store.read()) {
       txn.range(PROBE_QUERY, 0);
-      outcome.accept(Optional.empty());
+      callback.accept(Optional.empty());
     } catch (StorageException | IllegalStateException e) {
-      outcome.accept(Optional.of(String.valueOf(e.getMessage())));
+      callback.accept(Optional.of(String.valueOf(e.getMessage())));
     }
   }
 
   @Override
-  public void checkLinearizableRead(Consumer<Optional<String>> outcome) {
-    Optional<String> stall = disk.readinessProblem();
+  public void checkLinearizableRead(Consumer<Optional<String>> callback) {
+    Optional<String> stall = disk.checkReadiness();
     if (stall.isPresent()) {
-      outcome.accept(stall); // the read would block past the probe timeout
+      callback.accept(stall); // the read would block past the probe timeout
       return;
     }
     reads.whenReady(
         Runnable::run,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
-            checkSerializableRead(outcome);
+          public void onReadReady() {
+            checkSerializableRead(callback);
           }
 
           @Override
           public void onFailure(ReadFailure failure) {
-            outcome.accept(Optional.ofNullable(GrpcErrors.statusOf(failure).getDescription()));
+            callback.accept(Optional.ofNullable(GrpcErrors.statusOf(failure).getDescription()));
           }
         });
   }

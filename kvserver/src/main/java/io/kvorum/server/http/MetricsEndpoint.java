@@ -62,14 +62,14 @@ final class MetricsEndpoint implements HttpExchange.Handler {
     List<HttpExchange> scrapes = new ArrayList<>();
     pendingScrapes.drainTo(scrapes);
     ByteString body = ByteString.copyFromUtf8(renderer.get());
-    SimpleHttpResponse plain = new SimpleHttpResponse(200, List.of(CONTENT_TYPE), body);
+    SimpleHttpResponse uncompressed = new SimpleHttpResponse(200, List.of(CONTENT_TYPE), body);
     SimpleHttpResponse compressed =
         scrapes.stream().anyMatch(MetricsEndpoint::acceptsGzip)
             ? new SimpleHttpResponse(
                 200, List.of(CONTENT_TYPE, new Header("content-encoding", "gzip")), gzip(body))
-            : plain;
+            : uncompressed;
     for (HttpExchange scrape : scrapes) {
-      scrape.send(acceptsGzip(scrape) ? compressed : plain);
+      scrape.send(acceptsGzip(scrape) ? compressed : uncompressed);
     }
   }
 

@@ -12,13 +12,13 @@ import java.util.concurrent.ExecutionException;
 final class CallOutputStream extends OutputStream {
   private static final int SLICE_BYTES = 256 << 10;
 
-  private final CallStream body;
+  private final CallStream stream;
   private byte[] slice = new byte[SLICE_BYTES];
   private int filled;
   private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
 
-  CallOutputStream(CallStream body) {
-    this.body = body;
+  CallOutputStream(CallStream stream) {
+    this.stream = stream;
   }
 
   @Override
@@ -44,7 +44,7 @@ final class CallOutputStream extends OutputStream {
   private void send(byte[] bytes) {
     awaitLastWrite();
     CompletableFuture<Void> next = new CompletableFuture<>();
-    body.write(
+    stream.write(
         bytes,
         () -> next.complete(null),
         () -> next.completeExceptionally(new CallClosedException()));

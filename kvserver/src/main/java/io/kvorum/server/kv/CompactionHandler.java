@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 /// Serves compaction requests (etcd API: KV.Compact). A physical compaction completes only after
 /// this member has deleted the compacted data, even if the revision was already compacted.
 final class CompactionHandler {
-  private static final Status REMOVAL_FAILED =
+  private static final Status PHYSICAL_COMPACTION_FAILED =
       Status.INTERNAL.withDescription("kvorum: physical compaction failed");
 
   private final WriteExecutor writeExecutor;
@@ -63,7 +63,7 @@ final class CompactionHandler {
                   if (failure == null) {
                     respond(outcome, reply);
                   } else {
-                    reply.fail(REMOVAL_FAILED.withCause(failure));
+                    reply.fail(PHYSICAL_COMPACTION_FAILED.withCause(failure));
                   }
                 },
                 loop);
@@ -80,7 +80,7 @@ final class CompactionHandler {
 
   private void respond(Outcome outcome, Reply<CompactionResponse> reply) {
     switch (outcome) {
-      case Outcome.Completed(ApplyResult.Applied(var response, var revision, var late)) ->
+      case Outcome.Completed(ApplyResult.Applied(var response, var revision, var deferredReads)) ->
           reply.send(CompactionResponse.newBuilder().setHeader(headers.at(revision)).build());
       case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
           reply.fail(GrpcErrors.statusOf(rejection));

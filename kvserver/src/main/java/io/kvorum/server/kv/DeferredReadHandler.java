@@ -25,10 +25,10 @@ import java.util.function.Function;
 /// This can fail if a compaction removes the key-values first or memory is short. The command has
 /// taken effect regardless.
 final class DeferredReadHandler {
-  private final ReadExecutor reads;
+  private final ReadExecutor readExecutor;
 
-  DeferredReadHandler(ReadExecutor reads) {
-    this.reads = reads;
+  DeferredReadHandler(ReadExecutor readExecutor) {
+    this.readExecutor = readExecutor;
   }
 
   /// Reads the key-values and responds with the message that `merge` builds from them.
@@ -37,16 +37,16 @@ final class DeferredReadHandler {
       Reply<ResponsePayload<M>> reply,
       Function<DeferredReadMerger, M> merge) {
     reply.markApplied();
-    reads.submitAuthorized(reply, read -> computeSize(read, deferredReads, merge));
+    readExecutor.submitAuthorized(reply, read -> computeSize(read, deferredReads, merge));
   }
 
   private static <M extends MessageLite> SizedResponse<ResponsePayload<M>> computeSize(
       PinnedRead read, List<DeferredRead> deferredReads, Function<DeferredReadMerger, M> merge) {
     Map<Integer, SizedRange> ranges = new HashMap<>();
     Size size = Size.ZERO;
-    for (DeferredRead each : deferredReads) {
-      SizedRange range = read.size(read.state().before(each.end()), each.query());
-      ranges.put(each.operation(), range);
+    for (DeferredRead deferred : deferredReads) {
+      SizedRange range = read.size(read.txn().before(deferred.end()), deferred.query());
+      ranges.put(deferred.operation(), range);
       long messageBytes = range.size().bytes() + range.rows() * PinnedRead.KV_OVERHEAD_BYTES;
       size = size.plus(range.size()).plus(new Size(0, messageBytes));
     }
@@ -58,9 +58,10 @@ final class DeferredReadHandler {
   }
 
   private static Map<Integer, RangeResponse> toResponses(Map<Integer, SizedRange> ranges) {
-    Map<Integer, RangeResponse> found = new HashMap<>();
-    ranges.forEach((operation, range) -> found.put(operation, toMessage(range.response().get())));
-    return found;
+    Map<Integer, RangeResponse> responses = new HashMap<>();
+    ranges.forEach(
+        (operation, range) -> responses.put(operation, toMessage(range.response().get())));
+    return responses;
   }
 
   /// Converts the result to a message whose key-values alias the encoded bytes.

@@ -19,26 +19,26 @@ import java.util.function.IntConsumer;
 /// Serves reads for [KvService]. Serializable reads run immediately against local state;
 /// linearizable reads first wait on [ReadIndexBarrier].
 final class KvReadHandler {
-  private final ReadIndexBarrier confirmed;
-  private final RangeHandler ranges;
-  private final ReadOnlyTxnHandler transactions;
+  private final ReadIndexBarrier readBarrier;
+  private final RangeHandler rangeHandler;
+  private final ReadOnlyTxnHandler txnHandler;
   private final DeferredReadHandler deferredReadHandler;
-  private final RangeStreamFactory streams;
+  private final RangeStreamFactory streamFactory;
   private final IntConsumer rangeCounter;
 
   /// @param rangeCounter receives the number of ranges that each read looks up; called by any
   ///   thread
   KvReadHandler(
-      ReadIndexBarrier confirmed,
+      ReadIndexBarrier readBarrier,
       ResponseHeaders headers,
-      ReadExecutor large,
-      RangeStreamFactory streams,
+      ReadExecutor readExecutor,
+      RangeStreamFactory streamFactory,
       IntConsumer rangeCounter) {
-    this.confirmed = confirmed;
-    this.ranges = new RangeHandler(large, headers);
-    this.transactions = new ReadOnlyTxnHandler(large, headers, rangeCounter);
-    this.deferredReadHandler = new DeferredReadHandler(large);
-    this.streams = streams;
+    this.readBarrier = readBarrier;
+    this.rangeHandler = new RangeHandler(readExecutor, headers);
+    this.txnHandler = new ReadOnlyTxnHandler(readExecutor, headers, rangeCounter);
+    this.deferredReadHandler = new DeferredReadHandler(readExecutor);
+    this.streamFactory = streamFactory;
     this.rangeCounter = rangeCounter;
   }
 
@@ -46,20 +46,20 @@ final class KvReadHandler {
     if (request.getSerializable()) {
       executeRange(request, reply);
     } else {
-      confirmed.runLinearizable(reply, () -> executeRange(request, reply));
+      readBarrier.runLinearizable(reply, () -> executeRange(request, reply));
     }
   }
 
   private void executeRange(RangeRequest request, Reply<ResponsePayload<RangeResponse>> reply) {
     rangeCounter.accept(1);
-    ranges.handle(request, reply);
+    rangeHandler.handle(request, reply);
   }
 
   void txn(TxnRequest request, Reply<ResponsePayload<TxnResponse>> reply) {
     if (ReadOnlyTxnHandler.isSerializable(request)) {
-      transactions.handle(request, reply);
+      txnHandler.handle(request, reply);
     } else {
-      confirmed.runLinearizable(reply, () -> transactions.handle(request, reply));
+      readBarrier.runLinearizable(reply, () -> txnHandler.handle(request, reply));
     }
   }
 
@@ -73,11 +73,11 @@ final class KvReadHandler {
   }
 
   void rangeStream(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {
-    RangeStream stream = streams.open(request, call);
+    RangeStream stream = streamFactory.open(request, call);
     if (request.getSerializable()) {
       start(stream);
     } else {
-      confirmed.runLinearizable(() -> start(stream), stream::fail);
+      readBarrier.runLinearizable(() -> start(stream), stream::fail);
     }
   }
 

@@ -118,8 +118,8 @@ public final class KvService implements BindableService {
         .build();
   }
 
-  private static <Q, A> MethodDescriptor<Q, ResponsePayload<A>> withLargeResponses(
-      MethodDescriptor<Q, A> method) {
+  private static <ReqT, RespT> MethodDescriptor<ReqT, ResponsePayload<RespT>> withLargeResponses(
+      MethodDescriptor<ReqT, RespT> method) {
     return method.toBuilder(
             method.getRequestMarshaller(),
             new ResponsePayload.Marshaller<>(method.getResponseMarshaller()))
@@ -129,7 +129,8 @@ public final class KvService implements BindableService {
   /// Registers a unary method as server-streaming. gRPC buffers a unary response until the call
   /// closes, which prevents sending it incrementally. The two method types are identical on the
   /// wire.
-  private static <Q, A> MethodDescriptor<Q, A> asServerStreaming(MethodDescriptor<Q, A> method) {
+  private static <ReqT, RespT> MethodDescriptor<ReqT, RespT> asServerStreaming(
+      MethodDescriptor<ReqT, RespT> method) {
     return method.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING).build();
   }
 
@@ -222,7 +223,7 @@ public final class KvService implements BindableService {
   }
 
   private static boolean checkValid(Optional<ValidationError> error, Reply<?> reply) {
-    error.ifPresent(found -> reply.fail(GrpcErrors.statusOf(found)));
+    error.ifPresent(violation -> reply.fail(GrpcErrors.statusOf(violation)));
     return error.isEmpty();
   }
 }

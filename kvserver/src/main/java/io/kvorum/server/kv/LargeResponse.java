@@ -146,15 +146,15 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
 
   @Override
   public int read() throws IOException {
-    return readable().read();
+    return asInputStream().read();
   }
 
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
-    return readable().read(target, offset, length);
+    return asInputStream().read(target, offset, length);
   }
 
-  private InputStream readable() throws IOException {
+  private InputStream asInputStream() throws IOException {
     if (bytes == null) {
       bytes = toByteString().newInput();
     }

@@ -33,31 +33,30 @@ final class LeaseKeyReader {
   /// Adds the lease's keys to `response` and sends it, provided that the caller can read all of
   /// them. If the lease has since been revoked, the response reports that instead.
   void addKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
-    reads.submitAuthorized(reply, read -> computeSize(read.state(), response));
+    reads.submitAuthorized(reply, read -> computeSize(read.txn(), response));
   }
 
   private SizedResponse<LeaseTimeToLiveResponse> computeSize(
-      ReadTxn state, LeaseTimeToLiveResponse response) {
+      ReadTxn txn, LeaseTimeToLiveResponse response) {
     long id = response.getID();
     var rejection =
-        access.authorize(
-            state, new RequiredAccess.Leases(AccessType.READ, List.of(new LeaseId(id))));
+        access.authorize(txn, new RequiredAccess.Leases(AccessType.READ, List.of(new LeaseId(id))));
     if (rejection.isPresent()) {
       throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
     }
-    if (!state.hasLease(id)) {
+    if (!txn.hasLease(id)) {
       return new SizedResponse<>(
           Size.ZERO, () -> response.toBuilder().setTTL(-1).clearGrantedTTL().build());
     }
     LongSummaryStatistics keys = new LongSummaryStatistics();
-    state.forEachAttachedKey(id, key -> keys.accept(key.size()));
+    txn.forEachAttachedKey(id, key -> keys.accept(key.size()));
     return new SizedResponse<>(
         new Size(
             keys.getSum() + keys.getCount() * FRAMING_BYTES,
             keys.getSum() + keys.getCount() * KEY_OVERHEAD_BYTES),
         () -> {
           LeaseTimeToLiveResponse.Builder withKeys = response.toBuilder();
-          state.forEachAttachedKey(id, withKeys::addKeys);
+          txn.forEachAttachedKey(id, withKeys::addKeys);
           return withKeys.build();
         });
   }

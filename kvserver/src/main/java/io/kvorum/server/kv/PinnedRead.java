@@ -45,47 +45,47 @@ final class PinnedRead implements AutoCloseable {
   /// The key-values of a response and its trailing fields.
   record RangeBody(Segment kvs, boolean more, long count) {}
 
-  private final ReadTxn state;
+  private final ReadTxn txn;
   private final KeyValueBuffer buffer;
   private final BooleanSupplier isCanceled;
 
   /// @param buffer buffers the scanned key-values
   /// @param isCanceled reports whether the call has closed; polled before each chunk
-  PinnedRead(ReadTxn state, KeyValueBuffer buffer, BooleanSupplier isCanceled) {
-    this.state = state;
+  PinnedRead(ReadTxn txn, KeyValueBuffer buffer, BooleanSupplier isCanceled) {
+    this.txn = txn;
     this.buffer = buffer;
     this.isCanceled = isCanceled;
   }
 
-  ReadTxn state() {
-    return state;
+  ReadTxn txn() {
+    return txn;
   }
 
   /// Computes the response size for a range. Throws [CallClosedException] if the call has closed.
-  SizedRange size(ReadView point, RangeQuery query) {
+  SizedRange size(ReadView view, RangeQuery query) {
     if (query.projection() == Projection.COUNT_ONLY || query.range().isSingleKey()) {
-      return sizeAtMostOne(point, query);
+      return sizeSingleKeyOrCount(view, query);
     }
-    return query.isInKeyOrder() ? sizeInKeyOrder(point, query) : sizeSorted(point, query);
+    return query.isInKeyOrder() ? sizeInKeyOrder(view, query) : sizeSorted(view, query);
   }
 
-  private SizedRange sizeAtMostOne(ReadView point, RangeQuery query) {
-    RangeResult found = point.range(query);
+  private SizedRange sizeSingleKeyOrCount(ReadView view, RangeQuery query) {
+    RangeResult result = view.range(query);
     long from = buffer.sizeBytes();
-    found.kvs().forEach(buffer::add);
+    result.kvs().forEach(buffer::add);
     long to = buffer.sizeBytes();
-    long count = found.count();
+    long count = result.count();
     Supplier<Segment> kvs =
         () ->
             buffer.isComplete()
                 ? new Segment.Buffered(buffer, from, to)
-                : Segment.Scanned.of(to - from, () -> point.range(query).kvs());
+                : Segment.Scanned.of(to - from, () -> view.range(query).kvs());
     return new SizedRange(
-        new Size(to - from, 0), found.kvs().size(), () -> new RangeBody(kvs.get(), false, count));
+        new Size(to - from, 0), result.kvs().size(), () -> new RangeBody(kvs.get(), false, count));
   }
 
-  private SizedRange sizeInKeyOrder(ReadView point, RangeQuery query) {
-    RangeCursor cursor = point.cursor(query);
+  private SizedRange sizeInKeyOrder(ReadView view, RangeQuery query) {
+    RangeCursor cursor = view.cursor(query);
     long from = buffer.sizeBytes();
     long rows = 0;
     while (!cursor.isExhausted()) {
@@ -101,27 +101,25 @@ final class PinnedRead implements AutoCloseable {
     } else if (to - from > SMALL_RESPONSE_BYTES) {
       count = cursor.count();
     } else {
-      count = point.count(query.range()); // the store caches it for the next page
+      count = view.count(query.range()); // the store caches it for the next page
     }
     return new SizedRange(
-        new Size(to - from, 0),
-        rows,
-        () -> new RangeBody(kvs(point, query, from, to), more, count));
+        new Size(to - from, 0), rows, () -> new RangeBody(kvs(view, query, from, to), more, count));
   }
 
-  private Segment kvs(ReadView point, RangeQuery query, long from, long to) {
+  private Segment kvs(ReadView view, RangeQuery query, long from, long to) {
     if (buffer.isComplete()) {
       return new Segment.Buffered(buffer, from, to);
     }
-    RangeCursor secondPass = point.cursor(query);
+    RangeCursor secondPass = view.cursor(query);
     return new Segment.Scanned(to - from, () -> next(secondPass));
   }
 
   /// Sizes a range that is not in key order, and so must be fully materialized before it is sent.
   /// With a limit, assumes the `limit` largest key-values.
-  private SizedRange sizeSorted(ReadView point, RangeQuery query) {
+  private SizedRange sizeSorted(ReadView view, RangeQuery query) {
     RangeCursor cursor =
-        point.cursor(
+        view.cursor(
             query
                 .withLimit(0)
                 .withProjection(Projection.FULL)
@@ -147,7 +145,7 @@ final class PinnedRead implements AutoCloseable {
       bytes = Math.min(bytes, largest.stream().mapToLong(size -> size).sum() + untrackedBytes);
     }
     Size size = new Size(bytes, bytes + rows * KV_OVERHEAD_BYTES);
-    return new SizedRange(size, rows, () -> toBody(point.range(query)));
+    return new SizedRange(size, rows, () -> toBody(view.range(query)));
   }
 
   /// Throws [CallClosedException] if the call has closed.
@@ -171,6 +169,6 @@ final class PinnedRead implements AutoCloseable {
   @Override
   public void close() {
     buffer.close();
-    state.close();
+    txn.close();
   }
 }

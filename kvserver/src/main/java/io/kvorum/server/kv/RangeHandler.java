@@ -43,9 +43,9 @@ final class RangeHandler {
   void handle(RangeRequest request, Reply<ResponsePayload<RangeResponse>> reply) {
     RangeQuery query = RangeConverter.toQuery(request);
     try {
-      Optional<RangeResponse> quick = tryInline(query, request);
-      if (quick.isPresent()) {
-        reply.send(new ResponsePayload.Materialized<>(quick.get()));
+      Optional<RangeResponse> inlineResponse = tryInline(query, request);
+      if (inlineResponse.isPresent()) {
+        reply.send(new ResponsePayload.Materialized<>(inlineResponse.get()));
         return;
       }
     } catch (RevisionOutOfRangeException e) {
@@ -65,12 +65,12 @@ final class RangeHandler {
       return Optional.empty();
     }
     try (ReadTxn pinned = reads.pin(request)) {
-      pinned.limitTo(AccessControl.INLINE);
+      pinned.limitTo(AccessControl.INLINE_READ_LIMIT);
       RangeResponse response =
-          response(
+          toResponse(
               headers.at(pinned.currentRevision()), pinned.range(query, request.getRevision()));
       int bytes = response.getSerializedSize();
-      return bytes <= AccessControl.INLINE.bytes() && connection.admits(bytes)
+      return bytes <= AccessControl.INLINE_READ_LIMIT.bytes() && connection.canAllocate(bytes)
           ? Optional.of(response)
           : Optional.empty();
     } catch (ReadLimit.ExceededException e) {
@@ -81,8 +81,8 @@ final class RangeHandler {
   private SizedResponse<ResponsePayload<RangeResponse>> computeSize(
       PinnedRead read, RangeRequest request) {
     SizedRange range =
-        read.size(read.state().at(request.getRevision()), RangeConverter.toQuery(request));
-    ResponseHeader header = headers.at(read.state().currentRevision());
+        read.size(read.txn().at(request.getRevision()), RangeConverter.toQuery(request));
+    ResponseHeader header = headers.at(read.txn().currentRevision());
     return new SizedResponse<>(
         range.size(),
         () ->
@@ -90,7 +90,7 @@ final class RangeHandler {
                 new LargeResponse(toSegments(header, range.response().get()))));
   }
 
-  static RangeResponse response(ResponseHeader header, RangeResult result) {
+  static RangeResponse toResponse(ResponseHeader header, RangeResult result) {
     return RangeConverter.toResponse(result).setHeader(header).build();
   }
 

@@ -46,7 +46,7 @@ final class RangeStream {
   private final RangeQuery query;
   private final ServerCallStreamObserver<RangeStreamResponse> call;
   private final Executor loop;
-  private final RangeStreamFactory streams;
+  private final RangeStreamFactory factory;
   private final ChunkSizer sizer;
   private final StreamAuthorizer authorizer;
   private final ResponseMemoryLimiter memory;
@@ -60,21 +60,22 @@ final class RangeStream {
   private record Position(RangeCursor cursor, ResponseHeader header, long count) {}
 
   /// The result of one read: the next message, and the position after it.
-  private record Chunk(RangeStreamResponse message, boolean last, Optional<Position> after) {}
+  private record Chunk(
+      RangeStreamResponse message, boolean last, Optional<Position> nextPosition) {}
 
   RangeStream(
       RangeRequest request,
       ServerCallStreamObserver<RangeStreamResponse> call,
       Executor loop,
-      RangeStreamFactory streams) {
+      RangeStreamFactory factory) {
     this.request = request;
     this.query = RangeConverter.toQuery(request);
     this.call = call;
     this.loop = loop;
-    this.streams = streams;
-    this.sizer = new ChunkSizer(streams.maxRequestBytes() / 2);
-    this.authorizer = StreamAuthorizer.ofCurrentCall(streams.access());
-    this.memory = new ResponseMemoryLimiter(streams.budget(), loop, this::readNext, this::fail);
+    this.factory = factory;
+    this.sizer = new ChunkSizer(factory.maxRequestBytes() / 2);
+    this.authorizer = StreamAuthorizer.ofCurrentCall(factory.access());
+    this.memory = new ResponseMemoryLimiter(factory.budget(), loop, this::readNext, this::fail);
     call.setOnCancelHandler(this::onClose);
     call.setOnCloseHandler(this::onClose);
     call.setOnReadyHandler(this::readNext);
@@ -83,7 +84,7 @@ final class RangeStream {
   /// Starts the stream from the latest snapshot. Called on the event loop.
   void start() {
     try {
-      streams.access().pin(request).close(); // authorize before reserving memory
+      factory.access().pin(request).close(); // authorize before reserving memory
     } catch (StatusRuntimeException denied) {
       fail(denied.getStatus());
       return;
@@ -109,7 +110,7 @@ final class RangeStream {
     }
     reading = true;
     try {
-      streams.executor().execute(this::read);
+      factory.executor().execute(this::read);
     } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
@@ -131,41 +132,43 @@ final class RangeStream {
   }
 
   private Chunk firstChunk() {
-    try (ReadTxn pinned = streams.access().pin(request)) {
-      ResponseHeader header = streams.headers().at(pinned.currentRevision());
+    try (ReadTxn pinned = factory.access().pin(request)) {
+      ResponseHeader header = factory.headers().at(pinned.currentRevision());
       long revision = request.getRevision() > 0 ? request.getRevision() : pinned.currentRevision();
       if (query.projection() == Projection.COUNT_ONLY) {
-        return last(RangeHandler.response(header, pinned.range(query, revision)));
+        return last(RangeHandler.toResponse(header, pinned.range(query, revision)));
       }
       RangeQuery inKeyOrder = query.sorted(SortTarget.KEY, SortOrder.NONE);
       RangeCursor cursor = pinned.cursor(inKeyOrder, revision);
-      List<KeyValue> kvs = cursor.next(sizer.nextKeys(), sizer.maxChunkBytes());
+      List<KeyValue> kvs = cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes());
       if (cursor.isExhausted()) {
-        return last(RangeHandler.response(header, pinned.range(query, revision)));
+        return last(RangeHandler.toResponse(header, pinned.range(query, revision)));
       }
       Position start = new Position(cursor, header, cursor.count());
-      return chunk(start, kvs);
+      return toChunk(start, kvs);
     }
   }
 
-  private Chunk nextChunk(Position at) {
+  private Chunk nextChunk(Position current) {
     Optional<AuthError> rejection = authorizer.reauthorize(query.range());
     if (rejection.isPresent()) {
       throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
     }
-    return chunk(at, at.cursor.next(sizer.nextKeys(), sizer.maxChunkBytes()));
+    return toChunk(current, current.cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes()));
   }
 
-  private Chunk chunk(Position at, List<KeyValue> kvs) {
-    if (at.cursor.isExhausted()) {
+  private Chunk toChunk(Position current, List<KeyValue> kvs) {
+    if (current.cursor.isExhausted()) {
       return last(
-          RangeHandler.response(at.header, new RangeResult(kvs, at.cursor.more(), at.count)));
+          RangeHandler.toResponse(
+              current.header, new RangeResult(kvs, current.cursor.more(), current.count)));
     }
-    RangeResponse.Builder part = RangeResponse.newBuilder();
-    kvs.forEach(kv -> part.addKvs(RangeConverter.toProto(kv)));
-    RangeStreamResponse message = RangeStreamResponse.newBuilder().setRangeResponse(part).build();
+    RangeResponse.Builder partialResponse = RangeResponse.newBuilder();
+    kvs.forEach(kv -> partialResponse.addKvs(RangeConverter.toProto(kv)));
+    RangeStreamResponse message =
+        RangeStreamResponse.newBuilder().setRangeResponse(partialResponse).build();
     sizer.recordChunkSize(message.getSerializedSize());
-    return new Chunk(message, false, Optional.of(at));
+    return new Chunk(message, false, Optional.of(current));
   }
 
   private static Chunk last(RangeResponse response) {
@@ -180,7 +183,7 @@ final class RangeStream {
     if (done) {
       return;
     }
-    position = chunk.after;
+    position = chunk.nextPosition;
     call.onNext(chunk.message);
     if (chunk.last) {
       done = true;
@@ -211,7 +214,7 @@ final class RangeStream {
       this.targetBytes = targetBytes;
     }
 
-    int nextKeys() {
+    int nextKeyLimit() {
       return keys;
     }
 

@@ -46,14 +46,14 @@ final class ReadExecutor {
       new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
 
   private final AccessControl access;
-  private final Pools threads;
+  private final Pools pools;
   private final ReadBudget budget;
   private final ReadBufferPool buffers;
 
   /// @param buffers holds scanned key-values until they are sent
-  ReadExecutor(AccessControl access, Pools threads, ReadBudget budget, ReadBufferPool buffers) {
+  ReadExecutor(AccessControl access, Pools pools, ReadBudget budget, ReadBufferPool buffers) {
     this.access = access;
-    this.threads = threads;
+    this.pools = pools;
     this.budget = budget;
     this.buffers = buffers;
   }
@@ -61,7 +61,7 @@ final class ReadExecutor {
   /// A read whose response size is known.
   ///
   /// @param builder builds the response from the pinned snapshot
-  record SizedResponse<A>(Size size, Supplier<A> builder) {}
+  record SizedResponse<RespT>(Size size, Supplier<RespT> builder) {}
 
   /// Pins the latest snapshot for a short read on the calling thread. See [AccessControl#pin].
   ReadTxn pin(RangeRequest request) {
@@ -70,24 +70,27 @@ final class ReadExecutor {
 
   /// Pins the latest snapshot, authorizes a range or transaction, and serves it. `sizer` computes
   /// the response size.
-  <A> void submit(
-      MessageLite request, Reply<A> reply, Function<PinnedRead, SizedResponse<A>> sizer) {
+  <RespT> void submit(
+      MessageLite request, Reply<RespT> reply, Function<PinnedRead, SizedResponse<RespT>> sizer) {
     new SizingTask<>(() -> access.pin(request), reply, sizer).start();
   }
 
   /// Like [#submit], but for a read that is already authorized or that `sizer` authorizes.
-  <A> void submitAuthorized(Reply<A> reply, Function<PinnedRead, SizedResponse<A>> sizer) {
+  <RespT> void submitAuthorized(
+      Reply<RespT> reply, Function<PinnedRead, SizedResponse<RespT>> sizer) {
     new SizingTask<>(access::pinUnchecked, reply, sizer).start();
   }
 
   /// The sizing pass of one read.
-  private final class SizingTask<A> {
+  private final class SizingTask<RespT> {
     private final Supplier<ReadTxn> pin;
-    private final Reply<A> reply;
-    private final Function<PinnedRead, SizedResponse<A>> sizer;
+    private final Reply<RespT> reply;
+    private final Function<PinnedRead, SizedResponse<RespT>> sizer;
 
     SizingTask(
-        Supplier<ReadTxn> pin, Reply<A> reply, Function<PinnedRead, SizedResponse<A>> sizer) {
+        Supplier<ReadTxn> pin,
+        Reply<RespT> reply,
+        Function<PinnedRead, SizedResponse<RespT>> sizer) {
       this.pin = pin;
       this.reply = reply;
       this.sizer = sizer;
@@ -96,7 +99,7 @@ final class ReadExecutor {
     /// Skips canceled calls, whose requests are no longer charged and so must not be queued.
     void start() {
       if (!reply.isCancelled()) {
-        execute(threads.smallReads(), Optional.of(SMALL_READ_LIMIT));
+        execute(pools.smallReads(), Optional.of(SMALL_READ_LIMIT));
       }
     }
 
@@ -114,11 +117,11 @@ final class ReadExecutor {
       }
       PinnedRead pinned =
           new PinnedRead(pin.get(), new KeyValueBuffer(buffers), reply::isCancelled);
-      LargeRead<A> large = null;
+      LargeRead<RespT> large = null;
       try {
-        limit.ifPresent(pinned.state()::limitTo);
-        SizedResponse<A> read = sizer.apply(pinned);
-        pinned.state().removeLimit();
+        limit.ifPresent(pinned.txn()::limitTo);
+        SizedResponse<RespT> read = sizer.apply(pinned);
+        pinned.txn().removeLimit();
         if (needsNoReservation(read.size())) {
           reply.send(read.builder().get());
         } else if (read.size().bytes() > Integer.MAX_VALUE) {
@@ -127,14 +130,14 @@ final class ReadExecutor {
           large = new LargeRead<>(reply, pinned, read);
         }
       } catch (ReadLimit.ExceededException e) {
-        execute(threads.bulkReads(), Optional.empty());
+        execute(pools.bulkReads(), Optional.empty());
       } finally {
         if (large == null) {
           pinned.close();
         }
       }
       if (large != null) {
-        large.begin();
+        large.reserve();
       }
     }
   }
@@ -143,7 +146,7 @@ final class ReadExecutor {
   private static boolean needsNoReservation(Size size) {
     return size.bytes() == 0
         || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_RESPONSE_BYTES
-            && CallAccount.current().connection().admits(size.bytes()));
+            && CallAccount.current().connection().canAllocate(size.bytes()));
   }
 
   /// Runs one step of a read and fails the call if the step is rejected.
@@ -162,7 +165,7 @@ final class ReadExecutor {
   /// Tracks a large response from reservation until its call closes. The snapshot is released when
   /// building finishes, and the memory once the call has also closed. These events occur on
   /// different threads, which coordinate through `state`.
-  private final class LargeRead<A> implements ReadBudget.Callback {
+  private final class LargeRead<RespT> implements ReadBudget.Callback {
     private enum State {
       WAITING,
       SENDING,
@@ -174,20 +177,20 @@ final class ReadExecutor {
     }
 
     private final Context context = Context.current();
-    private final Reply<A> reply;
+    private final Reply<RespT> reply;
     private final PinnedRead pinned;
-    private final SizedResponse<A> read;
+    private final SizedResponse<RespT> read;
     private final boolean isStreamed;
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-    LargeRead(Reply<A> reply, PinnedRead pinned, SizedResponse<A> read) {
+    LargeRead(Reply<RespT> reply, PinnedRead pinned, SizedResponse<RespT> read) {
       this.reply = reply;
       this.pinned = pinned;
       this.read = read;
       this.isStreamed = budget.isStreamed(read.size());
     }
 
-    void begin() {
+    void reserve() {
       Reservation reservation = budget.reserve(CallAccount.current(), read.size(), this);
       reply.onClose(() -> onCallClosed(reservation));
     }
@@ -195,7 +198,7 @@ final class ReadExecutor {
     /// Runs on whichever thread released the memory.
     @Override
     public void onGranted(Reservation reservation) {
-      Executor pool = isStreamed ? threads.streamedReads() : threads.bulkReads();
+      Executor pool = isStreamed ? pools.streamedReads() : pools.bulkReads();
       try {
         context.run(() -> pool.execute(() -> send(reservation)));
       } catch (RejectedExecutionException e) {
@@ -242,9 +245,10 @@ final class ReadExecutor {
 
     @SuppressWarnings("unchecked") // the placeholder has the same type as the response
     private void respond() {
-      A response = read.builder().get();
+      RespT response = read.builder().get();
       if (isStreamed && response instanceof ResponsePayload.Encoded<?>(var bytes)) {
-        reply.sendStreamed((A) new ResponsePayload.Encoded<>(bytes.placeholder()), bytes::sendTo);
+        reply.sendStreamed(
+            (RespT) new ResponsePayload.Encoded<>(bytes.placeholder()), bytes::sendTo);
       } else {
         reply.send(response);
       }

@@ -63,7 +63,7 @@ final class ReadOnlyTxnHandler {
 
   private SizedResponse<ResponsePayload<TxnResponse>> computeSize(
       PinnedRead read, TxnRequest request) {
-    ReadTxn pinned = read.state();
+    ReadTxn pinned = read.txn();
     boolean succeeded =
         TxnCompareEvaluator.evaluateAt(pinned.at(0), request, read::throwIfCanceled);
     List<RequestOp> operations = succeeded ? request.getSuccessList() : request.getFailureList();
@@ -88,30 +88,31 @@ final class ReadOnlyTxnHandler {
   /// revision below the compacted revision.
   private static SizedRange computeSize(PinnedRead read, RangeRequest request) {
     long revision = request.getRevision();
-    if (revision < 0 && revision < read.state().compacted()) {
+    if (revision < 0 && revision < read.txn().compacted()) {
       throw GrpcErrors.COMPACTED.asRuntimeException();
     }
-    return read.size(read.state().at(revision), RangeConverter.toQuery(request));
+    return read.size(read.txn().at(revision), RangeConverter.toQuery(request));
   }
 
   /// The response fields other than the operation results. Nested response headers contain only the
   /// revision.
-  private record ResponseFields(ResponseHeader header, ResponseHeader inner, boolean succeeded) {
+  private record ResponseFields(
+      ResponseHeader header, ResponseHeader nestedHeader, boolean succeeded) {
     TxnResponse.Builder response() {
       return TxnResponse.newBuilder().setHeader(header).setSucceeded(succeeded);
     }
   }
 
   private static List<Segment> toSegments(ResponseFields fields, List<SizedRange> ranges) {
-    List<Segment> parts = new ArrayList<>();
-    parts.add(new Segment.Fixed(fields.response().build().toByteString()));
+    List<Segment> segments = new ArrayList<>();
+    segments.add(new Segment.Fixed(fields.response().build().toByteString()));
     for (SizedRange range : ranges) {
       RangeBody response = range.response().get();
-      List<Segment> rangeSegments = RangeHandler.toSegments(fields.inner, response);
-      parts.add(new Segment.Fixed(operationFrame(rangeSegments)));
-      parts.addAll(rangeSegments);
+      List<Segment> rangeSegments = RangeHandler.toSegments(fields.nestedHeader, response);
+      segments.add(new Segment.Fixed(operationFrame(rangeSegments)));
+      segments.addAll(rangeSegments);
     }
-    return parts;
+    return segments;
   }
 
   /// Returns the tags and lengths of the `ResponseOp` and `RangeResponse` that enclose these

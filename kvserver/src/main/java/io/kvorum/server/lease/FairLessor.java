@@ -28,7 +28,7 @@ final class FairLessor implements Lessor {
 
   /// A keep-alive that takes longer is blocked, for example on a revocation, and releases its
   /// permit. Otherwise one client could exhaust the permits with such requests.
-  private static final long MAX_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long PERMIT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Set<Request<?>> keepAlivesInFlight = ConcurrentHashMap.newKeySet();
   private final LongSupplier nanoClock;
@@ -56,14 +56,14 @@ final class FairLessor implements Lessor {
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-    admit(listings, loop, callback, admitted -> lessor.leases(loop, admitted));
+  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
+    admit(listings, loop, callback, admitted -> lessor.listLeases(loop, admitted));
   }
 
   /// Releases the permits of slow keep-alives. Called a few times per second.
   void tick(long nowNanos) {
     for (Request<?> request : keepAlivesInFlight) {
-      if (nowNanos - request.startNanos >= MAX_HOLD_NANOS) {
+      if (nowNanos - request.startNanos >= PERMIT_TIMEOUT_NANOS) {
         request.release();
       }
     }
@@ -103,9 +103,9 @@ final class FairLessor implements Lessor {
     }
 
     @Override
-    public void answered(T response) {
+    public void onSuccess(T response) {
       release();
-      callback.answered(response);
+      callback.onSuccess(response);
     }
 
     @Override

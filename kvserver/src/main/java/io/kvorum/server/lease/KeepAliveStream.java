@@ -132,7 +132,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     @Override
-    public void answered(KeepAliveResult keepAlive) {
+    public void onSuccess(KeepAliveResult keepAlive) {
       long ttlSeconds =
           switch (keepAlive) {
             case KeepAliveResult.Renewed(var seconds) -> seconds;

@@ -148,9 +148,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         loops.current(),
         new Lessor.Callback<>() {
           @Override
-          public void answered(TimeToLiveResult result) {
+          public void onSuccess(TimeToLiveResult result) {
             // The response comes from the leader, which might already have enabled auth.
-            call.run(() -> access.whenCurrent(() -> respond(request, result, reply), reply::fail));
+            call.run(
+                () -> access.runWhenCaughtUp(() -> respond(request, result, reply), reply::fail));
           }
 
           @Override
@@ -187,11 +188,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
     Reply<LeaseLeasesResponse> reply = Reply.to(observer);
     Context call = Context.current();
-    lessor.leases(
+    lessor.listLeases(
         loops.current(),
         new Lessor.Callback<>() {
           @Override
-          public void answered(List<ListedLease> result) {
+          public void onSuccess(List<ListedLease> result) {
             call.run(() -> list(result, reply));
           }
 

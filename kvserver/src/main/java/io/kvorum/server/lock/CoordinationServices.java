@@ -12,8 +12,8 @@ public final class CoordinationServices {
   /// Returns the two services. They call `kv` and `leases` in process, on behalf of their clients.
   public static List<BindableService> create(
       ServiceContext context, BindableService kv, BindableService leases, WatchHub watches) {
-    CallerStoreFactory stores =
-        new CallerStoreFactory(
+    CallScopedStoreFactory stores =
+        new CallScopedStoreFactory(
             List.of(kv, leases), context.writes(), watches, context.access(), context.loops());
     return List.of(new LockService(stores), new ElectionService(stores));
   }

@@ -17,7 +17,7 @@ import io.kvorum.proto.election.ResignRequest;
 import io.kvorum.proto.election.ResignResponse;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeResponse;
-import io.kvorum.server.lock.CallerStoreFactory.CallerStore;
+import io.kvorum.server.lock.CallScopedStoreFactory.CallScopedStore;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
@@ -26,16 +26,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Leader election for clients (etcd API: Election, spec/api.md §3.8).
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
-  private final CallerStoreFactory stores;
+  private final CallScopedStoreFactory stores;
 
-  ElectionService(CallerStoreFactory stores) {
+  ElectionService(CallScopedStoreFactory stores) {
     this.stores = stores;
   }
 
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
     Reply<CampaignResponse> reply = Reply.to(observer);
-    CallerStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.ofCurrentCall();
     store.withLease(
         request.getLease(),
         reply,
@@ -65,7 +65,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       return;
     }
     QueuedKey candidate = keyOf(request.getLeader());
-    CallerStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.ofCurrentCall();
     store.withLease(
         request.getLeader().getLease(),
         reply,
@@ -113,7 +113,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         .ofCurrentCall()
         .call(
             KVGrpc.getRangeMethod(),
-            QueuedKey.first(request.getName()).request(),
+            QueuedKey.getFirst(request.getName()).request(),
             reply,
             result -> {
               if (result.getKvsCount() == 0) {
@@ -133,7 +133,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-    CallerStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.ofCurrentCall();
     store.chargeWaiter(request.getName());
     new ObserveCall(
             (ServerCallStreamObserver<LeaderResponse>) observer,
@@ -174,8 +174,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       if (failure != null) {
         Status status =
             isAuthenticated
-                ? CallerStoreFactory.statusAfterAuthentication(failure)
-                : CallerStoreFactory.statusOf(failure);
+                ? CallScopedStoreFactory.statusAfterAuthentication(failure)
+                : CallScopedStoreFactory.statusOf(failure);
         call.onError(status.asRuntimeException());
         return;
       }

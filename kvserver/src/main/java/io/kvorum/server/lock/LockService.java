@@ -9,23 +9,23 @@ import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
 import io.kvorum.proto.lock.UnlockRequest;
 import io.kvorum.proto.lock.UnlockResponse;
-import io.kvorum.server.lock.CallerStoreFactory.CallerStore;
+import io.kvorum.server.lock.CallScopedStoreFactory.CallScopedStore;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
 /// Named distributed locks (etcd API: Lock, spec/api.md §3.8).
 final class LockService extends LockGrpc.LockImplBase {
-  private final CallerStoreFactory stores;
+  private final CallScopedStoreFactory stores;
 
-  LockService(CallerStoreFactory stores) {
+  LockService(CallScopedStoreFactory stores) {
     this.stores = stores;
   }
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
     Reply<LockResponse> reply = Reply.to(observer);
-    CallerStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.ofCurrentCall();
     store.withLease(
         request.getLease(),
         reply,

@@ -10,16 +10,16 @@ import java.util.concurrent.CompletableFuture;
 
 /// An in-process call to one of this member's own services, which treats it like any other call.
 ///
-/// @param <Q> the service-side request type
-/// @param <A> the service-side response type
+/// @param <ReqT> the service-side request type
+/// @param <RespT> the service-side response type
 /// @param <M> the client-side response type
-final class LoopbackCall<Q, A, M> extends ServerCall<Q, A> {
-  private final MethodDescriptor<Q, A> serverMethod;
+final class LoopbackCall<ReqT, RespT, M> extends ServerCall<ReqT, RespT> {
+  private final MethodDescriptor<ReqT, RespT> serverMethod;
   private final MethodDescriptor<?, M> method;
   private final CompletableFuture<M> response = new CompletableFuture<>();
-  private Listener<Q> handler = new Listener<>() {};
+  private Listener<ReqT> handler = new Listener<>() {};
 
-  private LoopbackCall(MethodDescriptor<Q, A> serverMethod, MethodDescriptor<?, M> method) {
+  private LoopbackCall(MethodDescriptor<ReqT, RespT> serverMethod, MethodDescriptor<?, M> method) {
     this.serverMethod = serverMethod;
     this.method = method;
   }
@@ -27,9 +27,11 @@ final class LoopbackCall<Q, A, M> extends ServerCall<Q, A> {
   /// Makes a unary call in the current context. The future can complete on any thread.
   ///
   /// @param method the client-side descriptor of `service`
-  static <Q, A, M> CompletableFuture<M> invoke(
-      ServerMethodDefinition<Q, A> service, MethodDescriptor<?, M> method, InputStream request) {
-    LoopbackCall<Q, A, M> call = new LoopbackCall<>(service.getMethodDescriptor(), method);
+  static <ReqT, RespT, M> CompletableFuture<M> invoke(
+      ServerMethodDefinition<ReqT, RespT> service,
+      MethodDescriptor<?, M> method,
+      InputStream request) {
+    LoopbackCall<ReqT, RespT, M> call = new LoopbackCall<>(service.getMethodDescriptor(), method);
     call.handler = service.getServerCallHandler().startCall(call, new Metadata());
     call.handler.onMessage(call.serverMethod.parseRequest(request));
     call.handler.onHalfClose();
@@ -37,7 +39,7 @@ final class LoopbackCall<Q, A, M> extends ServerCall<Q, A> {
   }
 
   @Override
-  public void sendMessage(A message) {
+  public void sendMessage(RespT message) {
     response.complete(method.parseResponse(serverMethod.streamResponse(message)));
   }
 
@@ -59,7 +61,7 @@ final class LoopbackCall<Q, A, M> extends ServerCall<Q, A> {
   public void sendHeaders(Metadata headers) {}
 
   @Override
-  public MethodDescriptor<Q, A> getMethodDescriptor() {
+  public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
     return serverMethod;
   }
 }

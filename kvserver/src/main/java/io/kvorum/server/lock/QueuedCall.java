@@ -14,7 +14,7 @@ import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnResponse;
-import io.kvorum.server.lock.CallerStoreFactory.CallerStore;
+import io.kvorum.server.lock.CallScopedStoreFactory.CallScopedStore;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
 
@@ -28,14 +28,14 @@ import java.util.Optional;
 /// deletes the key.
 ///
 /// Confined to the call's event loop.
-final class QueuedCall<A> implements QueuedKey.Listener {
+final class QueuedCall<RespT> implements QueuedKey.Listener {
   /// Builds the response to a call.
-  interface ResponseFactory<A> {
+  interface ResponseFactory<RespT> {
     /// Returns the response for a key that has reached the head of the queue.
     ///
     /// @param enqueued the response header of the request that enqueued the key
     /// @param acquired the header of the response that showed the key at the head of the queue
-    A of(QueuedKey key, ResponseHeader enqueued, ResponseHeader acquired);
+    RespT of(QueuedKey key, ResponseHeader enqueued, ResponseHeader acquired);
   }
 
   /// The call's key in the queue.
@@ -44,29 +44,33 @@ final class QueuedCall<A> implements QueuedKey.Listener {
   private record Entry(QueuedKey key, TxnResponse response) {
     /// Returns a transaction that deletes the key, unless another call has written it since.
     Txn deleteTxn() {
-      KeyRange own = KeyRange.key(key.key());
-      long written = response.getHeader().getRevision();
-      return Txn.when(Guard.modRevision(own, CompareResult.EQUAL, written)).then(Delete.of(own));
+      KeyRange keyRange = KeyRange.key(key.key());
+      long writeRevision = response.getHeader().getRevision();
+      return Txn.when(Guard.modRevision(keyRange, CompareResult.EQUAL, writeRevision))
+          .then(Delete.of(keyRange));
     }
   }
 
-  private final CallerStore store;
-  private final Reply<A> reply;
-  private final Status expired;
-  private final ResponseFactory<A> responseFactory;
+  private final CallScopedStore store;
+  private final Reply<RespT> reply;
+  private final Status expiredStatus;
+  private final ResponseFactory<RespT> responseFactory;
   private final RequestSequencer requestSequencer;
   private Optional<Entry> entry = Optional.empty(); // cleared once the lock is acquired
   private boolean isEnqueued;
   private boolean hasWaited;
   private boolean isClosed;
 
-  /// @param expired the status to return if the key is deleted before it reaches the head of the
-  ///   queue
+  /// @param expiredStatus the status to return if the key is deleted before it reaches the head of
+  ///   the queue
   QueuedCall(
-      CallerStore store, Reply<A> reply, Status expired, ResponseFactory<A> responseFactory) {
+      CallScopedStore store,
+      Reply<RespT> reply,
+      Status expiredStatus,
+      ResponseFactory<RespT> responseFactory) {
     this.store = store;
     this.reply = reply;
-    this.expired = expired;
+    this.expiredStatus = expiredStatus;
     this.responseFactory = responseFactory;
     this.requestSequencer = new RequestSequencer(store);
   }
@@ -77,7 +81,9 @@ final class QueuedCall<A> implements QueuedKey.Listener {
   void enqueue(ByteString name, long lease, Optional<ByteString> value) {
     ByteString key = QueuedKey.keyOf(name, lease);
     Put overwrite =
-        value.map(own -> Put.of(key, own).lease(lease)).orElseGet(() -> Put.leaseOnly(key, lease));
+        value
+            .map(current -> Put.of(key, current).lease(lease))
+            .orElseGet(() -> Put.leaseOnly(key, lease));
     store.chargeWaiter(name);
     reply.onClose(this::onClose);
     store.call(
@@ -85,13 +91,13 @@ final class QueuedCall<A> implements QueuedKey.Listener {
         QueuedKey.enqueueTxn(key, value.orElse(ByteString.EMPTY), lease, overwrite).request(),
         reply,
         enqueued -> {
-          QueuedKey own = QueuedKey.fromEnqueueResponse(name, enqueued);
-          entry = Optional.of(new Entry(own, enqueued));
+          QueuedKey current = QueuedKey.fromEnqueueResponse(name, enqueued);
+          entry = Optional.of(new Entry(current, enqueued));
           isEnqueued = true;
           if (isClosed) {
             dequeue();
           } else {
-            own.track(requestSequencer, this);
+            current.track(requestSequencer, this);
           }
         });
   }
@@ -104,10 +110,10 @@ final class QueuedCall<A> implements QueuedKey.Listener {
   @Override
   public void onAcquired(ResponseHeader header) {
     if (!reply.isCancelled()) { // otherwise, [#onClose] deletes the key
-      Entry own = entry.orElseThrow();
+      Entry current = entry.orElseThrow();
       entry = Optional.empty();
-      ResponseHeader enqueued = own.response().getHeader();
-      reply.send(responseFactory.of(own.key(), enqueued, hasWaited ? header : enqueued));
+      ResponseHeader enqueued = current.response().getHeader();
+      reply.send(responseFactory.of(current.key(), enqueued, hasWaited ? header : enqueued));
     }
   }
 
@@ -115,8 +121,8 @@ final class QueuedCall<A> implements QueuedKey.Listener {
   public void onLost(Throwable reason) {
     reply.fail(
         reason instanceof LockLostException
-            ? expired
-            : CallerStoreFactory.statusAfterAuthentication(reason));
+            ? expiredStatus
+            : CallScopedStoreFactory.statusAfterAuthentication(reason));
   }
 
   /// If the key is still being written, cleanup is deferred until the write completes.
@@ -128,11 +134,13 @@ final class QueuedCall<A> implements QueuedKey.Listener {
   }
 
   private void dequeue() {
-    Optional<Entry> own = entry.filter(found -> found.response().getSucceeded() || hasWaited);
-    if (own.isPresent()) {
+    Optional<Entry> current =
+        entry.filter(candidate -> candidate.response().getSucceeded() || hasWaited);
+    if (current.isPresent()) {
       // The caller may have lost permission to delete the key, but others are waiting on it.
-      Txn removal = own.get().deleteTxn();
-      requestSequencer.submit(ignored -> store.internalTxn(removal), response -> {}, failure -> {});
+      Txn deletion = current.get().deleteTxn();
+      requestSequencer.submit(
+          ignored -> store.internalTxn(deletion), response -> {}, failure -> {});
     } else {
       requestSequencer.stop();
     }

@@ -160,9 +160,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             .whenCompleteAsync(
                 (outcome, failure) -> {
                   switch (outcome) {
-                    case DONE -> reply.send(MoveLeaderResponse.getDefaultInstance());
+                    case SUCCEEDED -> reply.send(MoveLeaderResponse.getDefaultInstance());
                     case NOT_LEADER -> reply.fail(GrpcErrors.NOT_LEADER);
-                    case BAD_TARGET -> reply.fail(GrpcErrors.BAD_LEADER_TRANSFEREE);
+                    case INVALID_TRANSFEREE -> reply.fail(GrpcErrors.BAD_LEADER_TRANSFEREE);
                     case TIMED_OUT -> reply.fail(GrpcErrors.TRANSFER_TIMED_OUT);
                   }
                 },
@@ -218,7 +218,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   /// Schedules a full-store hash. Hashes run serially and do not block other requests.
-  private <A> void scan(Reply<A> reply, Supplier<A> scan) {
+  private <RespT> void scan(Reply<RespT> reply, Supplier<RespT> scan) {
     try {
       maintenance.scans().execute(() -> runScan(reply, scan));
     } catch (RejectedExecutionException e) {
@@ -226,7 +226,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
   }
 
-  private static <A> void runScan(Reply<A> reply, Supplier<A> scan) {
+  private static <RespT> void runScan(Reply<RespT> reply, Supplier<RespT> scan) {
     if (reply.isCancelled()) {
       return; // the caller gave up while the scan was queued
     }

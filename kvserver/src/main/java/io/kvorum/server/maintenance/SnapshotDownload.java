@@ -37,7 +37,7 @@ final class SnapshotDownload {
 
   private final ServerCallStreamObserver<SnapshotResponse> call;
   private final Executor loop;
-  private final SnapshotDownloadManager downloads;
+  private final SnapshotDownloadManager manager;
   private final long startNanos;
   private final Queue<Chunk> queue = new ArrayDeque<>();
   private final Semaphore permits = new Semaphore(MAX_QUEUED_CHUNKS);
@@ -50,18 +50,18 @@ final class SnapshotDownload {
   SnapshotDownload(
       ServerCallStreamObserver<SnapshotResponse> call,
       Executor loop,
-      SnapshotDownloadManager downloads) {
+      SnapshotDownloadManager manager) {
     this.call = call;
     this.loop = loop;
-    this.downloads = downloads;
-    this.startNanos = downloads.nowNanos();
+    this.manager = manager;
+    this.startNanos = manager.nowNanos();
     call.setOnCancelHandler(this::close);
     call.setOnReadyHandler(this::send);
   }
 
   void start() {
     try {
-      downloads.executor().execute(new ChunkProducer()::run);
+      manager.executor().execute(new ChunkProducer()::run);
     } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
@@ -69,7 +69,7 @@ final class SnapshotDownload {
 
   private void add(Chunk chunk) {
     if (queue.isEmpty()) {
-      lastProgressNanos = downloads.nowNanos();
+      lastProgressNanos = manager.nowNanos();
     }
     queue.add(chunk);
     send();
@@ -79,7 +79,7 @@ final class SnapshotDownload {
     while (!closed && !queue.isEmpty() && call.isReady()) {
       Chunk chunk = queue.remove();
       permits.release();
-      lastProgressNanos = downloads.nowNanos();
+      lastProgressNanos = manager.nowNanos();
       chunk.messages().forEach(call::onNext);
       if (chunk.isLast()) {
         close();
@@ -92,7 +92,7 @@ final class SnapshotDownload {
   void failIfStalled() {
     loop.execute(
         () -> {
-          if (!queue.isEmpty() && downloads.nowNanos() - lastProgressNanos > STALL_TIMEOUT_NANOS) {
+          if (!queue.isEmpty() && manager.nowNanos() - lastProgressNanos > STALL_TIMEOUT_NANOS) {
             fail(GrpcErrors.SNAPSHOT_STALLED);
           }
         });
@@ -113,7 +113,7 @@ final class SnapshotDownload {
       closed = true;
       queue.clear();
       permits.release(); // unblock the producer thread
-      downloads.onClosed(this, downloads.nowNanos() - startNanos);
+      manager.onClosed(this, manager.nowNanos() - startNanos);
     }
   }
 
@@ -123,7 +123,7 @@ final class SnapshotDownload {
 
     void run() {
       try {
-        ByteString digest = downloads.backups().sendTo(this);
+        ByteString digest = manager.backups().sendTo(this);
         Chunk last = new Chunk(List.of(message.setBlob(digest).build()), true);
         loop.execute(() -> add(last));
       } catch (IOException e) {
@@ -132,7 +132,7 @@ final class SnapshotDownload {
     }
 
     @Override
-    public void check() throws IOException {
+    public void checkAborted() throws IOException {
       if (closed) {
         throw new IOException("the snapshot download was canceled");
       }
@@ -148,7 +148,7 @@ final class SnapshotDownload {
     }
 
     @Override
-    public void take(ByteString bytes) throws IOException {
+    public void writeChunk(ByteString bytes) throws IOException {
       List<SnapshotResponse> messages = new ArrayList<>();
       for (int start = 0; start < bytes.size(); start += BLOB_BYTES) {
         ByteString blob = bytes.substring(start, Math.min(bytes.size(), start + BLOB_BYTES));

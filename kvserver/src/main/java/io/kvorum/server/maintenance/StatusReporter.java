@@ -22,7 +22,7 @@ final class StatusReporter {
   private final MvccStore store;
   private final StorageQuota quota;
   private final Supplier<RaftStatus> raft;
-  private final ServingState memberStatus;
+  private final ServingState servingState;
   private final Supplier<ClusterState> cluster;
   private final String version;
 
@@ -31,7 +31,7 @@ final class StatusReporter {
     this.store = context.store();
     this.quota = context.quota();
     this.raft = context.raftStatus();
-    this.memberStatus = context.servingState();
+    this.servingState = context.servingState();
     this.cluster = context.clusterState();
     this.version = version;
   }
@@ -55,7 +55,7 @@ final class StatusReporter {
             .setRaftIndex(status.commitIndex())
             .setRaftTerm(status.term())
             .setRaftAppliedIndex(store.appliedIndex())
-            .setIsLearner(memberStatus.isLearner())
+            .setIsLearner(servingState.isLearner())
             .setStorageVersion(clusterVersion().map(ApiVersion::toString).orElse(""))
             .setDowngradeInfo(DowngradeInfo.getDefaultInstance());
     if (status.leader().isEmpty()) {

@@ -31,14 +31,14 @@ final class ApplyMetrics implements ApplyRecorder {
   private final Duration slowApplyThreshold;
   private final LongAdder putBytes = new LongAdder();
   private final Timer storeCommit;
-  private final Counter slow;
+  private final Counter slowApplies;
   private final Counter puts;
   private final Counter deletes;
   private final Counter ranges;
   private final Counter transactions;
-  private final Counter granted;
-  private final Counter revoked;
-  private final Counter expired;
+  private final Counter leasesGranted;
+  private final Counter leasesRevoked;
+  private final Counter leasesExpired;
   private final Timer ttls;
 
   /// @param slowApplyThreshold the duration above which a command is logged
@@ -59,7 +59,8 @@ final class ApplyMetrics implements ApplyRecorder {
             "etcd_disk_backend_commit_duration_seconds",
             "Latency of backend commits in seconds.",
             Meters.exponentialBuckets(Duration.ofMillis(1), 14));
-    slow = meters.counter("etcd_server_slow_apply_total", "Total number of slow apply requests.");
+    slowApplies =
+        meters.counter("etcd_server_slow_apply_total", "Total number of slow apply requests.");
     puts =
         meters.counter(
             "etcd_mvcc_put_total", "Total number of puts, including those in transactions.");
@@ -71,9 +72,10 @@ final class ApplyMetrics implements ApplyRecorder {
             "etcd_mvcc_range_total", "Total number of ranges, including those in transactions.");
     transactions =
         meters.counter("etcd_mvcc_txn_total", "Total number of multi-operation transactions.");
-    granted = meters.counter("etcd_debugging_lease_granted_total", "Leases granted.");
-    revoked = meters.counter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.");
-    expired = meters.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
+    leasesGranted = meters.counter("etcd_debugging_lease_granted_total", "Leases granted.");
+    leasesRevoked =
+        meters.counter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.");
+    leasesExpired = meters.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
     ttls =
         meters.histogram(
             "etcd_debugging_lease_ttl_total",
@@ -106,7 +108,7 @@ final class ApplyMetrics implements ApplyRecorder {
       (isApplied ? timers.applied() : timers.rejected()).record(nanos, TimeUnit.NANOSECONDS);
     }
     if (nanos > slowApplyThreshold.toNanos()) {
-      slow.increment();
+      slowApplies.increment();
       LOG.atWarn()
           .addKeyValue("took", Duration.ofNanos(nanos))
           .addKeyValue("expected-duration", slowApplyThreshold)
@@ -130,13 +132,13 @@ final class ApplyMetrics implements ApplyRecorder {
         transactions.increment();
       }
     } else if (command.hasLeaseGrant()) {
-      granted.increment();
+      leasesGranted.increment();
       ttls.record(command.getLeaseGrant().getTTL(), TimeUnit.SECONDS);
     } else if (command.hasLeaseRevoke()) {
-      revoked.increment();
+      leasesRevoked.increment();
     } else if (command.hasLeaseExpiry()) {
-      expired.increment(command.getLeaseExpiry().getLeasesCount());
-      revoked.increment(command.getLeaseExpiry().getLeasesCount());
+      leasesExpired.increment(command.getLeaseExpiry().getLeasesCount());
+      leasesRevoked.increment(command.getLeaseExpiry().getLeasesCount());
     }
   }
 

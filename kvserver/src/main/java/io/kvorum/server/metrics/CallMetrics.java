@@ -90,7 +90,7 @@ final class CallMetrics implements CallRecorder {
   private static void ignore(long nanos) {}
 
   @Override
-  public void clientRequest(String type, String version) {
+  public void recordClientRequest(String type, String version) {
     boolean isKnown = clients.containsKey(new ClientKind(type, version));
     String label = isKnown || clients.size() < MAX_CLIENT_VERSIONS ? version : "other";
     clients
@@ -133,7 +133,7 @@ final class CallMetrics implements CallRecorder {
     LatencyRecorders recorders =
         recordersByMethod.getOrDefault(
             service + "/" + method, new LatencyRecorders(CallMetrics::ignore, CallMetrics::ignore));
-    LongConsumer handling =
+    LongConsumer handlingLatency =
         switch (observability.metrics()) {
           case BASIC -> CallMetrics::ignore;
           case EXTENSIVE ->
@@ -146,28 +146,28 @@ final class CallMetrics implements CallRecorder {
         };
     return new MethodRecorder() {
       @Override
-      public void started() {
+      public void recordStarted() {
         started.increment();
       }
 
       @Override
-      public void received() {
+      public void recordMessageReceived() {
         received.increment();
       }
 
       @Override
-      public void sent() {
+      public void recordMessageSent() {
         sent.increment();
       }
 
       @Override
-      public void handled(String code, long nanos) {
+      public void recordHandled(String code, long nanos) {
         Counter counter = handled.get(code);
         if (counter != null) {
           counter.increment();
         }
-        handling.accept(nanos);
-        if (type.equals("unary") && nanos > observability.slowRequest().toNanos()) {
+        handlingLatency.accept(nanos);
+        if (type.equals("unary") && nanos > observability.slowRequestThreshold().toNanos()) {
           LOG.atWarn()
               .addKeyValue("time spent", Duration.ofNanos(nanos))
               .addKeyValue("response type", "/" + service + "/" + method)

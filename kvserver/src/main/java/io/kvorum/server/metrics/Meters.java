@@ -17,7 +17,7 @@ import java.util.function.DoubleSupplier;
 
 /// Creates and registers meters. Thread-safe.
 final class Meters {
-  private static final Duration NEVER = Duration.ofDays(3650);
+  private static final Duration NO_EXPIRY = Duration.ofDays(3650);
 
   private final MeterRegistry registry = new Registry();
 
@@ -53,7 +53,7 @@ final class Meters {
         .description(help)
         .tags(tags)
         .serviceLevelObjectives(bounds)
-        .distributionStatisticExpiry(NEVER)
+        .distributionStatisticExpiry(NO_EXPIRY)
         .distributionStatisticBufferLength(1)
         .register(registry);
   }

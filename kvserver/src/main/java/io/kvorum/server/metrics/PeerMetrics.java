@@ -19,7 +19,7 @@ final class PeerMetrics implements PeerListener {
 
   private final Meters meters;
   private final MemberId self;
-  private final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
+  private final Map<MemberId, PeerSeries> peers = new ConcurrentHashMap<>();
 
   /// @param self the local member
   PeerMetrics(Meters meters, MemberId self) {
@@ -28,7 +28,7 @@ final class PeerMetrics implements PeerListener {
   }
 
   /// The series for one peer, which are registered together.
-  private static final class Peer {
+  private static final class PeerSeries {
     final Counter sentBytes;
     final Counter receivedBytes;
     final Counter sentFailures;
@@ -40,7 +40,7 @@ final class PeerMetrics implements PeerListener {
     private final Set<Direction> connected = EnumSet.noneOf(Direction.class);
     volatile boolean isActive;
 
-    Peer(Meters meters, String self, String peer) {
+    PeerSeries(Meters meters, String self, String peer) {
       sentBytes =
           meters.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to a peer.", "To", peer);
       receivedBytes =
@@ -100,42 +100,43 @@ final class PeerMetrics implements PeerListener {
     }
   }
 
-  private Peer of(MemberId peer) {
-    return peers.computeIfAbsent(peer, key -> new Peer(meters, self.toString(), peer.toString()));
+  private PeerSeries seriesFor(MemberId peer) {
+    return peers.computeIfAbsent(
+        peer, key -> new PeerSeries(meters, self.toString(), peer.toString()));
   }
 
   @Override
   public void onConnected(MemberId peer, Direction direction) {
-    of(peer).connected(direction);
+    seriesFor(peer).connected(direction);
   }
 
   @Override
   public void onDisconnected(MemberId peer, Direction direction) {
-    of(peer).disconnected(direction);
+    seriesFor(peer).disconnected(direction);
   }
 
   @Override
   public void onBytesSent(MemberId peer, long bytes) {
-    of(peer).sentBytes.increment((double) bytes);
+    seriesFor(peer).sentBytes.increment((double) bytes);
   }
 
   @Override
   public void onBytesReceived(MemberId peer, long bytes) {
-    of(peer).receivedBytes.increment((double) bytes);
+    seriesFor(peer).receivedBytes.increment((double) bytes);
   }
 
   @Override
   public void onRoundTrip(MemberId peer, long nanos) {
-    of(peer).roundTrips.record(nanos, TimeUnit.NANOSECONDS);
+    seriesFor(peer).roundTrips.record(nanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
   public void onOutgoingDropped(MemberId peer) {
-    of(peer).sentFailures.increment();
+    seriesFor(peer).sentFailures.increment();
   }
 
   @Override
   public void onIncomingDropped(MemberId peer) {
-    of(peer).receivedFailures.increment();
+    seriesFor(peer).receivedFailures.increment();
   }
 }

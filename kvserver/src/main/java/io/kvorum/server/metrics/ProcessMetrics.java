@@ -11,16 +11,20 @@ import java.nio.file.Path;
 final class ProcessMetrics {
   private static final Path STATM_PATH = Path.of("/proc/self/statm");
   private static final long PAGE_BYTES = 4096;
-  private static final int VIRTUAL = 0;
-  private static final int RESIDENT = 1;
+  private static final int VIRTUAL_COLUMN = 0;
+  private static final int RESIDENT_COLUMN = 1;
 
   private ProcessMetrics() {}
 
   static void register(Meters meters) {
     meters.gauge(
-        "process_resident_memory_bytes", "Resident memory in bytes.", () -> memoryBytes(RESIDENT));
+        "process_resident_memory_bytes",
+        "Resident memory in bytes.",
+        () -> memoryBytes(RESIDENT_COLUMN));
     meters.gauge(
-        "process_virtual_memory_bytes", "Virtual memory in bytes.", () -> memoryBytes(VIRTUAL));
+        "process_virtual_memory_bytes",
+        "Virtual memory in bytes.",
+        () -> memoryBytes(VIRTUAL_COLUMN));
     meters.functionCounter(
         "process_cpu_seconds_total", "CPU time in seconds.", ProcessMetrics::cpuSeconds);
     meters.gauge("process_open_fds", "Open file descriptors.", ProcessMetrics::openFiles);

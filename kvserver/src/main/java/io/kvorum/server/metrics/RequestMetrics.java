@@ -29,15 +29,15 @@ final class RequestMetrics {
   /// Read index requests that take longer count as slow. This is etcd's read index retry interval.
   private static final long SLOW_READ_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private record Kind(LogCommand.CommandCase command, boolean succeeded) {}
+  private record DurationKey(LogCommand.CommandCase command, boolean succeeded) {}
 
   private final Meters meters;
   private final LongSupplier nanoClock;
-  private final Map<Kind, Timer> durations = new ConcurrentHashMap<>();
+  private final Map<DurationKey, Timer> durations = new ConcurrentHashMap<>();
   private final Counter failedProposals;
   private final Counter slowReads;
   private final Counter failedReads;
-  private final Counter renewed;
+  private final Counter leaseRenewals;
 
   RequestMetrics(Meters meters, LongSupplier nanoClock) {
     this.meters = meters;
@@ -51,13 +51,13 @@ final class RequestMetrics {
     failedReads =
         meters.counter(
             "etcd_server_read_indexes_failed_total", "Total number of failed read index requests.");
-    renewed =
+    leaseRenewals =
         meters.counter("etcd_debugging_lease_renewed_total", "Total number of lease renewals.");
   }
 
-  private Timer duration(Kind kind) {
+  private Timer duration(DurationKey durationKey) {
     return durations.computeIfAbsent(
-        kind,
+        durationKey,
         each ->
             meters.histogram(
                 "etcd_server_request_duration_seconds",
@@ -81,38 +81,38 @@ final class RequestMetrics {
           new ProposalTracker.Callback() {
             @Override
             public void onApplied(ApplyResult result) {
-              recordLatency(new Kind(kind, result instanceof ApplyResult.Applied));
+              recordLatency(new DurationKey(kind, result instanceof ApplyResult.Applied));
               callback.onApplied(result);
             }
 
             @Override
-            public void failed(ProposalFailure failure) {
+            public void onFailed(ProposalFailure failure) {
               failedProposals.increment();
-              recordLatency(new Kind(kind, false));
-              callback.failed(failure);
+              recordLatency(new DurationKey(kind, false));
+              callback.onFailed(failure);
             }
 
-            private void recordLatency(Kind outcome) {
+            private void recordLatency(DurationKey outcome) {
               duration(outcome).record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
             }
           });
     };
   }
 
-  /// Decorates `gate` to count slow and failed read index requests.
-  LinearizableReads.Gate instrumentReads(LinearizableReads.Gate gate) {
+  /// Decorates `barrier` to count slow and failed read index requests.
+  LinearizableReads.Barrier instrumentReads(LinearizableReads.Barrier barrier) {
     return (loop, requirement, callback) -> {
       long startNanos = nanoClock.getAsLong();
-      gate.whenReady(
+      barrier.whenReady(
           loop,
           requirement,
           new LinearizableReads.Callback() {
             @Override
-            public void ready() {
+            public void onReadReady() {
               if (nanoClock.getAsLong() - startNanos > SLOW_READ_NANOS) {
                 slowReads.increment();
               }
-              callback.ready();
+              callback.onReadReady();
             }
 
             @Override
@@ -134,11 +134,11 @@ final class RequestMetrics {
             loop,
             new Callback<>() {
               @Override
-              public void answered(KeepAliveResult response) {
+              public void onSuccess(KeepAliveResult response) {
                 if (response instanceof KeepAliveResult.Renewed) {
-                  renewed.increment();
+                  leaseRenewals.increment();
                 }
-                callback.answered(response);
+                callback.onSuccess(response);
               }
 
               @Override
@@ -154,8 +154,8 @@ final class RequestMetrics {
       }
 
       @Override
-      public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-        lessor.leases(loop, callback);
+      public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
+        lessor.listLeases(loop, callback);
       }
     };
   }

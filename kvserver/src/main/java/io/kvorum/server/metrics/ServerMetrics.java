@@ -52,7 +52,7 @@ public final class ServerMetrics {
   private final Counter leaderChanges =
       meters.counter(
           "etcd_server_leader_changes_seen_total", "Total number of leader changes seen.");
-  private final Counter lateHeartbeats =
+  private final Counter delayedHeartbeats =
       meters.counter(
           "etcd_server_heartbeat_send_failures_total",
           "Total number of delayed leader heartbeats.");
@@ -62,14 +62,14 @@ public final class ServerMetrics {
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
   public ServerMetrics(Observability observability, LongSupplier nanoClock) {
-    this.applied = new ApplyMetrics(meters, observability.slowApply());
+    this.applied = new ApplyMetrics(meters, observability.slowApplyThreshold());
     this.calls = new CallMetrics(meters, observability);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
   }
 
   /// Returns the tracer factory that counts gRPC message bytes.
-  public ServerStreamTracer.Factory messageSizes() {
+  public ServerStreamTracer.Factory trafficTracerFactory() {
     return clientBytes;
   }
 
@@ -79,7 +79,7 @@ public final class ServerMetrics {
   }
 
   /// Returns the listener that times WAL writes and fsyncs.
-  public LogOptions.DiskListener logDisk() {
+  public LogOptions.DiskListener walListener() {
     return storage;
   }
 
@@ -98,9 +98,9 @@ public final class ServerMetrics {
     return requests.instrument(submitter);
   }
 
-  /// Wraps `gate` to count slow and failed read index requests.
-  public LinearizableReads.Gate instrumentReads(LinearizableReads.Gate gate) {
-    return requests.instrumentReads(gate);
+  /// Wraps `barrier` to count slow and failed read index requests.
+  public LinearizableReads.Barrier instrumentReads(LinearizableReads.Barrier barrier) {
+    return requests.instrumentReads(barrier);
   }
 
   /// Wraps `lessor` to count lease renewals.
@@ -138,8 +138,8 @@ public final class ServerMetrics {
     leaderChanges.increment();
   }
 
-  public void recordLateHeartbeat() {
-    lateHeartbeats.increment();
+  public void recordDelayedHeartbeat() {
+    delayedHeartbeats.increment();
   }
 
   /// Counts a `/metrics` response with this HTTP status.
@@ -159,13 +159,13 @@ public final class ServerMetrics {
 
   /// Returns a listener that records each health check of this type by name and outcome.
   public BiConsumer<String, Boolean> checkListener(String type) {
-    Map<String, Boolean> last = new ConcurrentHashMap<>();
+    Map<String, Boolean> lastResults = new ConcurrentHashMap<>();
     return (name, isHealthy) -> {
-      if (last.put(name, isHealthy) == null) {
+      if (lastResults.put(name, isHealthy) == null) {
         meters.gauge(
             "etcd_server_healthcheck",
             "Latest result of each health check (1 is healthy).",
-            () -> last.getOrDefault(name, false) ? 1 : 0,
+            () -> lastResults.getOrDefault(name, false) ? 1 : 0,
             "type",
             type,
             "name",
@@ -288,7 +288,7 @@ public final class ServerMetrics {
         "etcd_mvcc_db_open_read_transactions",
         "Number of open read transactions.",
         () -> sources.store().openReads());
-    sources.gates().states().forEach(this::addGate);
+    sources.gates().states().forEach(this::registerFeatureGate);
     AlarmMetrics alarms =
         new AlarmMetrics(meters, raft.get().self(), () -> sources.cluster().get().alarms().all());
     refresh =
@@ -296,7 +296,7 @@ public final class ServerMetrics {
           alarms.refresh();
           minorVersion(sources.cluster().get())
               .filter(clusterVersions::add)
-              .ifPresent(added -> addVersion(added, sources.cluster()));
+              .ifPresent(added -> registerClusterVersion(added, sources.cluster()));
         };
     meters.gauge(
         "kvorum_cluster_feature_level",
@@ -327,25 +327,25 @@ public final class ServerMetrics {
 
   /// Registers the certificate metrics for client or peer TLS.
   public void register(Tls tls) {
-    String side = tls.side().toString();
+    String endpoint = tls.endpointType().toString();
     meters.gauge(
         "kvorum_certificate_expiry_days",
         "Days until the earliest expiry among this member's certificates.",
         tls::daysUntilExpiry,
         "endpoint",
-        side);
+        endpoint);
     meters.gauge(
         "kvorum_certificate_files_unusable",
         "1 if a certificate reload failed and the previous certificates are still in use.",
-        () -> tls.hasUnusableFiles() ? 1 : 0,
+        () -> tls.hasInvalidFiles() ? 1 : 0,
         "endpoint",
-        side);
+        endpoint);
     meters.functionCounter(
         "kvorum_rejected_connections_total",
         "Connections rejected due to a handshake or certificate error.",
         tls::rejectedConnections,
         "endpoint",
-        side);
+        endpoint);
   }
 
   /// Registers the metrics for scheduled backups.
@@ -357,7 +357,7 @@ public final class ServerMetrics {
     meters.gauge(
         "kvorum_backup_last_success_timestamp_seconds",
         "Unix time of the latest backup, or 0 if there is none.",
-        () -> backups.latest().map(newest -> newest.writtenAt().getEpochSecond()).orElse(0L));
+        () -> backups.latest().map(backup -> backup.writtenAt().getEpochSecond()).orElse(0L));
     meters.gauge(
         "kvorum_backup_last_size_bytes",
         "Size of the latest backup, or 0 if there is none.",
@@ -366,7 +366,7 @@ public final class ServerMetrics {
         "kvorum_backup_failures_total", "Total number of failed backups.", backups::failures);
   }
 
-  private void addGate(String name, boolean isEnabled) {
+  private void registerFeatureGate(String name, boolean isEnabled) {
     meters.gauge(
         "etcd_server_feature_enabled",
         "1 if the feature gate is enabled.",
@@ -379,7 +379,7 @@ public final class ServerMetrics {
 
   /// Adds a series for a cluster version. As in etcd, it drops to 0 but remains after the cluster
   /// is upgraded.
-  private void addVersion(String version, Supplier<ClusterState> cluster) {
+  private void registerClusterVersion(String version, Supplier<ClusterState> cluster) {
     meters.gauge(
         "etcd_cluster_version",
         "1 for the current cluster version.",

@@ -24,7 +24,7 @@ public interface CallStream {
 
   /// The stream of the call being opened. The transport sets it in the context in which it opens
   /// the call.
-  Context.Key<CallStream> OPENING = Context.key("kvorum-opening-stream");
+  Context.Key<CallStream> CONTEXT_KEY = Context.key("kvorum-opening-stream");
 
   /// The reason the transport stopped accepting a call's messages.
   enum Rejection {
@@ -44,7 +44,7 @@ public interface CallStream {
 
   /// Returns the stream of the call being opened, if its transport provides one.
   static Optional<CallStream> ofOpeningCall() {
-    return Optional.ofNullable(OPENING.get());
+    return Optional.ofNullable(CONTEXT_KEY.get());
   }
 
   /// Returns the account that the call is charged to.

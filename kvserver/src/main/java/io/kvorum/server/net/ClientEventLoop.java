@@ -57,7 +57,7 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
       return null;
     }
     Runnable next = null;
-    for (int tried = 0; tried < QUEUE_COUNT && next == null; tried++) {
+    for (int i = 0; i < QUEUE_COUNT && next == null; i++) {
       queueIndex = (queueIndex + 1) % QUEUE_COUNT;
       next =
           switch (queueIndex) {

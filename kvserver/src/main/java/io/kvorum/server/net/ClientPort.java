@@ -42,7 +42,7 @@ public final class ClientPort implements AutoCloseable {
   private final NettyEventLoops loops;
   private final Optional<Tls> tls;
   private final ClientBudget budget;
-  private final ConnectionAdmitter gate;
+  private final ConnectionAdmitter admitter;
   private final InFlightRequestTracker inFlight = new InFlightRequestTracker();
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<Server> servers = new ArrayList<>();
@@ -52,7 +52,7 @@ public final class ClientPort implements AutoCloseable {
     this.loops = loops;
     this.tls = tls;
     this.budget = new ClientBudget(limits.memoryBytes(), limits.maxConnections());
-    this.gate = new ConnectionAdmitter(budget, limits.prefaceTimeout());
+    this.admitter = new ConnectionAdmitter(budget, limits.prefaceTimeout());
   }
 
   /// Binds all listeners, or none if any of them fails. Two listeners that differ only in their use
@@ -68,7 +68,7 @@ public final class ClientPort implements AutoCloseable {
     try {
       for (ListenerSpec listener : listeners) {
         boolean isShared = listeners.stream().anyMatch(listener::sharesSocketWith);
-        if (!isShared || listener.url().scheme().isEncrypted()) {
+        if (!isShared || listener.url().scheme().usesTls()) {
           port.listen(listener, isShared);
         }
       }
@@ -80,21 +80,21 @@ public final class ClientPort implements AutoCloseable {
   }
 
   private void listen(ListenerSpec listener, boolean isTlsOptional) throws IOException {
-    HttpProtocolNegotiator protocols =
+    HttpProtocolNegotiator negotiator =
         new HttpProtocolNegotiator(
-            gate,
+            admitter,
             loops.handshakes(),
             new HttpExchange.ListenerContext(
                 listener.http(),
                 limits.maxMessageBytes(),
                 inFlight,
-                listener.url().scheme().isEncrypted()
+                listener.url().scheme().usesTls()
                     ? Optional.of(tls.orElseThrow())
                     : Optional.empty()),
             isTlsOptional);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
-                listener.address(loops), InternalNettyServerCredentials.create(protocols))
+                listener.address(loops), InternalNettyServerCredentials.create(negotiator))
             .channelType(loops.channelType(listener.url()))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
@@ -106,7 +106,7 @@ public final class ClientPort implements AutoCloseable {
     if (!listener.url().scheme().isUnixSocket()) {
       configureTcp(builder);
     }
-    addServices(builder, listener.calls());
+    addServices(builder, listener.grpc());
     try {
       servers.add(builder.build().start());
     } catch (IOException e) {
@@ -149,22 +149,22 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  private void addServices(NettyServerBuilder builder, ListenerSpec.GrpcServices calls) {
-    calls.tracers().forEach(builder::addStreamTracerFactory);
+  private void addServices(NettyServerBuilder builder, ListenerSpec.GrpcServices grpcServices) {
+    grpcServices.tracers().forEach(builder::addStreamTracerFactory);
     builder.addStreamTracerFactory(inFlight);
-    if (calls.services().isEmpty()) {
+    if (grpcServices.services().isEmpty()) {
       return;
     }
-    List<ServerServiceDefinition> all = new ArrayList<>(calls.services());
+    List<ServerServiceDefinition> all = new ArrayList<>(grpcServices.services());
     for (BindableService builtIn :
         List.of(
             health.getHealthService(),
             ProtoReflectionServiceV1.newInstance(),
             legacyReflectionService())) {
-      all.add(calls.decoding().apply(builtIn.bindService()));
+      all.add(grpcServices.decodingLimiter().apply(builtIn.bindService()));
     }
     for (ServerServiceDefinition service : all) {
-      builder.addService(calls.intercept(service));
+      builder.addService(grpcServices.intercept(service));
     }
   }
 
@@ -188,7 +188,7 @@ public final class ClientPort implements AutoCloseable {
 
   /// Returns the number of open connections across all protocols.
   public int openConnections() {
-    return gate.openChannels().size();
+    return admitter.openChannels().size();
   }
 
   /// Sets the status reported by gRPC's health service, which clients use to pick a member. Calls
@@ -208,13 +208,13 @@ public final class ClientPort implements AutoCloseable {
   public void close() {
     health.enterTerminalState();
     servers.forEach(Server::shutdown);
-    gate.openChannels().forEach(ClientPort::drainHttp1);
+    admitter.openChannels().forEach(ClientPort::drainHttp1);
     try {
       awaitDrained();
-      gate.openChannels().forEach(LingeringCloseHandler::closeNow);
-      gate.openChannels().newCloseFuture().await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      admitter.openChannels().forEach(LingeringCloseHandler::closeNow);
+      admitter.openChannels().newCloseFuture().await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      gate.openChannels().forEach(LingeringCloseHandler::closeNow);
+      admitter.openChannels().forEach(LingeringCloseHandler::closeNow);
       Thread.currentThread().interrupt();
     }
     servers.forEach(Server::shutdownNow);
@@ -228,7 +228,7 @@ public final class ClientPort implements AutoCloseable {
     for (long waited = 0;
         waited < limits.gracePeriod().toMillis()
             && quietMillis < QUIET_PERIOD_MILLIS
-            && !gate.openChannels().isEmpty();
+            && !admitter.openChannels().isEmpty();
         waited += DRAIN_POLL_MILLIS) {
       TimeUnit.MILLISECONDS.sleep(DRAIN_POLL_MILLIS);
       quietMillis = inFlight.count() > 0 ? 0 : quietMillis + DRAIN_POLL_MILLIS;

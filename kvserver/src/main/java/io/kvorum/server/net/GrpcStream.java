@@ -81,7 +81,7 @@ final class GrpcStream implements CallStream {
     if (rejection != null) {
       return false;
     }
-    boolean beginsMessage = advance(data);
+    boolean startsMessage = advance(data);
     // Each frame still queued for the handler has at least one unconsumed byte.
     inboundState.queuedFrames =
         Math.min(inboundState.queuedFrames, unconsumedBytes() - data.readableBytes());
@@ -93,7 +93,7 @@ final class GrpcStream implements CallStream {
     long extraFrames = Math.max(0, inboundState.frames + inboundState.queuedFrames - 1);
     long bytes = reservedBytes + extraFrames * FRAME_OVERHEAD_BYTES;
     long delta = bytes - inboundState.chargedBytes;
-    if (!beginsMessage || reservedBytes <= SMALL_MESSAGE_BYTES) {
+    if (!startsMessage || reservedBytes <= SMALL_MESSAGE_BYTES) {
       account.charge(delta);
     } else if (!account.tryCharge(delta)) {
       reject(Rejection.OVER_BUDGET);
@@ -107,9 +107,9 @@ final class GrpcStream implements CallStream {
   private boolean advance(ByteBuf data) {
     boolean completesPrefix = false;
     inboundState.frames++;
-    for (int at = data.readerIndex(); at < data.writerIndex(); ) {
+    for (int index = data.readerIndex(); index < data.writerIndex(); ) {
       if (inboundState.prefixBytes < PREFIX_BYTES) {
-        int next = data.getUnsignedByte(at++);
+        int next = data.getUnsignedByte(index++);
         inboundState.length =
             inboundState.prefixBytes++ == 0 ? 0 : (inboundState.length << Byte.SIZE) | next;
         if (inboundState.prefixBytes == PREFIX_BYTES) {
@@ -117,9 +117,9 @@ final class GrpcStream implements CallStream {
           completesPrefix = true;
         }
       } else {
-        int skipped = (int) Math.min(inboundState.remainingBytes, data.writerIndex() - at);
+        int skipped = (int) Math.min(inboundState.remainingBytes, data.writerIndex() - index);
         inboundState.remainingBytes -= skipped;
-        at += skipped;
+        index += skipped;
       }
       if (inboundState.prefixBytes == PREFIX_BYTES && inboundState.remainingBytes == 0) {
         onMessageComplete();

@@ -41,43 +41,44 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   private static final int IDLE_TIMEOUT_SECONDS = 180;
 
   private final HttpExchange.ListenerContext listenerContext;
-  private final ConnectionAdmitter gate;
+  private final ConnectionAdmitter admitter;
   private @Nullable ActiveExchange current; // null between requests
   private @Nullable HttpRequest pipelined;
   private boolean isReading;
   private boolean isClosing;
 
-  private Http1Connection(HttpExchange.ListenerContext listenerContext, ConnectionAdmitter gate) {
+  private Http1Connection(
+      HttpExchange.ListenerContext listenerContext, ConnectionAdmitter admitter) {
     this.listenerContext = listenerContext;
-    this.gate = gate;
+    this.admitter = admitter;
   }
 
   static void addTo(
       ChannelPipeline pipeline,
       HttpExchange.ListenerContext listenerContext,
-      ConnectionAdmitter gate) {
+      ConnectionAdmitter admitter) {
     pipeline.channel().config().setAutoRead(false);
-    Http1MemoryTracker meter =
+    Http1MemoryTracker memoryTracker =
         new Http1MemoryTracker(
             ConnectionAdmitter.accountOf(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS),
-        meter,
+        memoryTracker,
         new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES),
-        meter.afterDecoder(),
+        memoryTracker.afterDecoder(),
         new FlowControlHandler(),
         new HttpServerKeepAliveHandler(),
-        new Http1Connection(listenerContext, gate));
+        new Http1Connection(listenerContext, admitter));
   }
 
   /// Closes the connection after the current exchange, or immediately if there is none.
   static void closeWhenDone(ChannelHandlerContext context) {
-    ((Http1Connection) context.handler()).finish(context);
+    ((Http1Connection) context.handler()).closeGracefully(context);
   }
 
-  private void finish(ChannelHandlerContext context) {
+  private void closeGracefully(ChannelHandlerContext context) {
     isClosing = true;
-    if (current == null || (current.isResponseSent && !current.isLast)) {
+    if (current == null || (current.isResponseSent && !current.isLastResponse)) {
       closeNow(context);
     }
   }
@@ -88,11 +89,11 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    readOn(context);
+    readNext(context);
   }
 
   /// Requests the next message from Netty.
-  private void readOn(ChannelHandlerContext context) {
+  private void readNext(ChannelHandlerContext context) {
     if (!isReading && context.channel().isActive()) {
       isReading = true;
       context.read();
@@ -123,10 +124,10 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void start(ChannelHandlerContext context, HttpRequest head) {
-    gate.clearPending(context.channel());
+    admitter.clearPending(context.channel());
     ActiveExchange next = new ActiveExchange(context, head);
     current = next;
-    readOn(context);
+    readNext(context);
     next.exchange.start();
   }
 
@@ -136,7 +137,8 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     private final boolean supportsChunked;
     private final HttpExchange exchange;
     private boolean isResponseSent;
-    private boolean isLast; // Netty's keep-alive handler closes the connection after the response
+    private boolean
+        isLastResponse; // Netty's keep-alive handler closes the connection after the response
 
     ActiveExchange(ChannelHandlerContext context, HttpRequest head) {
       this.context = context;
@@ -152,12 +154,12 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
       exchange.body().add(chunk.content(), chunk instanceof LastHttpContent);
       if (exchange.body().isComplete()) {
         completeIfDone();
-        Http1Connection.this.readOn(context);
+        Http1Connection.this.readNext(context);
       }
     }
 
     private void completeIfDone() {
-      if (!isResponseSent || !exchange.body().isComplete() || isLast) {
+      if (!isResponseSent || !exchange.body().isComplete() || isLastResponse) {
         return;
       }
       exchange.onClosed();
@@ -208,13 +210,13 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
         HttpUtil.setTransferEncodingChunked(head, true);
       }
       ChannelFuture written = context.writeAndFlush(head);
-      isLast = !HttpUtil.isKeepAlive(head);
+      isLastResponse = !HttpUtil.isKeepAlive(head);
       return written;
     }
 
     @Override
     public void requestRead() {
-      Http1Connection.this.readOn(context);
+      Http1Connection.this.readNext(context);
     }
 
     @Override
@@ -224,7 +226,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     @Override
-    public void cut() {
+    public void forceClose() {
       LingeringCloseHandler.closeNow(context.channel());
     }
   }

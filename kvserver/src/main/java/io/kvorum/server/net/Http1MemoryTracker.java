@@ -35,7 +35,8 @@ final class Http1MemoryTracker extends ChannelInboundHandlerAdapter {
       @Override
       public void channelRead(ChannelHandlerContext context, Object message) {
         hasDecoded = true;
-        contentBytes += message instanceof ByteBufHolder part ? part.content().readableBytes() : 0;
+        contentBytes +=
+            message instanceof ByteBufHolder holder ? holder.content().readableBytes() : 0;
         context.fireChannelRead(message);
       }
     };

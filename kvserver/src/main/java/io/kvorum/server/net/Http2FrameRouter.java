@@ -49,17 +49,19 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey streamKey; // a GrpcStream or an HttpStream
   private final HttpExchange.ListenerContext http;
-  private final ConnectionAdmitter gate;
+  private final ConnectionAdmitter admitter;
   private @Nullable Future<?> tickTask; // null until the first call
 
   Http2FrameRouter(
-      GrpcHttp2ConnectionHandler grpc, HttpExchange.ListenerContext http, ConnectionAdmitter gate) {
+      GrpcHttp2ConnectionHandler grpc,
+      HttpExchange.ListenerContext http,
+      ConnectionAdmitter admitter) {
     super(grpc.decoder().frameListener());
     this.encoder = grpc.encoder();
     this.connection = grpc.connection();
     this.streamKey = connection.newKey();
     this.http = http;
-    this.gate = gate;
+    this.admitter = admitter;
     connection.addListener(
         new Http2ConnectionAdapter() {
           @Override
@@ -76,7 +78,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   @Override
   public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
       throws Http2Exception {
-    gate.clearPending(context.channel());
+    admitter.clearPending(context.channel());
     super.onSettingsRead(context, settings);
   }
 
@@ -140,12 +142,12 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private void startTickTask(ChannelHandlerContext context) {
     if (tickTask == null) {
       long millis = CallStream.TICK_INTERVAL.toMillis();
-      Future<?> started =
+      Future<?> scheduled =
           context
               .executor()
               .scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
-      context.channel().closeFuture().addListener(future -> started.cancel(false));
-      tickTask = started;
+      context.channel().closeFuture().addListener(future -> scheduled.cancel(false));
+      tickTask = scheduled;
     }
   }
 
@@ -177,13 +179,13 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
             PortLimits.requestHeapBytes(headers)
                 + length(headers.path())
                 + length(headers.authority()));
-    Context opening = Context.current().withValue(CallStream.OPENING, call);
-    Context before = opening.attach();
+    Context callContext = Context.current().withValue(CallStream.CONTEXT_KEY, call);
+    Context previous = callContext.attach();
     try {
       super.onHeadersRead(
           context, streamId, headers, 0, DEFAULT_PRIORITY_WEIGHT, false, 0, endOfStream);
     } finally {
-      opening.detach(before);
+      callContext.detach(previous);
     }
   }
 
@@ -332,7 +334,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     }
 
     @Override
-    public void cut() {
+    public void forceClose() {
       reset(Http2Error.INTERNAL_ERROR);
     }
 

@@ -154,7 +154,7 @@ public final class HttpBody {
   private boolean reserve() {
     long length = Math.min(HttpUtil.getContentLength(head, 0L), maxBytes);
     if (!isReserved && length > 0) {
-      if (!ConnectionAdmitter.accountOf(transport.context().channel()).admits(2 * length)) {
+      if (!ConnectionAdmitter.accountOf(transport.context().channel()).canAllocate(2 * length)) {
         return false;
       }
       buffer = transport.context().alloc().directBuffer((int) length);

@@ -97,7 +97,7 @@ public final class HttpExchange {
 
     /// Aborts the connection or stream, so that the client can tell that the response is
     /// incomplete.
-    void cut();
+    void forceClose();
   }
 
   /// The state of the response.
@@ -138,7 +138,7 @@ public final class HttpExchange {
   void start() {
     if (request.equals(RequestHead.MALFORMED)) {
       reject(BAD_REQUEST);
-    } else if (!account.connection().admits(0)) {
+    } else if (!account.connection().canAllocate(0)) {
       reject(TOO_MANY_REQUESTS);
     } else {
       listenerContext.handler().handle(this);
@@ -254,7 +254,7 @@ public final class HttpExchange {
     return write.addListener(
         result -> {
           if (!result.isSuccess()) {
-            transport.cut();
+            transport.forceClose();
           }
         });
   }
@@ -387,7 +387,7 @@ public final class HttpExchange {
   /// Aborts the exchange, so that the client can tell that the response is incomplete.
   public void abort() {
     if (state == State.PENDING || state == State.STREAMING) {
-      transport.cut();
+      transport.forceClose();
     }
   }
 
@@ -412,7 +412,7 @@ public final class HttpExchange {
         sendNow(response);
         cancel();
       }
-      case STREAMING -> transport.cut();
+      case STREAMING -> transport.forceClose();
       case COMPLETE, CANCELLED -> {}
     }
   }

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /// @param handshakes runs TLS handshake cryptography
 /// @param isTlsOptional whether a TLS listener also accepts plaintext connections
 record HttpProtocolNegotiator(
-    ConnectionAdmitter gate,
+    ConnectionAdmitter admitter,
     FairExecutor handshakes,
     HttpExchange.ListenerContext http,
     boolean isTlsOptional)
@@ -83,7 +83,7 @@ record HttpProtocolNegotiator(
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-      gate.admit(context.channel());
+      admitter.admit(context.channel());
       if (http.tls().isPresent()) {
         ChannelHandler tls =
             http.tls().get().newServerHandler(handshakeExecutor(context.channel()));
@@ -140,17 +140,17 @@ record HttpProtocolNegotiator(
           .tls()
           .flatMap(tls -> tls.clientCommonName(context.channel()))
           .ifPresent(ConnectionAdmitter.accountOf(context.channel())::authenticate);
-      int seen = Math.min(in.readableBytes(), HTTP_2_PREFIX.length);
-      for (int i = 0; i < seen; i++) {
+      int prefixLength = Math.min(in.readableBytes(), HTTP_2_PREFIX.length);
+      for (int i = 0; i < prefixLength; i++) {
         if (in.getByte(in.readerIndex() + i) != HTTP_2_PREFIX[i]) {
           switchToHttp1OrClose(context, in);
           return;
         }
       }
-      if (seen == HTTP_2_PREFIX.length && http.handler() instanceof UnavailableHandler) {
+      if (prefixLength == HTTP_2_PREFIX.length && http.handler() instanceof UnavailableHandler) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());
-      } else if (seen == HTTP_2_PREFIX.length) {
+      } else if (prefixLength == HTTP_2_PREFIX.length) {
         switchToHttp2(context);
       }
     }
@@ -160,7 +160,7 @@ record HttpProtocolNegotiator(
       if (event == null) {
         throw new IllegalStateException("received data before grpc-java's negotiation event");
       }
-      grpc.decoder().frameListener(new Http2FrameRouter(grpc, listenerContext, gate));
+      grpc.decoder().frameListener(new Http2FrameRouter(grpc, listenerContext, admitter));
       context
           .pipeline()
           .replace(this, null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
@@ -191,7 +191,7 @@ record HttpProtocolNegotiator(
       }
       grpc.notifyUnused(); // grpc-java stops tracking the connection but leaves it open
       context.pipeline().removeLast(); // grpc-java's handler that buffers writes during negotiation
-      Http1Connection.addTo(context.pipeline(), listenerContext, gate);
+      Http1Connection.addTo(context.pipeline(), listenerContext, admitter);
       context.pipeline().remove(this);
     }
 

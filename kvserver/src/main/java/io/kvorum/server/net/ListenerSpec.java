@@ -19,17 +19,17 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /// A listen URL and the services exposed on it.
-public record ListenerSpec(ListenUrl url, GrpcServices calls, HttpExchange.Handler http) {
+public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handler http) {
 
   /// The gRPC services of a port, or [#none()] if it only serves HTTP.
   ///
   /// @param services the services, excluding health and reflection, which the port adds
-  /// @param decoding applies the request decoding limits to a service added by the port
+  /// @param decodingLimiter applies the request decoding limits to a service added by the port
   public record GrpcServices(
       List<ServerServiceDefinition> services,
       List<ServerInterceptor> interceptors,
       List<ServerStreamTracer.Factory> tracers,
-      UnaryOperator<ServerServiceDefinition> decoding) {
+      UnaryOperator<ServerServiceDefinition> decodingLimiter) {
 
     public GrpcServices {
       services = List.copyOf(services);
@@ -51,15 +51,13 @@ public record ListenerSpec(ListenUrl url, GrpcServices calls, HttpExchange.Handl
   /// gRPC and HTTP, unless separate HTTP URLs are configured.
   public static List<ListenerSpec> of(
       MemberConfig.Listeners listeners,
-      GrpcServices calls,
+      GrpcServices grpc,
       HttpExchange.Handler http,
       HttpExchange.Handler metrics) {
     List<ListenerSpec> specs = new ArrayList<>();
     HttpExchange.Handler clientUrlHandler =
         listeners.httpUrls().isEmpty() ? http : ListenerSpec::notFound;
-    listeners
-        .clientUrls()
-        .forEach(url -> specs.add(new ListenerSpec(url, calls, clientUrlHandler)));
+    listeners.clientUrls().forEach(url -> specs.add(new ListenerSpec(url, grpc, clientUrlHandler)));
     listeners
         .httpUrls()
         .forEach(url -> specs.add(new ListenerSpec(url, GrpcServices.none(), http)));
@@ -72,10 +70,10 @@ public record ListenerSpec(ListenUrl url, GrpcServices calls, HttpExchange.Handl
   /// Returns whether `other` exposes the same services at the same address and differs only in its
   /// use of TLS.
   boolean sharesSocketWith(ListenerSpec other) {
-    return url.scheme().isEncrypted() != other.url.scheme().isEncrypted()
+    return url.scheme().usesTls() != other.url.scheme().usesTls()
         && url.scheme().isUnixSocket() == other.url.scheme().isUnixSocket()
         && url.address().equals(other.url.address())
-        && calls.equals(other.calls)
+        && grpc.equals(other.grpc)
         && http.equals(other.http);
   }
 

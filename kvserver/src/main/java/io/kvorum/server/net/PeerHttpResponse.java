@@ -57,7 +57,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
   /// Extra time for local work, such as name resolution and the first TLS handshake of the process,
   /// which can take seconds on a busy machine. A response must not be missed for that reason,
   /// because it may show that this member must not start.
-  private static final Duration GRACE = Duration.ofSeconds(10);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
   /// Extra time for the peer to sign its ServerHello.
   private static final Duration SERVER_HELLO_ALLOWANCE = Duration.ofSeconds(1);
@@ -78,7 +78,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
     EventLoopGroup loop =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("peer-http", true), NioIoHandler.newFactory());
-    boolean isTls = address.get().security() == PeerAddress.Security.ENCRYPTED;
+    boolean isTls = address.get().security() == PeerAddress.Security.TLS;
     boolean isConnected = false;
     try {
       ResponseHandler handler = new ResponseHandler();
@@ -129,7 +129,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
 
   private static <T> T await(Future<T> future, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return future.get(timeout.plus(GRACE).toMillis(), TimeUnit.MILLISECONDS);
+    return future.get(timeout.plus(GRACE_PERIOD).toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static void send(Channel channel, String path, Duration timeout) {
@@ -147,7 +147,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
             });
   }
 
-  /// Gives up on a silent peer without waiting for [#GRACE].
+  /// Gives up on a silent peer without waiting for [#GRACE_PERIOD].
   private static final class FirstByteTimeout extends ReadTimeoutHandler {
     FirstByteTimeout(Duration timeout) {
       super(timeout.toMillis(), TimeUnit.MILLISECONDS);

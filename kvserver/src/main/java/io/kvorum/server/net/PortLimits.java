@@ -76,7 +76,7 @@ public record PortLimits(
         config.listeners().maxConnections().orElse(capacity),
         config.requests().clientMemoryBytes(heapBytes),
         (int) Math.min(config.requests().maxConcurrentStreams(), Integer.MAX_VALUE),
-        config.requests().sizes().readBytes(),
+        config.requests().sizes().maxReceivedBytes(),
         config.listeners().keepAlive(),
         config.listeners().reusePort(),
         PREFACE_TIMEOUT,

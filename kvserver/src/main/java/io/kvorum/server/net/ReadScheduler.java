@@ -59,7 +59,7 @@ final class ReadScheduler {
 
   private void resumeNext() {
     FairQueue<Reader>.Entry next = suspended.take();
-    suspended.complete(next, next.item().spentNanos);
+    suspended.complete(next, next.item().processingNanos);
     if (!suspended.isEmpty()) {
       resumeAfterPoll();
     }
@@ -73,7 +73,7 @@ final class ReadScheduler {
     private final ConnectionAccount account;
     private int maxReadBytes = MIN_READ_BYTES;
     private int readBytes; // in the current loop iteration
-    private long spentNanos; // time spent processing those bytes
+    private long processingNanos; // time spent processing those bytes
     private boolean isSuspended;
     private boolean wasAutoRead;
     private boolean isReadPending;
@@ -95,8 +95,8 @@ final class ReadScheduler {
       readBytes += ((ByteBuf) message).readableBytes();
       long startNanos = nanoClock.getAsLong();
       context.fireChannelRead(message);
-      spentNanos += nanoClock.getAsLong() - startNanos;
-      if (spentNanos > 2 * QUANTUM_NANOS && !isSuspended) {
+      processingNanos += nanoClock.getAsLong() - startNanos;
+      if (processingNanos > 2 * QUANTUM_NANOS && !isSuspended) {
         isSuspended = true;
         wasAutoRead = channel.config().isAutoRead();
         channel.config().setAutoRead(false);
@@ -106,13 +106,13 @@ final class ReadScheduler {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-      if (spentNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
-        long targetBytes = readBytes * QUANTUM_NANOS / Math.max(spentNanos, QUANTUM_NANOS / 2);
+      if (processingNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
+        long targetBytes = readBytes * QUANTUM_NANOS / Math.max(processingNanos, QUANTUM_NANOS / 2);
         maxReadBytes = Math.clamp(targetBytes, MIN_READ_BYTES, MAX_READ_BYTES);
       }
       readBytes = 0;
       if (!isSuspended) {
-        spentNanos = 0;
+        processingNanos = 0;
       }
       context.fireChannelReadComplete();
     }
@@ -128,7 +128,7 @@ final class ReadScheduler {
 
     void resume() {
       isSuspended = false;
-      spentNanos = 0;
+      processingNanos = 0;
       if (wasAutoRead) {
         channel.config().setAutoRead(true);
       } else if (isReadPending) {
@@ -162,7 +162,7 @@ final class ReadScheduler {
     }
 
     @Override
-    public boolean continueReading(UncheckedBooleanSupplier mayHaveMore) {
+    public boolean continueReading(UncheckedBooleanSupplier maybeMoreData) {
       return false;
     }
   }

@@ -36,10 +36,10 @@ public record RequestHead(
 
   /// Converts a Netty request, or returns [#MALFORMED] if it is invalid.
   static RequestHead of(HttpRequest head) {
-    boolean lacksHost =
+    boolean isHostMissing =
         head.protocolVersion().equals(HttpVersion.HTTP_1_1) // HTTP/1.1 requires a Host header
             && !head.headers().contains(HttpHeaderNames.HOST);
-    if (head.decoderResult().isFailure() || lacksHost) {
+    if (head.decoderResult().isFailure() || isHostMissing) {
       return MALFORMED;
     }
     NavigableMap<String, String> headers = new TreeMap<>();

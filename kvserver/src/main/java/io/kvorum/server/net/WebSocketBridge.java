@@ -94,8 +94,8 @@ final class WebSocketBridge extends ChannelDuplexHandler {
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (message instanceof HttpObject part) {
-      writeFrames(context, part, promise);
+    if (message instanceof HttpObject httpObject) {
+      writeFrames(context, httpObject, promise);
     } else {
       var unused = context.write(message, promise);
     }
@@ -103,16 +103,18 @@ final class WebSocketBridge extends ChannelDuplexHandler {
 
   /// Writes part of the response. The status line and headers have no WebSocket equivalent, so only
   /// the body is written.
-  private void writeFrames(ChannelHandlerContext context, HttpObject part, ChannelPromise promise) {
-    ByteBuf text = part instanceof HttpContent content ? content.content() : Unpooled.EMPTY_BUFFER;
-    boolean isLast = part instanceof LastHttpContent;
+  private void writeFrames(
+      ChannelHandlerContext context, HttpObject httpObject, ChannelPromise promise) {
+    ByteBuf text =
+        httpObject instanceof HttpContent content ? content.content() : Unpooled.EMPTY_BUFFER;
+    boolean isLast = httpObject instanceof LastHttpContent;
     boolean endsWithNewline = text.isReadable() && text.getByte(text.writerIndex() - 1) == '\n';
     ByteBuf payload = endsWithNewline ? text.readSlice(text.readableBytes() - 1) : text;
     boolean endsLine = isLast || endsWithNewline;
     if (payload.isReadable() || (endsLine && isMidLine)) {
       var unused = context.write(frame(payload, endsLine), promise);
     } else {
-      ReferenceCountUtil.release(part);
+      ReferenceCountUtil.release(httpObject);
       promise.setSuccess();
     }
     if (isLast) {

@@ -8,11 +8,11 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerAddress.Security;
-import io.kvorum.raft.peer.PeerEncryption;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.peer.PeerLimits;
 import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerServer;
+import io.kvorum.raft.peer.PeerTlsProvider;
 import io.kvorum.raft.peer.PeerTransport;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
@@ -55,15 +55,15 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private final ShutdownListener shutdownListener;
   private final PeerListener metrics;
   private final PeerConnectionTracker connections;
-  private final PeerRpc calls;
+  private final PeerRpc rpc;
   private final PeerTransport transport;
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
 
   /// Notified of conditions that require this member to shut down.
   public interface ShutdownListener {
-    /// Called when member `by` rejects the connection because this member was removed from the
+    /// Called when member `peer` rejects the connection because this member was removed from the
     /// cluster. `voters` is the current set of voters.
-    void removed(MemberId by, Set<MemberId> voters);
+    void removed(MemberId peer, Set<MemberId> voters);
 
     /// Called when the peer transport fails.
     void failed(Throwable cause);
@@ -72,11 +72,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Starts the transport. It does not accept connections until [#listen] or dial peers until
   /// [#updatePeers].
   ///
-  /// @param encryption secures connections on TLS URLs
+  /// @param tls secures connections on TLS URLs
   /// @param metrics records connection, message and byte counts
   public PeerService(
       PeerIdentity self,
-      PeerEncryption encryption,
+      PeerTlsProvider tls,
       RaftNode raft,
       ShutdownListener shutdownListener,
       PeerListener metrics,
@@ -85,14 +85,14 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     this.shutdownListener = shutdownListener;
     this.metrics = metrics;
     this.connections = new PeerConnectionTracker(nanoClock);
-    this.calls =
+    this.rpc =
         new PeerRpc(
             self.bootEpoch() << BOOT_EPOCH_SHIFT, this::send, PeerRpc.Limits.DEFAULT, nanoClock);
     this.transport =
         PeerTransport.start(
             self,
-            PeerLimits.defaults(RequestSizes.peerMessageBytes(Runtime.getRuntime().maxMemory())),
-            encryption,
+            PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(Runtime.getRuntime().maxMemory())),
+            tls,
             new TransportListener(),
             new Random(nanoClock.getAsLong())); // reconnect jitter
   }
@@ -107,8 +107,8 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   }
 
   /// Returns the RPC layer for requests to other members.
-  public PeerRpc calls() {
-    return calls;
+  public PeerRpc rpc() {
+    return rpc;
   }
 
   /// Returns the tracker of connected peers.
@@ -172,15 +172,15 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
               url.scheme().isUnixSocket()
                   ? UnixDomainSocketAddress.of(url.host())
                   : new InetSocketAddress(url.host(), url.port()),
-              url.scheme().isEncrypted() ? Security.ENCRYPTED : Security.PLAIN));
+              url.scheme().usesTls() ? Security.TLS : Security.PLAINTEXT));
     }
     transport.listen(
         addresses,
         new PeerServer.Context(
                 knownPeers,
                 member -> cluster.get().isRemoved(member),
-                this::received,
-                (from, message) -> calls.onMessage(from, message, handler),
+                this::onMessageReceived,
+                (from, message) -> rpc.onMessage(from, message, handler),
                 path -> serveHttp(path, config, cluster.get()))
             .withSnapshots(snapshots)
             .withVoters(
@@ -189,7 +189,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                         .voters()));
   }
 
-  private void received(Envelope envelope) {
+  private void onMessageReceived(Envelope envelope) {
     if (!raft.receive(envelope)) {
       metrics.onIncomingDropped(envelope.from()); // the Raft inbox is full
     }
@@ -214,7 +214,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     @Override
     public void onUnreachable(MemberId peer) {
       raft.reportUnreachable(peer);
-      calls.onConnectionLost(peer);
+      rpc.onConnectionLost(peer);
     }
 
     @Override
@@ -223,13 +223,13 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     }
 
     @Override
-    public void onRemoved(MemberId by, Set<MemberId> voters) {
-      shutdownListener.removed(by, voters);
+    public void onRemoved(MemberId peer, Set<MemberId> voters) {
+      shutdownListener.removed(peer, voters);
     }
 
     @Override
-    public void onRejected(MemberId by, String reason) {
-      rejections.put(by, reason);
+    public void onRejected(MemberId peer, String reason) {
+      rejections.put(peer, reason);
     }
 
     @Override
@@ -253,7 +253,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     public void onDisconnected(MemberId peer, Direction direction) {
       connections.onDisconnected(peer, direction);
       metrics.onDisconnected(peer, direction);
-      calls.onConnectionLost(peer);
+      rpc.onConnectionLost(peer);
     }
 
     @Override

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// call, and anything it sends is dropped. Confined to the call's event loop or the thread that
 /// builds its response.
 ///
-/// @param <Q> the handler's request type, which can differ from the underlying call's
-final class AbortableCall<Q, A> extends ServerCall<Q, A> {
-  private final ServerCall<?, A> call;
-  private final MethodDescriptor<Q, A> method;
+/// @param <ReqT> the handler's request type, which can differ from the underlying call's
+final class AbortableCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
+  private final ServerCall<?, RespT> call;
+  private final MethodDescriptor<ReqT, RespT> method;
   private final Supplier<Optional<Status>> authorizationCheck;
   private final CallAccount account = CallAccount.current();
   private volatile boolean aborted;
@@ -27,8 +27,8 @@ final class AbortableCall<Q, A> extends ServerCall<Q, A> {
   /// @param authorizationCheck evaluated before each response; returns an error if the client is
   ///   not authorized to receive it
   AbortableCall(
-      ServerCall<?, A> call,
-      MethodDescriptor<Q, A> method,
+      ServerCall<?, RespT> call,
+      MethodDescriptor<ReqT, RespT> method,
       Supplier<Optional<Status>> authorizationCheck) {
     this.call = call;
     this.method = method;
@@ -70,7 +70,7 @@ final class AbortableCall<Q, A> extends ServerCall<Q, A> {
   }
 
   @Override
-  public void sendMessage(A message) {
+  public void sendMessage(RespT message) {
     if (aborted) {
       return;
     }
@@ -105,7 +105,7 @@ final class AbortableCall<Q, A> extends ServerCall<Q, A> {
   }
 
   @Override
-  public MethodDescriptor<Q, A> getMethodDescriptor() {
+  public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
     return method;
   }
 

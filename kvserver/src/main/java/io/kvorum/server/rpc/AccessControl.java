@@ -27,7 +27,8 @@ import java.util.function.Consumer;
 /// Methods that refer to the current call must run in its gRPC context. Thread-safe.
 public final class AccessControl {
   /// The limit for a read on an event loop: about 20 µs of work and no disk I/O.
-  public static final ReadLimit INLINE = new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
+  public static final ReadLimit INLINE_READ_LIMIT =
+      new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
 
   private static final Optional<Principal> ANONYMOUS = Optional.of(Principal.ANONYMOUS);
 
@@ -71,7 +72,7 @@ public final class AccessControl {
   }
 
   /// Attributes the current call to the owner of its token, if the token is valid.
-  void identify(CallAccount account) {
+  void attributeToUser(CallAccount account) {
     Optional<String> token = ClientCredentials.ofCurrentCall().token();
     if (token.isPresent()) {
       account.authenticate(
@@ -86,7 +87,7 @@ public final class AccessControl {
       return ANONYMOUS;
     }
     Optional<Principal> verified =
-        clientCredentials.authenticatedUser().flatMap(proof -> proof.resolve(state));
+        clientCredentials.authenticatedUser().flatMap(user -> user.resolve(state));
     if (verified.isPresent()) {
       return verified;
     }
@@ -106,12 +107,12 @@ public final class AccessControl {
   /// its client waits for a lock. Credentials are verified only once, when this method is called
   /// (see [AuthenticatedUser]). The context outlives the call.
   public Context longLivedContext() {
-    return longLivedCaller(ClientCredentials.ofCurrentCall()).context().fork();
+    return longLivedCredentials(ClientCredentials.ofCurrentCall()).context().fork();
   }
 
   /// Returns the credentials for a long-lived call, which are verified only once, when this method
   /// is called.
-  ClientCredentials longLivedCaller(ClientCredentials clientCredentials) {
+  ClientCredentials longLivedCredentials(ClientCredentials clientCredentials) {
     AuthState state = state();
     return principal(clientCredentials, state).orElse(Principal.ANONYMOUS)
             instanceof Principal.User user
@@ -121,13 +122,13 @@ public final class AccessControl {
 
   /// Returns whether this member must apply more entries before it can resolve the caller's token.
   /// This can happen even while auth still appears disabled locally.
-  boolean mustWaitFor(ClientCredentials clientCredentials) {
+  boolean mustCatchUpFor(ClientCredentials clientCredentials) {
     return clientCredentials.token().isPresent()
         && tokenProvider.mayBecomeValid(clientCredentials.token().get(), store.appliedIndex());
   }
 
-  boolean hasJustIssuedToken(ClientCredentials clientCredentials) {
-    return clientCredentials.token().filter(tokenProvider::isJustIssued).isPresent();
+  boolean hasRecentlyIssuedToken(ClientCredentials clientCredentials) {
+    return clientCredentials.token().filter(tokenProvider::isRecentlyIssued).isPresent();
   }
 
   /// Authorizes the current call. Returns the reason for denial, or empty if access is allowed.
@@ -168,16 +169,16 @@ public final class AccessControl {
       ClientCredentials clientCredentials,
       AuthState state,
       RequiredAccess access,
-      LeasedKeys leased) {
+      LeasedKeys leasedKeys) {
     return principal(clientCredentials, state)
-        .map(principal -> state.authorize(principal, access, leased))
+        .map(principal -> state.authorize(principal, access, leasedKeys))
         .orElse(Optional.of(AuthError.INVALID_TOKEN));
   }
 
   /// Runs `action` once this member has applied all auth changes committed before this call. Data
   /// obtained from another member must not be authorized against stale permissions.
-  public void whenCurrent(Runnable action, Consumer<Status> failure) {
-    linearizableReads.runLinearizable(action, failure);
+  public void runWhenCaughtUp(Runnable action, Consumer<Status> onFailure) {
+    linearizableReads.runLinearizable(action, onFailure);
   }
 
   /// Authorizes the current call for the keys attached to leases, then continues on `loop` in the
@@ -188,33 +189,33 @@ public final class AccessControl {
       Executor loop,
       Runnable onAllowed,
       Consumer<Status> onDenied) {
-    Consumer<Optional<AuthError>> proceed =
+    Consumer<Optional<AuthError>> onResult =
         rejection ->
             rejection.ifPresentOrElse(
                 reason -> onDenied.accept(GrpcErrors.statusOf(reason)), onAllowed);
     Optional<AuthError> rejection = Optional.empty();
     if (isEnabled()) {
       try (ReadTxn latest = store.read()) {
-        latest.limitTo(INLINE);
+        latest.limitTo(INLINE_READ_LIMIT);
         rejection = authorize(latest, access);
       } catch (ReadLimit.ExceededException e) {
-        authorizeOn(executor, access, Context.current().fixedContextExecutor(loop), proceed);
+        authorizeOn(executor, access, Context.current().fixedContextExecutor(loop), onResult);
         return;
       }
     }
-    proceed.accept(rejection);
+    onResult.accept(rejection);
   }
 
   private void authorizeOn(
       Executor executor,
       RequiredAccess access,
       Executor loop,
-      Consumer<Optional<AuthError>> proceed) {
+      Consumer<Optional<AuthError>> onResult) {
     executor.execute(
         () -> {
           if (!CallAccount.current().isFinished()) {
             Optional<AuthError> rejection = authorize(access);
-            loop.execute(() -> proceed.accept(rejection));
+            loop.execute(() -> onResult.accept(rejection));
           }
         });
   }
@@ -223,7 +224,7 @@ public final class AccessControl {
   /// Cheap enough for an event loop, and reveals nothing to the client.
   public boolean canReadInline(List<KeyRange> ranges) {
     try (ReadTxn latest = store.read()) {
-      latest.limitTo(INLINE);
+      latest.limitTo(INLINE_READ_LIMIT);
       ranges.forEach(range -> latest.range(RangeQuery.all(range), 0));
       return true;
     } catch (ReadLimit.ExceededException e) {
@@ -243,7 +244,7 @@ public final class AccessControl {
     Optional<AuthError> rejection;
     try {
       rejection =
-          authorize(ClientCredentials.ofCurrentCall(), pinned, RequiredAccess.ofRead(request));
+          authorize(ClientCredentials.ofCurrentCall(), pinned, RequiredAccess.forRead(request));
     } catch (RuntimeException e) {
       pinned.close();
       throw e;

@@ -20,37 +20,37 @@ public interface CallRecorder {
   ///
   /// @param type `unary` or `stream`
   /// @param version the API version reported by the client, or `unknown`
-  default void clientRequest(String type, String version) {}
+  default void recordClientRequest(String type, String version) {}
 
   /// Records the calls to one method. Called on event loops, so it must not block.
   interface MethodRecorder {
     MethodRecorder NOOP =
         new MethodRecorder() {
           @Override
-          public void started() {}
+          public void recordStarted() {}
 
           @Override
-          public void received() {}
+          public void recordMessageReceived() {}
 
           @Override
-          public void sent() {}
+          public void recordMessageSent() {}
 
           @Override
-          public void handled(String code, long nanos) {}
+          public void recordHandled(String code, long nanos) {}
         };
 
-    void started();
+    void recordStarted();
 
     /// Records a received request message.
-    void received();
+    void recordMessageReceived();
 
     /// Records a sent response message.
-    void sent();
+    void recordMessageSent();
 
     /// Records the completion of a call.
     ///
     /// @param code the Go name of the status code: `OK`, `Canceled`, `NotFound`, ...
     /// @param nanos the duration of the call
-    void handled(String code, long nanos);
+    void recordHandled(String code, long nanos);
   }
 }

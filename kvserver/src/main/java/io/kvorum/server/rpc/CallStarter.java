@@ -21,32 +21,32 @@ import java.util.function.Consumer;
 /// has been applied. Can be called from any event loop.
 final class CallStarter implements CallValidationInterceptor.HandlerStarter {
   private final AccessControl access;
-  private final LinearizableReads.Gate gate;
+  private final LinearizableReads.Barrier barrier;
   private final EventLoops loops;
 
-  CallStarter(AccessControl access, LinearizableReads.Gate gate, EventLoops loops) {
+  CallStarter(AccessControl access, LinearizableReads.Barrier barrier, EventLoops loops) {
     this.access = access;
-    this.gate = gate;
+    this.barrier = barrier;
     this.loops = loops;
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> start(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> start(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     ClientCredentials clientCredentials = ClientCredentials.of(headers, call.getAttributes());
-    if (!access.mustWaitFor(clientCredentials)) {
+    if (!access.mustCatchUpFor(clientCredentials)) {
       return clientCredentials.start(call, headers, handler);
     }
-    DelayedListener<Q> delayed = new DelayedListener<>();
+    DelayedListener<ReqT> delayed = new DelayedListener<>();
     Context context = Context.current();
     CallAccount account = CallAccount.current();
     account.retain(); // the headers stay in memory even if the call is canceled
-    gate.whenReady(
+    barrier.whenReady(
         loops.current(),
         Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
+          public void onReadReady() {
             account.release();
             if (!call.isCancelled()) {
               context.run(
@@ -65,22 +65,22 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
 
   /// Buffers listener events until the handler has started, then replays them. These can include
   /// messages, because the handler requests some during startup.
-  private static final class DelayedListener<Q> extends ServerCall.Listener<Q> {
-    private final List<Consumer<ServerCall.Listener<Q>>> pendingEvents = new ArrayList<>();
-    private Optional<ServerCall.Listener<Q>> handler = Optional.empty();
+  private static final class DelayedListener<ReqT> extends ServerCall.Listener<ReqT> {
+    private final List<Consumer<ServerCall.Listener<ReqT>>> pendingEvents = new ArrayList<>();
+    private Optional<ServerCall.Listener<ReqT>> handler = Optional.empty();
 
-    void setDelegate(ServerCall.Listener<Q> started) {
-      handler = Optional.of(started);
-      pendingEvents.forEach(event -> event.accept(started));
+    void setDelegate(ServerCall.Listener<ReqT> delegate) {
+      handler = Optional.of(delegate);
+      pendingEvents.forEach(event -> event.accept(delegate));
       pendingEvents.clear();
     }
 
-    private void deliver(Consumer<ServerCall.Listener<Q>> event) {
+    private void deliver(Consumer<ServerCall.Listener<ReqT>> event) {
       handler.ifPresentOrElse(event, () -> pendingEvents.add(event));
     }
 
     @Override
-    public void onMessage(Q message) {
+    public void onMessage(ReqT message) {
       deliver(listener -> listener.onMessage(message));
     }
 

@@ -31,7 +31,7 @@ final class CallValidationInterceptor implements ServerInterceptor {
   /// `true` if the client requires this member to have a leader.
   private static final Metadata.Key<byte[]> HAS_LEADER = rawKey("hasleader");
 
-  private static final Set<String> SERVED_BY_LEARNERS =
+  private static final Set<String> LEARNER_METHODS =
       Set.of(
           KVGrpc.getRangeMethod().getFullMethodName(),
           KVGrpc.getRangeStreamMethod().getFullMethodName(),
@@ -41,35 +41,35 @@ final class CallValidationInterceptor implements ServerInterceptor {
   private static final ByteBuffer TRUE =
       ByteBuffer.wrap("true".getBytes(StandardCharsets.US_ASCII));
 
-  private final ServingState memberStatus;
+  private final ServingState servingState;
   private final LeaderRequiredStreams streams;
   private final HandlerStarter handlerStarter;
 
   CallValidationInterceptor(
-      ServingState memberStatus, LeaderRequiredStreams streams, HandlerStarter handlerStarter) {
-    this.memberStatus = memberStatus;
+      ServingState servingState, LeaderRequiredStreams streams, HandlerStarter handlerStarter) {
+    this.servingState = servingState;
     this.streams = streams;
     this.handlerStarter = handlerStarter;
   }
 
   /// Starts the handler of a call that has passed validation.
   interface HandlerStarter {
-    <Q, A> ServerCall.Listener<Q> start(
-        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler);
+    <ReqT, RespT> ServerCall.Listener<ReqT> start(
+        ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler);
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     if (isRejectedByLearner(call)) {
       return reject(call, GrpcErrors.NOT_SUPPORTED_FOR_LEARNER);
     }
-    if (!isUtf8(first(headers, CLIENT_API_VERSION))) {
+    if (!isUtf8(firstValue(headers, CLIENT_API_VERSION))) {
       return reject(call, GrpcErrors.INVALID_CLIENT_API_VERSION);
     }
     boolean leaderRequired =
-        first(headers, HAS_LEADER).map(ByteBuffer::wrap).filter(TRUE::equals).isPresent();
-    if (leaderRequired && !memberStatus.hasLeader()) {
+        firstValue(headers, HAS_LEADER).map(ByteBuffer::wrap).filter(TRUE::equals).isPresent();
+    if (leaderRequired && !servingState.hasLeader()) {
       return reject(call, GrpcErrors.NO_LEADER);
     }
     return leaderRequired && isLongLived(call.getMethodDescriptor())
@@ -86,11 +86,12 @@ final class CallValidationInterceptor implements ServerInterceptor {
 
   /// Returns whether this member is a learner and the method is not supported on learners.
   boolean isRejectedByLearner(ServerCall<?, ?> call) {
-    return memberStatus.isLearner()
-        && !SERVED_BY_LEARNERS.contains(call.getMethodDescriptor().getFullMethodName());
+    return servingState.isLearner()
+        && !LEARNER_METHODS.contains(call.getMethodDescriptor().getFullMethodName());
   }
 
-  static <Q, A> ServerCall.Listener<Q> reject(ServerCall<Q, A> call, Status status) {
+  static <ReqT, RespT> ServerCall.Listener<ReqT> reject(
+      ServerCall<ReqT, RespT> call, Status status) {
     call.close(status, new Metadata());
     return new ServerCall.Listener<>() {};
   }
@@ -107,7 +108,7 @@ final class CallValidationInterceptor implements ServerInterceptor {
     }
   }
 
-  private static Optional<byte[]> first(Metadata headers, Metadata.Key<byte[]> key) {
+  private static Optional<byte[]> firstValue(Metadata headers, Metadata.Key<byte[]> key) {
     Iterable<byte[]> values = headers.getAll(key);
     if (values == null) {
       return Optional.empty();

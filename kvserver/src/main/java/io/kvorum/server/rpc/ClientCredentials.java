@@ -70,8 +70,8 @@ record ClientCredentials(
   }
 
   /// Starts a call with these credentials available through [#ofCurrentCall()].
-  <Q, A> ServerCall.Listener<Q> start(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
+  <ReqT, RespT> ServerCall.Listener<ReqT> start(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     return token.isEmpty() && commonName.isEmpty()
         ? handler.startCall(call, headers)
         : Contexts.interceptCall(

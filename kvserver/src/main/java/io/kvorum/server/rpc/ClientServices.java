@@ -25,26 +25,26 @@ import java.util.function.LongSupplier;
 public final class ClientServices {
   final LeaderRequiredStreams leaderStreams;
   private final AccessControl access;
-  private final RequestDecoder decoding;
-  private final CallValidationInterceptor checks;
-  private final CallRecorder meters;
+  private final RequestDecoder decoder;
+  private final CallValidationInterceptor validator;
+  private final CallRecorder recorder;
   private final LongSupplier nanoClock;
 
   /// @param readIndex delays calls whose token this member has not applied yet
   public ClientServices(
       ServiceContext context,
       RequestSizes sizes,
-      LinearizableReads.Gate readIndex,
-      CallRecorder meters) {
+      LinearizableReads.Barrier readIndex,
+      CallRecorder recorder) {
     EventLoops loops = context.loops();
     this.leaderStreams = new LeaderRequiredStreams(context.servingState()::hasLeader, loops);
     this.access = context.access();
-    this.decoding =
-        new RequestDecoder(sizes.decodedBytes(), access, context.pools().decompression(), loops);
-    this.checks =
+    this.decoder =
+        new RequestDecoder(sizes.maxDecodedBytes(), access, context.pools().decompression(), loops);
+    this.validator =
         new CallValidationInterceptor(
             context.servingState(), leaderStreams, new CallStarter(access, readIndex, loops));
-    this.meters = meters;
+    this.recorder = recorder;
     this.nanoClock = context.nanoClock();
   }
 
@@ -66,7 +66,7 @@ public final class ClientServices {
         services.stream().map(this::intercept).toList(),
         interceptors,
         List.of(new StreamResetTracer(), messageSizes),
-        decoding::wrap);
+        decoder::wrap);
   }
 
   /// Closes the streams that require a leader if there has been none for too long. Called once per
@@ -81,8 +81,8 @@ public final class ClientServices {
   private ServerInterceptor portInterceptor() {
     return new ServerInterceptor() {
       @Override
-      public <Q, A> ServerCall.Listener<Q> interceptCall(
-          ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+          ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         if (access.isEnabled()
             && MethodAuthPolicy.of(call.getMethodDescriptor().getFullMethodName())
                 == MethodAuthPolicy.UNDEFINED) {
@@ -90,7 +90,7 @@ public final class ClientServices {
               call, GrpcErrors.statusOf(AuthError.PERMISSION_DENIED));
         }
         return HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())
-                && checks.isRejectedByLearner(call)
+                && validator.isRejectedByLearner(call)
             ? CallValidationInterceptor.reject(call, GrpcErrors.NOT_SUPPORTED_FOR_LEARNER)
             : next.startCall(call, headers);
       }
@@ -98,8 +98,8 @@ public final class ClientServices {
   }
 
   ServerServiceDefinition intercept(BindableService service) {
-    ServerServiceDefinition decoded = decoding.wrap(service.bindService());
+    ServerServiceDefinition decoded = decoder.wrap(service.bindService());
     return ServerInterceptors.intercept(
-        decoded, checks, new MetricsInterceptor(decoded, meters, nanoClock));
+        decoded, validator, new MetricsInterceptor(decoded, recorder, nanoClock));
   }
 }

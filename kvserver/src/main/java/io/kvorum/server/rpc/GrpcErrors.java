@@ -108,9 +108,9 @@ public final class GrpcErrors {
       case TOO_MANY_OPERATIONS -> TOO_MANY_OPERATIONS;
       case DUPLICATE_KEY -> invalidArgument("etcdserver: duplicate key given in txn request");
       case INVALID_SORT_OPTION -> invalidArgument("etcdserver: invalid sort option");
-      case STREAM_WITH_SORT_ORDER ->
+      case STREAM_SORT_UNSUPPORTED ->
           Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
-      case STREAM_WITH_REVISION_FILTER ->
+      case STREAM_FILTER_UNSUPPORTED ->
           Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters");
     };
   }
@@ -127,12 +127,12 @@ public final class GrpcErrors {
       case Rejection.LeaseTtlTooLarge leaseTtlTooLarge ->
           Status.OUT_OF_RANGE.withDescription("etcdserver: too large lease TTL");
       case Rejection.KeyNotFound keyNotFound -> KEY_NOT_FOUND;
-      case Rejection.KeptValuesTooLarge keptValuesTooLarge -> REQUEST_TOO_LARGE;
+      case Rejection.RetainedValuesTooLarge valuesTooLarge -> REQUEST_TOO_LARGE;
       case Rejection.NoSpace noSpace -> NO_SPACE;
       case Rejection.Corrupt corrupt ->
           Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
-      case Rejection.Membership(var refusal) -> statusOf(refusal);
-      case Rejection.Auth(var refusal) -> statusOf(refusal);
+      case Rejection.Membership(var error) -> statusOf(error);
+      case Rejection.Auth(var error) -> statusOf(error);
     };
   }
 
@@ -179,7 +179,7 @@ public final class GrpcErrors {
   /// Returns the status for a rejected membership change.
   public static Status statusOf(MembershipError rejection) {
     return switch (rejection) {
-      case BAD_URLS -> invalidArgument("etcdserver: given member URLs are invalid");
+      case INVALID_URLS -> invalidArgument("etcdserver: given member URLs are invalid");
       case MEMBER_EXISTS -> failedPrecondition("etcdserver: member ID already exist");
       case MEMBER_NOT_FOUND -> Status.NOT_FOUND.withDescription("etcdserver: member not found");
       case PEER_URL_EXISTS -> failedPrecondition("etcdserver: Peer URLs already exists");
@@ -211,15 +211,15 @@ public final class GrpcErrors {
           Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
       case ProposalFailure.TooManyRequests requests -> TOO_MANY_REQUESTS;
       case ProposalFailure.ChangeRejected(var rejection) -> statusOf(rejection);
-      case ProposalFailure.UpgradeRequired outdated ->
+      case ProposalFailure.UpgradeRequired upgradeRequired ->
           failedPrecondition("kvorum: request is not supported until all members are upgraded");
       case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
-      case ProposalFailure.StoppedBeforePropose stoppedBefore -> STOPPED;
+      case ProposalFailure.StoppedBeforePropose stoppedBeforePropose -> STOPPED;
       case ProposalFailure.StoppedAfterPropose stoppedAfterPropose -> STOPPED;
-      case ProposalFailure.SupersededBySnapshot overtaken -> TIMED_OUT;
+      case ProposalFailure.SupersededBySnapshot superseded -> TIMED_OUT;
       case ProposalFailure.TimedOut(var timeoutCause) ->
           switch (timeoutCause) {
-            case NONE -> TIMED_OUT;
+            case UNKNOWN -> TIMED_OUT;
             case LEADER_FAILURE -> timedOut("possibly due to previous leader failure");
             case CONNECTION_LOST -> timedOut("possibly due to connection lost");
           };
@@ -248,8 +248,8 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a read at a compacted or future revision.
-  public static Status statusOf(RevisionOutOfRangeException refused) {
-    return switch (refused.kind()) {
+  public static Status statusOf(RevisionOutOfRangeException exception) {
+    return switch (exception.kind()) {
       case COMPACTED -> COMPACTED;
       case FUTURE -> FUTURE_REVISION;
     };

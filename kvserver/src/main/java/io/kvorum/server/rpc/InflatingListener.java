@@ -16,21 +16,21 @@ import java.util.function.Supplier;
 /// only delivers requested messages.
 ///
 /// Confined to the call's event loop.
-final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Decoded<Q>> {
+final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<Decoded<ReqT>> {
   private final Executor executor;
   private final EventLoops loops;
   private final Queue<Runnable> pending = new ArrayDeque<>(0);
   private boolean isInflating;
   private boolean isClosed;
 
-  InflatingListener(ServerCall.Listener<Decoded<Q>> next, Executor executor, EventLoops loops) {
+  InflatingListener(ServerCall.Listener<Decoded<ReqT>> next, Executor executor, EventLoops loops) {
     super(next);
     this.executor = executor;
     this.loops = loops;
   }
 
   @Override
-  public void onMessage(Decoded<Q> message) {
+  public void onMessage(Decoded<ReqT> message) {
     if (isInflating || !pending.isEmpty()) {
       pending.add(() -> accept(message));
     } else {
@@ -47,21 +47,21 @@ final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Deco
     }
   }
 
-  private void accept(Decoded<Q> message) {
-    if (message instanceof Decoded.Compressed<Q>(var inflate)) {
+  private void accept(Decoded<ReqT> message) {
+    if (message instanceof Decoded.Compressed<ReqT>(var inflate)) {
       inflate(inflate);
     } else {
       super.onMessage(message);
     }
   }
 
-  private void inflate(Supplier<Decoded<Q>> inflate) {
+  private void inflate(Supplier<Decoded<ReqT>> inflate) {
     isInflating = true;
     Executor loop = Context.current().fixedContextExecutor(loops.current());
     executor.execute(
         () -> {
           if (!CallAccount.current().isFinished()) {
-            Decoded<Q> message = inflate.get();
+            Decoded<ReqT> message = inflate.get();
             loop.execute(() -> deliver(message));
           }
         });
@@ -69,7 +69,7 @@ final class InflatingListener<Q> extends SimpleForwardingServerCallListener<Deco
 
   /// The handler may request another message, which gRPC delivers reentrantly. An event therefore
   /// stays in the queue while it is handled, so that the new one is queued behind it.
-  private void deliver(Decoded<Q> message) {
+  private void deliver(Decoded<ReqT> message) {
     if (isClosed) {
       return;
     }

@@ -20,57 +20,57 @@ final class LeaderRequiredStreams {
   /// Same as etcd.
   private static final int MAX_TIMEOUTS_WITHOUT_LEADER = 3;
 
-  private final BooleanSupplier leaderKnown;
+  private final BooleanSupplier hasLeader;
   private final EventLoops loops;
-  private final Set<OpenStream<?, ?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<OpenStream<?, ?>> openStreams = ConcurrentHashMap.newKeySet();
   private int timeoutsWithoutLeader;
 
-  LeaderRequiredStreams(BooleanSupplier leaderKnown, EventLoops loops) {
-    this.leaderKnown = leaderKnown;
+  LeaderRequiredStreams(BooleanSupplier hasLeader, EventLoops loops) {
+    this.hasLeader = hasLeader;
     this.loops = loops;
   }
 
-  <Q, A> ServerCall.Listener<Q> start(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
-    AbortableCall<Q, A> revocable =
+  <ReqT, RespT> ServerCall.Listener<ReqT> start(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
+    AbortableCall<ReqT, RespT> abortable =
         new AbortableCall<>(call, call.getMethodDescriptor(), Optional::empty);
-    OpenStream<Q, A> stream =
-        new OpenStream<>(revocable, handler.startCall(revocable, headers), loops.current());
-    open.add(stream);
+    OpenStream<ReqT, RespT> stream =
+        new OpenStream<>(abortable, handler.startCall(abortable, headers), loops.current());
+    openStreams.add(stream);
     return stream;
   }
 
   /// Must be called once per election timeout, from a single thread.
   void onElectionTimeout() {
-    timeoutsWithoutLeader = leaderKnown.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
+    timeoutsWithoutLeader = hasLeader.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
     if (timeoutsWithoutLeader >= MAX_TIMEOUTS_WITHOUT_LEADER) {
-      open.forEach(stream -> stream.loop.execute(stream::onLeaderLost));
+      openStreams.forEach(stream -> stream.loop.execute(stream::onLeaderLost));
     }
   }
 
   int openCount() {
-    return open.size();
+    return openStreams.size();
   }
 
-  private final class OpenStream<Q, A> extends SimpleForwardingServerCallListener<Q> {
-    private final AbortableCall<Q, A> call;
+  private final class OpenStream<ReqT, RespT> extends SimpleForwardingServerCallListener<ReqT> {
+    private final AbortableCall<ReqT, RespT> call;
     private final Executor loop;
 
-    OpenStream(AbortableCall<Q, A> call, ServerCall.Listener<Q> handler, Executor loop) {
+    OpenStream(AbortableCall<ReqT, RespT> call, ServerCall.Listener<ReqT> handler, Executor loop) {
       super(handler);
       this.call = call;
       this.loop = loop;
     }
 
     void onLeaderLost() {
-      if (open.remove(this)) {
+      if (openStreams.remove(this)) {
         call.abort(GrpcErrors.NO_LEADER);
         super.onCancel();
       }
     }
 
     @Override
-    public void onMessage(Q message) {
+    public void onMessage(ReqT message) {
       if (!call.isAborted()) {
         super.onMessage(message);
       }
@@ -92,14 +92,14 @@ final class LeaderRequiredStreams {
 
     @Override
     public void onCancel() {
-      if (open.remove(this)) {
+      if (openStreams.remove(this)) {
         super.onCancel();
       }
     }
 
     @Override
     public void onComplete() {
-      if (open.remove(this)) {
+      if (openStreams.remove(this)) {
         super.onComplete();
       }
     }

@@ -26,7 +26,7 @@ enum MethodAuthPolicy {
   /// Returns the access required when the request arrives.
   RequiredAccess requestAccess() {
     return switch (this) {
-      case PUBLIC, ON_READ, ON_APPLY -> RequiredAccess.NOTHING;
+      case PUBLIC, ON_READ, ON_APPLY -> RequiredAccess.NONE;
       case ANY_USER -> RequiredAccess.ANY_USER;
       case ROOT, ROOT_MUTATION -> RequiredAccess.ROOT;
       case UNDEFINED -> RequiredAccess.MEMBERS_ONLY;
@@ -35,7 +35,7 @@ enum MethodAuthPolicy {
 
   /// Returns the access required when the response is sent.
   RequiredAccess responseAccess() {
-    return this == ROOT_MUTATION ? RequiredAccess.NOTHING : requestAccess();
+    return this == ROOT_MUTATION ? RequiredAccess.NONE : requestAccess();
   }
 
   /// Returns the policy for a method.

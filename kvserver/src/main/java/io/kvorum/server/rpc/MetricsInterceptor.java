@@ -25,14 +25,15 @@ final class MetricsInterceptor implements ServerInterceptor {
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
 
   private final Map<String, MethodEntry> methods = new LinkedHashMap<>();
-  private final CallRecorder meters;
+  private final CallRecorder callRecorder;
   private final LongSupplier nanoClock;
 
   /// @param requestType the request type in etcd's client metrics: `unary` or `stream`
-  private record MethodEntry(MethodRecorder meter, String requestType) {}
+  private record MethodEntry(MethodRecorder recorder, String requestType) {}
 
-  MetricsInterceptor(ServerServiceDefinition service, CallRecorder meters, LongSupplier nanoClock) {
-    this.meters = meters;
+  MetricsInterceptor(
+      ServerServiceDefinition service, CallRecorder callRecorder, LongSupplier nanoClock) {
+    this.callRecorder = callRecorder;
     this.nanoClock = nanoClock;
     for (var method : service.getMethods()) {
       MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
@@ -40,7 +41,7 @@ final class MetricsInterceptor implements ServerInterceptor {
       methods.put(
           descriptor.getFullMethodName(),
           new MethodEntry(
-              meters.forMethod(
+              callRecorder.forMethod(
                   type,
                   service.getServiceDescriptor().getName(),
                   String.valueOf(descriptor.getBareMethodName())),
@@ -49,19 +50,19 @@ final class MetricsInterceptor implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     MethodEntry method =
         Objects.requireNonNull(methods.get(call.getMethodDescriptor().getFullMethodName()));
-    MethodRecorder meter = method.meter();
-    MeteredCall<Q, A> metered = new MeteredCall<>(call, meter, nanoClock);
-    meter.started();
-    meters.clientRequest(
+    MethodRecorder recorder = method.recorder();
+    MeteredCall<ReqT, RespT> metered = new MeteredCall<>(call, recorder, nanoClock);
+    recorder.recordStarted();
+    callRecorder.recordClientRequest(
         method.requestType(), Objects.requireNonNullElse(headers.get(CLIENT_VERSION), "unknown"));
     return new SimpleForwardingServerCallListener<>(next.startCall(metered, headers)) {
       @Override
-      public void onMessage(Q message) {
-        meter.received();
+      public void onMessage(ReqT message) {
+        recorder.recordMessageReceived();
         super.onMessage(message);
       }
 
@@ -79,11 +80,11 @@ final class MetricsInterceptor implements ServerInterceptor {
     if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
       throw new IllegalArgumentException(method + " has no proto descriptor");
     }
-    boolean clientStreams = schema.getMethodDescriptor().isClientStreaming();
+    boolean isClientStreaming = schema.getMethodDescriptor().isClientStreaming();
     if (schema.getMethodDescriptor().isServerStreaming()) {
-      return clientStreams ? "bidi_stream" : "server_stream";
+      return isClientStreaming ? "bidi_stream" : "server_stream";
     }
-    return clientStreams ? "client_stream" : UNARY;
+    return isClientStreaming ? "client_stream" : UNARY;
   }
 
   /// Returns the Go name of a status code, as used in etcd's metrics.
@@ -111,22 +112,23 @@ final class MetricsInterceptor implements ServerInterceptor {
 
   /// Counts sent messages and records completion exactly once, whether the handler closes the call
   /// or the client cancels it.
-  private static final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private final MethodRecorder meter;
+  private static final class MeteredCall<ReqT, RespT>
+      extends SimpleForwardingServerCall<ReqT, RespT> {
+    private final MethodRecorder recorder;
     private final LongSupplier nanoClock;
     private final long startNanos;
-    private final AtomicBoolean ended = new AtomicBoolean();
+    private final AtomicBoolean completed = new AtomicBoolean();
 
-    MeteredCall(ServerCall<Q, A> call, MethodRecorder meter, LongSupplier nanoClock) {
+    MeteredCall(ServerCall<ReqT, RespT> call, MethodRecorder recorder, LongSupplier nanoClock) {
       super(call);
-      this.meter = meter;
+      this.recorder = recorder;
       this.nanoClock = nanoClock;
       this.startNanos = nanoClock.getAsLong();
     }
 
     @Override
-    public void sendMessage(A message) {
-      meter.sent();
+    public void sendMessage(RespT message) {
+      recorder.recordMessageSent();
       super.sendMessage(message);
     }
 
@@ -137,8 +139,8 @@ final class MetricsInterceptor implements ServerInterceptor {
     }
 
     void recordCompletion(Status.Code code) {
-      if (ended.compareAndSet(false, true)) {
-        meter.handled(goName(code), nanoClock.getAsLong() - startNanos);
+      if (completed.compareAndSet(false, true)) {
+        recorder.recordHandled(goName(code), nanoClock.getAsLong() - startNanos);
       }
     }
   }

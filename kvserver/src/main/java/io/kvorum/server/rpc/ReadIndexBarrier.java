@@ -12,13 +12,14 @@ import java.util.function.Consumer;
 
 /// Waits for a read index, then runs the read on the call's event loop and in its gRPC context.
 public final class ReadIndexBarrier {
-  private final LinearizableReads.Gate gate;
-  private final ServingState standing;
+  private final LinearizableReads.Barrier barrier;
+  private final ServingState servingState;
   private final EventLoops loops;
 
-  public ReadIndexBarrier(LinearizableReads.Gate gate, ServingState standing, EventLoops loops) {
-    this.gate = gate;
-    this.standing = standing;
+  public ReadIndexBarrier(
+      LinearizableReads.Barrier barrier, ServingState servingState, EventLoops loops) {
+    this.barrier = barrier;
+    this.servingState = servingState;
     this.loops = loops;
   }
 
@@ -34,28 +35,28 @@ public final class ReadIndexBarrier {
         reply::fail);
   }
 
-  public void runLinearizable(Runnable read, Consumer<Status> failure) {
-    if (standing.isLearner()) {
-      failure.accept(GrpcErrors.NOT_SUPPORTED_FOR_LEARNER);
+  public void runLinearizable(Runnable read, Consumer<Status> errorHandler) {
+    if (servingState.isLearner()) {
+      errorHandler.accept(GrpcErrors.NOT_SUPPORTED_FOR_LEARNER);
       return;
     }
-    Context call = Context.current();
+    Context callContext = Context.current();
     CallAccount account = CallAccount.current();
     account.retain(); // the request stays in memory even if the call is canceled
-    gate.whenReady(
+    barrier.whenReady(
         loops.current(),
         Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
+          public void onReadReady() {
             account.release();
-            call.run(read);
+            callContext.run(read);
           }
 
           @Override
           public void onFailure(ReadFailure reason) {
             account.release();
-            failure.accept(GrpcErrors.statusOf(reason));
+            errorHandler.accept(GrpcErrors.statusOf(reason));
           }
         });
   }

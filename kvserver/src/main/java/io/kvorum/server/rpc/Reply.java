@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 /// Completes a unary call exactly once, with a message or an error. Nothing is sent if the client
 /// has canceled the call. Not thread-safe: used by either the call's event loop or the pool thread
 /// that runs its read.
-public final class Reply<A> {
+public final class Reply<RespT> {
   /// Whether the call has closed, or the listener waiting for it to close.
   private sealed interface CloseState {
     record Open() implements CloseState {}
@@ -33,30 +33,30 @@ public final class Reply<A> {
   private static final CloseState STATE_OPEN = new CloseState.Open();
   private static final CloseState STATE_CLOSED = new CloseState.Closed();
 
-  private final ServerCallStreamObserver<A> call;
-  private final Optional<Context.CancellableContext> resettable;
-  private final Optional<CallStream> body;
+  private final ServerCallStreamObserver<RespT> call;
+  private final Optional<Context.CancellableContext> cancellableContext;
+  private final Optional<CallStream> stream;
   private Effect effect = Effect.UNKNOWN;
   private final AtomicReference<CloseState> closeState = new AtomicReference<>(STATE_OPEN);
 
-  private Reply(ServerCallStreamObserver<A> call) {
+  private Reply(ServerCallStreamObserver<RespT> call) {
     this.call = call;
-    this.resettable = StreamResetTracer.currentContext();
-    this.body = StreamResetTracer.currentStream();
+    this.cancellableContext = StreamResetTracer.currentContext();
+    this.stream = StreamResetTracer.currentStream();
   }
 
   /// Creates the reply for a call. Must be called before the handler returns, because gRPC does not
   /// accept cancel or close handlers after that.
-  public static <A> Reply<A> to(StreamObserver<A> observer) {
+  public static <RespT> Reply<RespT> to(StreamObserver<RespT> observer) {
     Invariant.check(
-        observer instanceof ServerCallStreamObserver<A>, "expected a ServerCallStreamObserver");
-    Reply<A> reply = new Reply<>((ServerCallStreamObserver<A>) observer);
+        observer instanceof ServerCallStreamObserver<RespT>, "expected a ServerCallStreamObserver");
+    Reply<RespT> reply = new Reply<>((ServerCallStreamObserver<RespT>) observer);
     reply.call.setOnCancelHandler(reply::handleClose);
     reply.call.setOnCloseHandler(reply::handleClose);
     return reply;
   }
 
-  public void send(A response) {
+  public void send(RespT response) {
     if (!call.isCancelled()) {
       call.onNext(response);
       call.onCompleted();
@@ -66,11 +66,12 @@ public final class Reply<A> {
   /// Streams a response as it is built, subject to flow control.
   ///
   /// @param placeholder an empty placeholder that gives gRPC the length of the response
-  /// @param bytes writes the response directly to the HTTP/2 stream; may throw if the call closes
-  public void sendStreamed(A placeholder, Consumer<CallStream> bytes) {
+  /// @param bodyWriter writes the response directly to the HTTP/2 stream; may throw if the call
+  ///   closes
+  public void sendStreamed(RespT placeholder, Consumer<CallStream> bodyWriter) {
     if (!call.isCancelled()) {
       call.onNext(placeholder);
-      bytes.accept(body.orElseThrow());
+      bodyWriter.accept(stream.orElseThrow());
       call.onCompleted();
     }
   }
@@ -115,9 +116,9 @@ public final class Reply<A> {
 
   /// Resets the call's HTTP/2 stream, even if the response is blocked by flow control.
   public void reset() {
-    resettable.ifPresent(StreamResetTracer::reset);
-    if (body.isPresent()) { // gRPC would retain the response while the socket is unwritable
-      body.get().schedule(Duration.ZERO, body.get()::reset);
+    cancellableContext.ifPresent(StreamResetTracer::reset);
+    if (stream.isPresent()) { // gRPC would retain the response while the socket is unwritable
+      stream.get().schedule(Duration.ZERO, stream.get()::reset);
     }
   }
 }

@@ -62,40 +62,43 @@ final class RequestDecoder {
             .setSchemaDescriptor(original.getSchemaDescriptor());
     var methods = service.getMethods().stream().map(this::wrap).toList();
     methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
-    ServerServiceDefinition.Builder decoding = ServerServiceDefinition.builder(descriptor.build());
-    methods.forEach(decoding::addMethod);
-    return decoding.build();
+    ServerServiceDefinition.Builder wrapped = ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(wrapped::addMethod);
+    return wrapped.build();
   }
 
-  private <Q, A> ServerMethodDefinition<Decoded<Q>, A> wrap(ServerMethodDefinition<Q, A> method) {
-    MethodDescriptor<Q, A> original = method.getMethodDescriptor();
-    MethodDescriptor<Decoded<Q>, A> decoding =
+  private <ReqT, RespT> ServerMethodDefinition<Decoded<ReqT>, RespT> wrap(
+      ServerMethodDefinition<ReqT, RespT> method) {
+    MethodDescriptor<ReqT, RespT> original = method.getMethodDescriptor();
+    MethodDescriptor<Decoded<ReqT>, RespT> wrapped =
         original.toBuilder(marshaller(original), original.getResponseMarshaller()).build();
-    MethodAuthPolicy rule = MethodAuthPolicy.of(original.getFullMethodName());
-    DecodingCallHandler<Q, A> calls =
+    MethodAuthPolicy policy = MethodAuthPolicy.of(original.getFullMethodName());
+    DecodingCallHandler<ReqT, RespT> callHandler =
         new DecodingCallHandler<>(
             original,
             method.getServerCallHandler(),
-            rule.requestAccess(),
-            rule.responseAccess(),
+            policy.requestAccess(),
+            policy.responseAccess(),
             access);
     return ServerMethodDefinition.create(
-        decoding,
+        wrapped,
         (call, headers) ->
-            new InflatingListener<>(calls.startCall(call, headers), decompressionExecutor, loops));
+            new InflatingListener<>(
+                callHandler.startCall(call, headers), decompressionExecutor, loops));
   }
 
   /// Creates the request marshaller for a generated method. The casts are safe because its requests
   /// are always protobuf messages.
   @SuppressWarnings("unchecked")
-  private <Q> MethodDescriptor.Marshaller<Decoded<Q>> marshaller(MethodDescriptor<Q, ?> method) {
-    var generated = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
+  private <ReqT> MethodDescriptor.Marshaller<Decoded<ReqT>> marshaller(
+      MethodDescriptor<ReqT, ?> method) {
+    var generated = (MethodDescriptor.PrototypeMarshaller<ReqT>) method.getRequestMarshaller();
     if (!(generated.getMessagePrototype() instanceof Message prototype)) {
       throw new IllegalArgumentException(method + " is not a protobuf method");
     }
     boolean isReflection = method.getFullMethodName().startsWith("grpc.reflection.");
     int maxBytes = isReflection ? MAX_REFLECTION_REQUEST_BYTES : maxRequestBytes;
-    return (MethodDescriptor.Marshaller<Decoded<Q>>)
+    return (MethodDescriptor.Marshaller<Decoded<ReqT>>)
         (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxBytes);
   }
 
@@ -111,27 +114,30 @@ final class RequestDecoder {
   ///
   /// @param requestAccess the access required for each request
   /// @param responseAccess the access required for each response
-  private record DecodingCallHandler<Q, A>(
-      MethodDescriptor<Q, A> method,
-      ServerCallHandler<Q, A> handler,
+  private record DecodingCallHandler<ReqT, RespT>(
+      MethodDescriptor<ReqT, RespT> method,
+      ServerCallHandler<ReqT, RespT> handler,
       RequiredAccess requestAccess,
       RequiredAccess responseAccess,
       AccessControl access)
-      implements ServerCallHandler<Decoded<Q>, A> {
+      implements ServerCallHandler<Decoded<ReqT>, RespT> {
 
     @Override
-    public ServerCall.Listener<Decoded<Q>> startCall(
-        ServerCall<Decoded<Q>, A> call, Metadata headers) {
+    public ServerCall.Listener<Decoded<ReqT>> startCall(
+        ServerCall<Decoded<ReqT>, RespT> call, Metadata headers) {
       CallAccount account = CallAccount.current();
-      access.identify(account);
-      if (!account.connection().admits(0) && !isLivenessCritical(method)) {
+      access.attributeToUser(account);
+      if (!account.connection().canAllocate(0) && !isLivenessCritical(method)) {
         return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_REQUESTS);
       }
-      AbortableCall<Q, A> plain =
+      AbortableCall<ReqT, RespT> abortable =
           new AbortableCall<>(call, method, authorizationCheck(responseAccess));
-      DecodingListener<Q, A> listener =
+      DecodingListener<ReqT, RespT> listener =
           new DecodingListener<>(
-              plain, handler.startCall(plain, headers), authorizationCheck(requestAccess), account);
+              abortable,
+              handler.startCall(abortable, headers),
+              authorizationCheck(requestAccess),
+              account);
       Optional<CallStream> stream = StreamResetTracer.currentStream();
       if (stream.isPresent()) {
         listener.enforceLimits(stream.get());
@@ -142,34 +148,36 @@ final class RequestDecoder {
     /// Returns a reusable authorization check for the current call. The client's token is allowed
     /// to expire during a server stream, such as a backup.
     private Supplier<Optional<Status>> authorizationCheck(RequiredAccess required) {
-      if (required.equals(RequiredAccess.NOTHING)) {
+      if (required.equals(RequiredAccess.NONE)) {
         return Optional::empty;
       }
       ClientCredentials current = ClientCredentials.ofCurrentCall();
       boolean isStreaming = method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING;
-      ClientCredentials clientCredentials = isStreaming ? access.longLivedCaller(current) : current;
+      ClientCredentials clientCredentials =
+          isStreaming ? access.longLivedCredentials(current) : current;
       return () -> access.authorize(clientCredentials, required).map(GrpcErrors::statusOf);
     }
   }
 
   /// Closes the call on the first undecodable or unauthorized request, or unauthorized response.
   /// The handler sees this as a client cancellation.
-  private static final class DecodingListener<Q, A> extends ServerCall.Listener<Decoded<Q>> {
-    private final AbortableCall<Q, A> call;
-    private final ServerCall.Listener<Q> handler;
-    private final Supplier<Optional<Status>> rejection;
+  private static final class DecodingListener<ReqT, RespT>
+      extends ServerCall.Listener<Decoded<ReqT>> {
+    private final AbortableCall<ReqT, RespT> call;
+    private final ServerCall.Listener<ReqT> handler;
+    private final Supplier<Optional<Status>> requestCheck;
     private final CallAccount account;
     private Optional<UnaryDeadline> deadline = Optional.empty();
     private boolean isCancelled;
 
     DecodingListener(
-        AbortableCall<Q, A> call,
-        ServerCall.Listener<Q> handler,
-        Supplier<Optional<Status>> rejection,
+        AbortableCall<ReqT, RespT> call,
+        ServerCall.Listener<ReqT> handler,
+        Supplier<Optional<Status>> requestCheck,
         CallAccount account) {
       this.call = call;
       this.handler = handler;
-      this.rejection = rejection;
+      this.requestCheck = requestCheck;
       this.account = account;
     }
 
@@ -195,13 +203,13 @@ final class RequestDecoder {
     }
 
     @Override
-    public void onMessage(Decoded<Q> message) {
+    public void onMessage(Decoded<ReqT> message) {
       if (call.isAborted()) {
         return;
       }
       switch (message) {
-        case Decoded.Message<Q>(var request, long chargedBytes) -> {
-          Optional<Status> denial = rejection.get();
+        case Decoded.Message<ReqT>(var request, long chargedBytes) -> {
+          Optional<Status> denial = requestCheck.get();
           if (denial.isPresent()) {
             reject(denial.get());
           } else {
@@ -211,8 +219,8 @@ final class RequestDecoder {
             account.charge(-chargedBytes); // the handler charges for whatever it retains
           }
         }
-        case Decoded.Invalid<Q>(var status) -> reject(status);
-        case Decoded.Compressed<Q> compressed ->
+        case Decoded.Invalid<ReqT>(var status) -> reject(status);
+        case Decoded.Compressed<ReqT> compressed ->
             throw new IllegalStateException("unexpected compressed message");
       }
     }

@@ -38,12 +38,12 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
 
   private static final int ALLOWANCE_BYTES = 384;
 
-  private final HeapSizeEstimator size;
+  private final HeapSizeEstimator sizeEstimator;
   private final Parser<? extends Message> parser;
   private final int maxBytes;
 
   RequestMarshaller(Message prototype, int maxBytes) {
-    this.size = new HeapSizeEstimator(prototype.getDescriptorForType(), MAX_MESSAGE_DEPTH);
+    this.sizeEstimator = new HeapSizeEstimator(prototype.getDescriptorForType(), MAX_MESSAGE_DEPTH);
     this.parser = DiscardUnknownFieldsParser.wrap(prototype.getParserForType());
     this.maxBytes = maxBytes;
   }
@@ -54,10 +54,10 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     if (stream instanceof KnownLength) {
       return tryDecode(() -> read(stream, account));
     }
-    return tryDecode(() -> deferred(readAll(stream, account), account));
+    return tryDecode(() -> deferDecompression(readAll(stream, account), account));
   }
 
-  private Decoded<Message> deferred(ByteString compressed, CallAccount account) {
+  private Decoded<Message> deferDecompression(ByteString compressed, CallAccount account) {
     return new Decoded.Compressed<>(
         () ->
             tryDecode(
@@ -74,16 +74,16 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// @param chargedBytes the amount already charged for `bytes`
   private Decoded<Message> decode(ByteString bytes, long chargedBytes, CallAccount account)
       throws IOException, StatusException {
-    long objectBytes = size.estimate(bytes);
-    if (!account.connection().couldAdmit(bytes.size() + objectBytes)) {
+    long objectBytes = sizeEstimator.estimate(bytes);
+    if (!account.connection().canEverAllocate(bytes.size() + objectBytes)) {
       throw GrpcErrors.REQUEST_TOO_LARGE.asException();
     }
-    charge(account, beyondAllowance(objectBytes));
-    return new Decoded.Message<>(parse(bytes), chargedBytes + beyondAllowance(objectBytes));
+    charge(account, bytesOverAllowance(objectBytes));
+    return new Decoded.Message<>(parse(bytes), chargedBytes + bytesOverAllowance(objectBytes));
   }
 
   /// The base charge for a call already covers one small message.
-  private static long beyondAllowance(long bytes) {
+  private static long bytesOverAllowance(long bytes) {
     return Math.max(0, bytes - ALLOWANCE_BYTES);
   }
 
@@ -110,11 +110,11 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     if (length > maxBytes) {
       throw tooLarge(length).asException();
     }
-    charge(account, beyondAllowance(length));
+    charge(account, bytesOverAllowance(length));
     byte[] bytes = new byte[length];
     int read = stream.readNBytes(bytes, 0, length);
     return decode(
-        UnsafeByteOperations.unsafeWrap(bytes, 0, read), beyondAllowance(length), account);
+        UnsafeByteOperations.unsafeWrap(bytes, 0, read), bytesOverAllowance(length), account);
   }
 
   /// Reads a stream of unknown length, charging for the buffer as it grows.

@@ -39,12 +39,12 @@ final class RequestSpans {
                   .setAttribute("keys_only", range.getKeysOnly()));
       case PutRequest put ->
           Optional.of(spanFactory.apply("put").setAttribute("key", put.getKey().toStringUtf8()));
-      case DeleteRangeRequest deletion ->
+      case DeleteRangeRequest delete ->
           Optional.of(
               spanFactory
                   .apply("delete_range")
-                  .setAttribute("range_begin", deletion.getKey().toStringUtf8())
-                  .setAttribute("range_end", deletion.getRangeEnd().toStringUtf8()));
+                  .setAttribute("range_begin", delete.getKey().toStringUtf8())
+                  .setAttribute("range_end", delete.getRangeEnd().toStringUtf8()));
       case TxnRequest txn -> Optional.of(withAttributes(spanFactory.apply("txn"), txn));
       case CompactionRequest compaction ->
           Optional.of(
@@ -58,8 +58,8 @@ final class RequestSpans {
                   .apply("lease_grant")
                   .setAttribute("id", grant.getID())
                   .setAttribute("ttl", grant.getTTL()));
-      case LeaseRevokeRequest revocation ->
-          Optional.of(spanFactory.apply("lease_revoke").setAttribute("id", revocation.getID()));
+      case LeaseRevokeRequest revoke ->
+          Optional.of(spanFactory.apply("lease_revoke").setAttribute("id", revoke.getID()));
       case LeaseKeepAliveRequest renewal ->
           Optional.of(spanFactory.apply("lease_renew").setAttribute("id", renewal.getID()));
       case WatchRequest watch when watch.hasCreateRequest() ->

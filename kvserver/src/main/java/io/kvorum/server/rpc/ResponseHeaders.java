@@ -6,24 +6,24 @@ import java.util.function.LongSupplier;
 
 /// Builds the header included in every response (spec/api.md §5.2). Thread-safe.
 public final class ResponseHeaders {
-  private final ResponseHeader identity;
+  private final ResponseHeader template;
   private final LongSupplier term;
 
   /// Creates a header factory for a member. `term` supplies the current Raft term.
   public ResponseHeaders(long clusterId, MemberId member, LongSupplier term) {
-    this.identity =
+    this.template =
         ResponseHeader.newBuilder().setClusterId(clusterId).setMemberId(member.value()).build();
     this.term = term;
   }
 
   /// Returns the header for a response at the given store revision.
   public ResponseHeader at(long revision) {
-    return identity.toBuilder().setRevision(revision).setRaftTerm(term.getAsLong()).build();
+    return template.toBuilder().setRevision(revision).setRaftTerm(term.getAsLong()).build();
   }
 
   /// Returns a header without a revision, for membership responses and for watches canceled by a
   /// compaction.
   public ResponseHeader withoutRevision() {
-    return identity.toBuilder().setRaftTerm(term.getAsLong()).build();
+    return template.toBuilder().setRaftTerm(term.getAsLong()).build();
   }
 }

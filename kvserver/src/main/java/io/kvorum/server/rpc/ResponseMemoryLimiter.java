@@ -84,7 +84,8 @@ public final class ResponseMemoryLimiter {
       return true;
     }
     if (deferrals == MAX_DEFERRALS
-        && (connection.bufferBytes() < SLOW_CONSUMER_BYTES || connection.admits(responseBytes))) {
+        && (connection.bufferBytes() < SLOW_CONSUMER_BYTES
+            || connection.canAllocate(responseBytes))) {
       return true;
     }
     deferrals = Math.min(deferrals + 1, MAX_DEFERRALS);

@@ -32,12 +32,12 @@ public final class StreamAuthorizer {
   /// the read is allowed.
   public Optional<AuthError> authorize(KeyRange range) {
     AuthState state = access.state();
-    Optional<Principal> requester = access.principal(clientCredentials, state);
-    if (requester.isEmpty()) {
+    Optional<Principal> principal = access.principal(clientCredentials, state);
+    if (principal.isEmpty()) {
       return Optional.of(AuthError.INVALID_TOKEN);
     }
-    Optional<AuthError> rejection = checkPermission(state, requester.get(), range);
-    if (rejection.isEmpty() && requester.get() instanceof Principal.User user) {
+    Optional<AuthError> rejection = checkPermission(state, principal.get(), range);
+    if (rejection.isEmpty() && principal.get() instanceof Principal.User user) {
       authenticatedUser = Optional.of(AuthenticatedUser.of(user, state));
     }
     return rejection;
@@ -49,13 +49,16 @@ public final class StreamAuthorizer {
     if (!state.isEnabled()) {
       return Optional.empty();
     }
-    Optional<Principal> known = authenticatedUser.flatMap(cached -> cached.resolve(state));
-    return known.isPresent() ? checkPermission(state, known.get(), range) : authorize(range);
+    Optional<Principal> cachedPrincipal =
+        authenticatedUser.flatMap(cached -> cached.resolve(state));
+    return cachedPrincipal.isPresent()
+        ? checkPermission(state, cachedPrincipal.get(), range)
+        : authorize(range);
   }
 
   /// Returns whether the stream's token is a JWT issued in the last few seconds.
   public boolean hasFreshToken() {
-    return access.hasJustIssuedToken(clientCredentials);
+    return access.hasRecentlyIssuedToken(clientCredentials);
   }
 
   private static Optional<AuthError> checkPermission(

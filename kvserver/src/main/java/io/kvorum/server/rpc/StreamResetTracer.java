@@ -19,20 +19,20 @@ import org.slf4j.LoggerFactory;
 public final class StreamResetTracer extends ServerStreamTracer.Factory {
   private static final Logger log = LoggerFactory.getLogger(StreamResetTracer.class);
 
-  private static final Context.Key<Context.CancellableContext> RESETTABLE =
+  private static final Context.Key<Context.CancellableContext> CANCELLABLE_CONTEXT =
       Context.key("kvorum-reset");
 
   private static final Context.Key<CallStream> STREAM = Context.key("kvorum-stream");
 
-  private static final ServerStreamTracer RESETTABLE_CALL =
+  private static final ServerStreamTracer TRACER =
       new ServerStreamTracer() {
         @Override
         public Context filterContext(Context context) {
-          Context.CancellableContext resettable = context.withCancellation();
+          Context.CancellableContext cancellableContext = context.withCancellation();
           Optional<CallStream> stream = CallStream.ofOpeningCall();
-          return resettable.withValues(
-              RESETTABLE,
-              resettable,
+          return cancellableContext.withValues(
+              CANCELLABLE_CONTEXT,
+              cancellableContext,
               STREAM,
               stream.orElse(null),
               CallAccount.KEY,
@@ -42,12 +42,12 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-    return RESETTABLE_CALL;
+    return TRACER;
   }
 
   /// Returns the current call's cancellable context, to be passed to [#reset].
   public static Optional<Context.CancellableContext> currentContext() {
-    return Optional.ofNullable(RESETTABLE.get());
+    return Optional.ofNullable(CANCELLABLE_CONTEXT.get());
   }
 
   /// Returns the current call's [CallStream].
@@ -58,12 +58,12 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
   /// Returns an action that resets the current call, on its event loop. The client treats this as a
   /// broken connection and resumes its watches.
   public static Runnable resetAction() {
-    Optional<CallStream> body = currentStream();
-    Optional<Context.CancellableContext> resettable = currentContext();
+    Optional<CallStream> callStream = currentStream();
+    Optional<Context.CancellableContext> cancellableContext = currentContext();
     return () -> {
       log.atWarn().log("resetting stream of slow consumer");
-      body.ifPresent(CallStream::reset);
-      resettable.ifPresent(StreamResetTracer::reset);
+      callStream.ifPresent(CallStream::reset);
+      cancellableContext.ifPresent(StreamResetTracer::reset);
     };
   }
 

@@ -84,10 +84,10 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
   /// Starts exporting to a collector, which does not have to be reachable yet.
   @SuppressWarnings("deprecation") // the exporter's own channel rejects names with underscores
   public static TracingInterceptor create(TraceCollector collector) {
-    ResourceBuilder member =
+    ResourceBuilder resource =
         Resource.getDefault().toBuilder().put("service.name", collector.serviceName());
     if (!collector.instanceId().isEmpty()) {
-      member = member.put("service.instance.id", collector.instanceId());
+      resource = resource.put("service.instance.id", collector.instanceId());
     }
     ManagedChannel channel =
         Endpoint.parse("http://" + collector.address(), false).newPlaintextChannel();
@@ -99,7 +99,7 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
     return new TracingInterceptor(
         channel,
         SdkTracerProvider.builder()
-            .setResource(member.build())
+            .setResource(resource.build())
             .setSampler(
                 Sampler.parentBased(
                     Sampler.traceIdRatioBased(collector.samplesPerMillion() / MILLION)))
@@ -116,8 +116,8 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
       return first == null ? call : first;
     }
 
-    void onResponse(Object answer) {
-      switch (answer) {
+    void onResponse(Object message) {
+      switch (message) {
         case LeaseGrantResponse granted -> {
           current().setAttribute("id", granted.getID()); // the ID may be server-assigned
         }
@@ -143,17 +143,17 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     Span span = startServerSpan(call, headers);
     if (!span.isRecording()) {
       return next.startCall(call, headers);
     }
     Spans spans = new Spans(span, new ConcurrentLinkedQueue<>());
-    ServerCall<Q, A> traced =
+    ServerCall<ReqT, RespT> traced =
         new SimpleForwardingServerCall<>(call) {
           @Override
-          public void sendMessage(A response) {
+          public void sendMessage(RespT response) {
             spans.onResponse(response);
             super.sendMessage(response);
           }
@@ -169,7 +169,7 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
     return new SimpleForwardingServerCallListener<>(
         Contexts.interceptCall(context, traced, headers, next)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(ReqT message) {
         if (message instanceof Decoded.Message(var request, var chargedBytes)) {
           RequestSpans.of(method, request, name -> childSpan(span, name))
               .map(SpanBuilder::startSpan)
@@ -235,8 +235,8 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
             }
 
             @Override
-            public void failed(ProposalFailure failure) {
-              callback.failed(failure);
+            public void onFailed(ProposalFailure failure) {
+              callback.onFailed(failure);
             }
           });
     };

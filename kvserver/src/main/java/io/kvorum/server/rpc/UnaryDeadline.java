@@ -17,11 +17,11 @@ final class UnaryDeadline {
   private final CallStream stream;
   private final BooleanSupplier hasResponded;
   private final Runnable onRequestTimeout;
-  private final Optional<Context.CancellableContext> resettable =
+  private final Optional<Context.CancellableContext> cancellableContext =
       StreamResetTracer.currentContext();
   private boolean hasRequest;
-  private int incompleteTicks;
-  private int unreadTicks;
+  private int requestWaitTicks;
+  private int responseWaitTicks;
 
   /// Starts the deadline for the call being opened on the current thread.
   UnaryDeadline(CallStream stream, BooleanSupplier hasResponded, Runnable onRequestTimeout) {
@@ -37,12 +37,12 @@ final class UnaryDeadline {
 
   private void tick() {
     if (hasResponded.getAsBoolean()) {
-      if (!stream.account().connection().hasPrepaidBuffers()
-          && ++unreadTicks == CallStream.DEADLINE_TICKS) {
+      if (!stream.account().connection().hasReservedBuffers()
+          && ++responseWaitTicks == CallStream.DEADLINE_TICKS) {
         stream.reset();
-        resettable.ifPresent(StreamResetTracer::reset);
+        cancellableContext.ifPresent(StreamResetTracer::reset);
       }
-    } else if (!hasRequest && ++incompleteTicks == CallStream.DEADLINE_TICKS) {
+    } else if (!hasRequest && ++requestWaitTicks == CallStream.DEADLINE_TICKS) {
       onRequestTimeout.run();
     }
   }

@@ -50,7 +50,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// A put with `ignore_value` rewrites a stored value of unknown size.
   private static final long IGNORE_VALUE_COST = CAPACITY / 16;
 
-  private final WriteExecutor.Submitter log;
+  private final WriteExecutor.Submitter delegate;
   private final Predicate<List<KeyRange>> areSmallRanges;
   private final FairLimiter liveness;
   private final FairLimiter small;
@@ -58,11 +58,11 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
 
   /// @param areSmallRanges tests whether the ranges contain only a few keys
   WriteAdmissionController(
-      WriteExecutor.Submitter log,
+      WriteExecutor.Submitter delegate,
       Predicate<List<KeyRange>> areSmallRanges,
       Duration requestTimeout,
       LongSupplier nanoClock) {
-    this.log = log;
+    this.delegate = delegate;
     this.areSmallRanges = areSmallRanges;
     this.liveness = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
     this.small = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
@@ -76,7 +76,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
       Executor loop,
       ProposalTracker.Callback callback) {
     if (principal instanceof Principal.ProposingMember) {
-      log.submit(principal, command, loop, callback);
+      delegate.submit(principal, command, loop, callback);
       return;
     }
     long cost = COMMAND_COST + command.build().getSerializedSize() + applyCost(command);
@@ -105,13 +105,13 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
             List.of(KeyRange.of(delete.getKey(), delete.getRangeEnd())), LARGE_DELETE_COST);
   }
 
-  private long applyCost(TxnRequest outermost) {
+  private long applyCost(TxnRequest root) {
     long operations = 0;
     long ignoreValuePuts = 0;
     List<KeyRange> compared = new ArrayList<>();
     List<KeyRange> deleted = new ArrayList<>();
     Deque<TxnRequest> nested = new ArrayDeque<>(0);
-    for (TxnRequest txn = outermost; txn != null; txn = nested.poll()) {
+    for (TxnRequest txn = root; txn != null; txn = nested.poll()) {
       operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
       for (Compare compare : txn.getCompareList()) {
         addIfRange(compared, compare.getKey(), compare.getRangeEnd());
@@ -170,12 +170,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
 
     @Override
     public void start() {
-      log.submit(principal, command, loop, this);
+      delegate.submit(principal, command, loop, this);
     }
 
     @Override
     public void reject() {
-      loop.execute(() -> callback.failed(new ProposalFailure.TooManyRequests()));
+      loop.execute(() -> callback.onFailed(new ProposalFailure.TooManyRequests()));
     }
 
     @Override
@@ -185,9 +185,9 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
     }
 
     @Override
-    public void failed(ProposalFailure failure) {
+    public void onFailed(ProposalFailure failure) {
       queue.release(cost);
-      callback.failed(failure);
+      callback.onFailed(failure);
     }
   }
 }

@@ -29,7 +29,7 @@ import java.util.function.BiPredicate;
 record WriteAuthorizer(
     WriteExecutor.Submitter next,
     AccessControl access,
-    LinearizableReads.Gate reads,
+    LinearizableReads.Barrier reads,
     BiPredicate<Principal, LogCommand.Builder> hasPrecedingError)
     implements WriteExecutor.Submitter {
   @Override
@@ -43,7 +43,7 @@ record WriteAuthorizer(
       next.submit(principal, command, loop, callback);
       return;
     }
-    Context call = Context.current();
+    Context callContext = Context.current();
     CallAccount account = CallAccount.current();
     account.retain();
     reads.whenReady(
@@ -51,19 +51,19 @@ record WriteAuthorizer(
         LinearizableReads.Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
+          public void onReadReady() {
             account.release();
             checkPermission(principal, command)
                 .ifPresentOrElse(
                     error ->
                         callback.onApplied(new ApplyResult.Rejected(new Rejection.Auth(error))),
-                    call.wrap(() -> next.submit(principal, command, loop, callback)));
+                    callContext.wrap(() -> next.submit(principal, command, loop, callback)));
           }
 
           @Override
           public void onFailure(ReadFailure failure) {
             account.release();
-            callback.failed(
+            callback.onFailed(
                 switch (failure) {
                   case TIMED_OUT, LEADER_CHANGED -> new ProposalFailure.NoLeader();
                   case TOO_MANY_REQUESTS -> new ProposalFailure.TooManyRequests();

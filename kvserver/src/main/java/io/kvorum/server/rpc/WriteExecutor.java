@@ -76,7 +76,7 @@ public final class WriteExecutor {
   /// [WriteAdmissionController] on their way to `proposals`.
   public static Submitter pipeline(
       ProposalTracker proposals,
-      LinearizableReads.Gate readIndex,
+      LinearizableReads.Barrier readIndex,
       AccessControl access,
       Supplier<ClusterState> clusterState,
       Duration requestTimeout,
@@ -94,7 +94,7 @@ public final class WriteExecutor {
   /// proposes the alarm that blocks writes cluster-wide, and fails the call once that proposal
   /// completes.
   public boolean checkQuota(long costBytes, Reply<?> reply) {
-    if (quota.hasRoomFor(costBytes)) {
+    if (quota.hasCapacityFor(costBytes)) {
       return true;
     }
     var unused =
@@ -104,11 +104,11 @@ public final class WriteExecutor {
 
   /// Proposes a command and, once it is applied, sends the message that `response` builds from the
   /// result and header.
-  public <A> void propose(
+  public <RespT> void propose(
       LogCommand.Builder command,
       long costBytes,
-      Reply<A> reply,
-      BiFunction<MessageLite, ResponseHeader, A> response) {
+      Reply<RespT> reply,
+      BiFunction<MessageLite, ResponseHeader, RespT> response) {
     proposeThen(
         command,
         costBytes,
@@ -124,14 +124,14 @@ public final class WriteExecutor {
       Reply<?> reply,
       BiConsumer<ApplyResult.Applied, ResponseHeader> responder) {
     quota.reserve(costBytes);
-    Context call = Context.current();
+    Context callContext = Context.current();
     submit(
         command,
         outcome -> {
           quota.release(costBytes);
           switch (outcome) {
             case Outcome.Completed(ApplyResult.Applied applied) ->
-                call.run(() -> responder.accept(applied, headers.at(applied.revision())));
+                callContext.run(() -> responder.accept(applied, headers.at(applied.revision())));
             case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
                 reply.fail(GrpcErrors.statusOf(rejection));
             case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
@@ -142,9 +142,9 @@ public final class WriteExecutor {
   /// Proposes a command on behalf of the current call's client and passes the outcome to
   /// `onOutcome` on the current event loop.
   public void submit(LogCommand.Builder command, Consumer<Outcome> onOutcome) {
-    Optional<Principal> requester = access.principal();
-    if (requester.isPresent()) {
-      submit(requester.get(), command, onOutcome);
+    Optional<Principal> principal = access.principal();
+    if (principal.isPresent()) {
+      submit(principal.get(), command, onOutcome);
     } else {
       loops.current().execute(() -> onOutcome.accept(INVALID_TOKEN));
     }
@@ -169,7 +169,7 @@ public final class WriteExecutor {
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             onOutcome.accept(new Outcome.Failed(failure));
           }
         });

@@ -62,13 +62,13 @@ record CertificateNames(
     }
   }
 
-  private static Stream<String> subjectAltNames(X509Certificate certificate, int kind) {
+  private static Stream<String> subjectAltNames(X509Certificate certificate, int sanType) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
       return names == null
           ? Stream.empty()
           : names.stream()
-              .filter(name -> name.get(0).equals(kind))
+              .filter(name -> name.get(0).equals(sanType))
               .map(name -> String.valueOf(name.get(1)));
     } catch (CertificateParsingException e) {
       return Stream.empty();

@@ -1,7 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.raft.peer.PeerAddress;
-import io.kvorum.raft.peer.PeerEncryption;
+import io.kvorum.raft.peer.PeerTlsProvider;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.channel.Channel;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// A member without certificates creates its [Tls] lazily, when it first connects to a peer that
 /// uses TLS. Handshake cryptography runs on the `peer-handshake` thread, so that it does not delay
 /// Raft messages. Thread-safe.
-public final class PeerTls implements PeerEncryption, AutoCloseable {
+public final class PeerTls implements PeerTlsProvider, AutoCloseable {
   /// The maximum number of queued handshake tasks. Further handshakes fail.
   private static final int MAX_QUEUED_TASKS = 4_096;
 
@@ -62,7 +62,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
     if (current != null) {
       return current;
     }
-    Tls created = Tls.start(Tls.Side.PEER, config);
+    Tls created = Tls.start(Tls.EndpointType.PEER, config);
     if (!tls.compareAndSet(null, created)) {
       created.close(); // lost the race
       return requireTls();
@@ -79,7 +79,7 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   }
 
   @Override
-  public void accept(Channel channel) {
+  public void initServerChannel(Channel channel) {
     channel.pipeline().addLast(requireTls().newServerHandler(task -> runWhileOpen(channel, task)));
     channel.pipeline().addLast(new PeerAddressVerifier(requireTls(), config.trust()));
   }
@@ -92,9 +92,10 @@ public final class PeerTls implements PeerEncryption, AutoCloseable {
   }
 
   @Override
-  public Consumer<Channel> dial(PeerAddress address) throws IOException {
+  public Consumer<Channel> newClientInitializer(PeerAddress address) throws IOException {
     Tls current = getOrCreateTls();
-    int port = address.socket() instanceof InetSocketAddress network ? network.getPort() : 0;
+    int port =
+        address.socket() instanceof InetSocketAddress inetAddress ? inetAddress.getPort() : 0;
     return channel ->
         channel
             .pipeline()

@@ -98,7 +98,7 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
     Instant expiry =
         Stream.concat(Stream.of(chain), Stream.of(getAcceptedIssuers()))
             .map(certificate -> certificate.getNotAfter().toInstant())
-            .filter(end -> !end.isBefore(now))
+            .filter(notAfter -> !notAfter.isBefore(now))
             .min(Instant::compareTo)
             .orElse(Instant.MIN);
     cache.put(List.of(chain), new VerifiedChain(expiry, CertificateNames.of(chain[0])));
@@ -141,9 +141,10 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
   }
 
   private boolean hasAllowedName(CertificateNames names) {
-    return (trust.commonNames().isEmpty()
-            || names.commonName().filter(trust.commonNames()::contains).isPresent())
-        && (trust.hostNames().isEmpty() || trust.hostNames().stream().anyMatch(names::isValidFor));
+    return (trust.allowedCommonNames().isEmpty()
+            || names.commonName().filter(trust.allowedCommonNames()::contains).isPresent())
+        && (trust.allowedHostnames().isEmpty()
+            || trust.allowedHostnames().stream().anyMatch(names::isValidFor));
   }
 
   private static boolean hasExpired(Throwable error) {

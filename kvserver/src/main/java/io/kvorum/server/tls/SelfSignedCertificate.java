@@ -54,17 +54,17 @@ final class SelfSignedCertificate {
     PrivateFiles.createDirectories(
         Objects.requireNonNull(files.certificate().toAbsolutePath().getParent()));
     try {
-      KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       // BoringSSL clients do not accept P-521 signatures.
-      keys.initialize(new ECGenParameterSpec("secp256r1"));
-      KeyPair pair = keys.generateKeyPair();
-      PrivateFiles.writeString(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
+      generator.initialize(new ECGenParameterSpec("secp256r1"));
+      KeyPair keyPair = generator.generateKeyPair();
+      PrivateFiles.writeString(files.key(), pem("PRIVATE KEY", keyPair.getPrivate().getEncoded()));
       PrivateFiles.writeString(
           files.certificate(),
           pem(
               "CERTIFICATE",
               buildCertificate(
-                  pair, Der.sequence(Der.time(notBefore), Der.time(notAfter)), options)));
+                  keyPair, Der.sequence(Der.time(notBefore), Der.time(notAfter)), options)));
     } catch (GeneralSecurityException e) {
       throw new IOException("failed to generate a self-signed certificate", e);
     }
@@ -72,7 +72,8 @@ final class SelfSignedCertificate {
 
   /// Returns the TBSCertificate followed by its signature.
   private static byte[] buildCertificate(
-      KeyPair pair, byte[] validity, TlsConfig.SelfSigned options) throws GeneralSecurityException {
+      KeyPair keyPair, byte[] validity, TlsConfig.SelfSigned options)
+      throws GeneralSecurityException {
     byte[] content =
         Der.sequence(
             Der.explicit(0, Der.integer(BigInteger.TWO)), // version 3
@@ -81,14 +82,14 @@ final class SelfSignedCertificate {
             SUBJECT,
             validity,
             SUBJECT,
-            pair.getPublic().getEncoded(),
+            keyPair.getPublic().getEncoded(),
             Der.explicit(
                 3,
                 Der.sequence(
                     extension(EXTENDED_KEY_USAGE, SERVER_AND_CLIENT_AUTH),
                     extension(SUBJECT_ALT_NAME, alternativeNames(options.hosts())))));
     Signature signature = Signature.getInstance("SHA256withECDSA");
-    signature.initSign(pair.getPrivate());
+    signature.initSign(keyPair.getPrivate());
     signature.update(content);
     return Der.sequence(content, ECDSA_WITH_SHA256, Der.bitString(signature.sign()));
   }

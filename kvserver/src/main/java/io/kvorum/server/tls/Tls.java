@@ -52,7 +52,7 @@ public final class Tls implements AutoCloseable {
   /// The names in the remote certificate, extracted by the handshake thread.
   private static final AttributeKey<CertificateNames> NAMES = AttributeKey.valueOf("names");
 
-  private final Side side;
+  private final EndpointType endpointType;
   private final TlsConfig config;
   private final List<String> protocols;
   private final ScheduledExecutorService reloadExecutor;
@@ -60,14 +60,14 @@ public final class Tls implements AutoCloseable {
   private final AtomicLong rejectedConnections = new AtomicLong();
   private final EngineFallback fallback = new EngineFallback();
   private volatile TlsCredentials tlsCredentials;
-  private volatile boolean hasUnusableFiles;
+  private volatile boolean hasInvalidFiles;
 
   // Confined to the `certificates` thread.
-  private Map<Path, ByteString> lastSeen = Map.of();
+  private Map<Path, ByteString> lastReadFiles = Map.of();
   private Optional<String> lastFailure = Optional.empty();
 
   /// The endpoint being secured.
-  public enum Side {
+  public enum EndpointType {
     CLIENT,
     PEER;
 
@@ -90,11 +90,12 @@ public final class Tls implements AutoCloseable {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record RemoteIdentity(X509Certificate[] chain, TlsRole tlsRole) {}
 
-  private Tls(Side side, TlsConfig config, List<String> protocols) throws IOException {
-    this.side = side;
+  private Tls(EndpointType endpointType, TlsConfig config, List<String> protocols)
+      throws IOException {
+    this.endpointType = endpointType;
     this.config = config;
     this.protocols = protocols;
-    this.tlsCredentials = loadCredentials(side, config, protocols);
+    this.tlsCredentials = loadCredentials(endpointType, config, protocols);
     this.reloadExecutor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("certificates").daemon().factory());
@@ -106,14 +107,14 @@ public final class Tls implements AutoCloseable {
   /// Loads the certificates, generating them first if auto-TLS is enabled.
   ///
   /// @throws IOException if the certificates are invalid; the message names the file
-  public static Tls start(Side side, TlsConfig config) throws IOException {
-    return new Tls(side, config, side.protocols());
+  public static Tls start(EndpointType endpointType, TlsConfig config) throws IOException {
+    return new Tls(endpointType, config, endpointType.protocols());
   }
 
   /// Like [#start] for the client endpoint, but ALPN selects HTTP/2 only if the client offers
   /// nothing else.
   public static Tls startPreferringHttp1(TlsConfig config) throws IOException {
-    return new Tls(Side.CLIENT, config, Side.CLIENT.protocols().reversed());
+    return new Tls(EndpointType.CLIENT, config, EndpointType.CLIENT.protocols().reversed());
   }
 
   /// Generates the certificate for `--auto-tls` or `--peer-auto-tls`, unless it exists. Not
@@ -125,13 +126,14 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  private static TlsCredentials loadCredentials(Side side, TlsConfig config, List<String> protocols)
-      throws IOException {
+  private static TlsCredentials loadCredentials(
+      EndpointType endpointType, TlsConfig config, List<String> protocols) throws IOException {
     generateCertificate(config);
     try {
       return TlsCredentials.of(TlsCredentials.read(config), config, protocols);
     } catch (GeneralSecurityException e) {
-      throw new IOException("failed to load the certificates for " + side + " connections", e);
+      throw new IOException(
+          "failed to load the certificates for " + endpointType + " connections", e);
     }
   }
 
@@ -161,8 +163,8 @@ public final class Tls implements AutoCloseable {
   /// for `host`. It uses the JDK's engine, which supports every key type without a fallback.
   public static SslHandler peerClientHandler(TlsConfig config, Channel channel, String host)
       throws IOException {
-    return loadCredentials(Side.PEER, config, Side.PEER.protocols())
-        .onJdkEngine()
+    return loadCredentials(EndpointType.PEER, config, EndpointType.PEER.protocols())
+        .withJdkEngine()
         .clientContext()
         .newHandler(channel.alloc(), host, 0);
   }
@@ -181,7 +183,7 @@ public final class Tls implements AutoCloseable {
   }
 
   private TlsCredentials selectEngine(String host, TlsCredentials snapshot) {
-    return fallback.shouldUseJdk(host, System.nanoTime()) ? snapshot.onJdkEngine() : snapshot;
+    return fallback.shouldUseJdk(host, System.nanoTime()) ? snapshot.withJdkEngine() : snapshot;
   }
 
   private SslHandler monitorHandshake(
@@ -190,8 +192,8 @@ public final class Tls implements AutoCloseable {
     handler
         .handshakeFuture()
         .addListener(
-            done -> {
-              if (done.isSuccess()) {
+            handshake -> {
+              if (handshake.isSuccess()) {
                 X509Certificate[] chain = chainOf(handler);
                 if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
                   fallback.onSuccess(host, chain);
@@ -199,12 +201,14 @@ public final class Tls implements AutoCloseable {
                 trackConnection(channel, new RemoteIdentity(chain, tlsRole), snapshot);
                 return;
               }
-              fallback.onFailure(host, done.cause(), System.nanoTime());
+              fallback.onFailure(host, handshake.cause(), System.nanoTime());
               if (tlsRole == TlsRole.CLIENT) {
-                recordRejection(channel, reasonOf(done.cause()));
+                recordRejection(channel, reasonOf(handshake.cause()));
               } else if (channel.isRegistered()) { // otherwise it never connected
                 // Downstream handlers report the error, and must see it before the channel closes.
-                channel.pipeline().fireExceptionCaught(new IOException(reasonOf(done.cause())));
+                channel
+                    .pipeline()
+                    .fireExceptionCaught(new IOException(reasonOf(handshake.cause())));
               }
             });
     return handler;
@@ -271,7 +275,7 @@ public final class Tls implements AutoCloseable {
         .addKeyValue("remote-addr", channel.remoteAddress())
         .addKeyValue("error", reason)
         .log(
-            switch (side) {
+            switch (endpointType) {
               case CLIENT -> "rejected connection on client endpoint";
               case PEER -> "rejected connection on peer endpoint";
             });
@@ -281,18 +285,18 @@ public final class Tls implements AutoCloseable {
   private void reload() {
     try {
       Map<Path, ByteString> files = TlsCredentials.read(config);
-      boolean isStable = files.equals(lastSeen); // replacing several files is not atomic
-      lastSeen = files;
+      boolean isStable = files.equals(lastReadFiles); // replacing several files is not atomic
+      lastReadFiles = files;
       if (isStable && !tlsCredentials.hasContents(files)) {
         tlsCredentials = TlsCredentials.of(files, config, protocols);
         log.atInfo()
-            .addKeyValue("endpoint", side)
+            .addKeyValue("endpoint", endpointType)
             .addKeyValue("expiry", tlsCredentials.expiry().map(Instant::toString).orElse("none"))
             .log("reloaded certificates");
         remoteIdentities.forEach(this::closeIfUntrusted);
       }
       if (isStable) {
-        hasUnusableFiles = false;
+        hasInvalidFiles = false;
       }
       lastFailure = Optional.empty();
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
@@ -301,11 +305,11 @@ public final class Tls implements AutoCloseable {
   }
 
   private void onReloadFailure(String reason) {
-    hasUnusableFiles = true;
+    hasInvalidFiles = true;
     if (!lastFailure.equals(Optional.of(reason))) {
       lastFailure = Optional.of(reason);
       log.atError()
-          .addKeyValue("endpoint", side)
+          .addKeyValue("endpoint", endpointType)
           .addKeyValue("error", reason)
           .log("failed to reload certificates; keeping the previous ones");
     }
@@ -323,8 +327,8 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  public Side side() {
-    return side;
+  public EndpointType endpointType() {
+    return endpointType;
   }
 
   /// Returns the days until the earliest expiry among this member's certificates, or infinity if it
@@ -338,8 +342,8 @@ public final class Tls implements AutoCloseable {
 
   /// Returns whether the current files are invalid, so that the previous certificates remain in
   /// use.
-  public boolean hasUnusableFiles() {
-    return hasUnusableFiles;
+  public boolean hasInvalidFiles() {
+    return hasInvalidFiles;
   }
 
   /// Returns the number of connections rejected for their handshake or certificate.

@@ -138,8 +138,8 @@ final class TlsCredentials {
             : TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init((KeyStore) null); // the JDK's default trust store
     for (TrustManager manager : factory.getTrustManagers()) {
-      if (manager instanceof X509ExtendedTrustManager certificates) {
-        return certificates;
+      if (manager instanceof X509ExtendedTrustManager x509Manager) {
+        return x509Manager;
       }
     }
     throw new GeneralSecurityException("no X509ExtendedTrustManager is available");
@@ -148,9 +148,9 @@ final class TlsCredentials {
   private Set<BigInteger> loadRevokedSerials() throws GeneralSecurityException {
     Set<BigInteger> revoked = new TreeSet<>();
     if (config.trust().crlFile().isPresent()) {
-      ByteString list = files.getOrDefault(config.trust().crlFile().get(), ByteString.EMPTY);
+      ByteString crlBytes = files.getOrDefault(config.trust().crlFile().get(), ByteString.EMPTY);
       X509CRL parsed =
-          (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(list.newInput());
+          (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(crlBytes.newInput());
       Set<? extends X509CRLEntry> entries = parsed.getRevokedCertificates();
       if (entries != null) {
         entries.forEach(entry -> revoked.add(entry.getSerialNumber()));
@@ -159,16 +159,17 @@ final class TlsCredentials {
     return revoked;
   }
 
-  private Optional<Identity> loadIdentity(Optional<KeyPair> pair) throws GeneralSecurityException {
-    if (pair.isEmpty()) {
+  private Optional<Identity> loadIdentity(Optional<KeyPair> keyPair)
+      throws GeneralSecurityException {
+    if (keyPair.isEmpty()) {
       return Optional.empty();
     }
-    List<X509Certificate> chain = Pem.certificates(content(pair.get().certificate()));
+    List<X509Certificate> chain = Pem.certificates(content(keyPair.get().certificate()));
     KeyTypes.checkSupported(chain.getFirst());
-    PrivateKey key = Pem.privateKey(content(pair.get().key()));
+    PrivateKey key = Pem.privateKey(content(keyPair.get().key()));
     if (!Pem.keyMatches(key, chain.getFirst())) {
       throw new GeneralSecurityException(
-          "the private key does not match the certificate in " + pair.get().certificate());
+          "the private key does not match the certificate in " + keyPair.get().certificate());
     }
     return Optional.of(new Identity(key, chain.toArray(X509Certificate[]::new)));
   }
@@ -208,13 +209,13 @@ final class TlsCredentials {
     SslContextBuilder builder =
         SslContextBuilder.forClient()
             .endpointIdentificationAlgorithm(null)
-            .trustManager(serverTrust());
+            .trustManager(serverTrustManager());
     clientIdentity.ifPresent(local -> builder.keyManager(local.key(), local.chain()));
     return build(builder);
   }
 
   /// Verifies the servers that this member connects to, including their hostnames.
-  private TrustManager serverTrust() {
+  private TrustManager serverTrustManager() {
     return config.selfSigned().isPresent() ? trustManager : new HostnameTrustManager(trustManager);
   }
 
@@ -242,7 +243,7 @@ final class TlsCredentials {
   }
 
   /// Returns the equivalent credentials for the JDK's engine, built lazily.
-  TlsCredentials onJdkEngine() {
+  TlsCredentials withJdkEngine() {
     if (provider == SslProvider.JDK) {
       return this;
     }

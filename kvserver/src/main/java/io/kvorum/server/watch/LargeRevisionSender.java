@@ -80,7 +80,7 @@ final class LargeRevisionSender {
   }
 
   private void write(WatchFrame frame) {
-    if (message.recipient().fragments()) {
+    if (message.recipient().allowFragments()) {
       call.sendMessage(frame.prefix());
     }
     writer.write(

@@ -53,7 +53,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private @Nullable LargeRevisionSender activeSender; // null unless a large revision is being sent
   private @Nullable Status
       reauthenticationStatus; // null unless the credentials have become invalid
-  private @Nullable AuthState authorizedAt; // null until the first reauthorization
+  private @Nullable AuthState lastCheckedAuthState; // null until the first reauthorization
   private long chargedBytes;
   private boolean readWhenReady;
   private boolean closed;
@@ -104,7 +104,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
         isValid ? authorizer.authorize(request.range()) : Optional.empty();
     if (rejection.isPresent()) {
       reject(rejection.get());
-    } else if (!account.connection().admits(WatchStream.heapBytesOf(request.range()))) {
+    } else if (!account.connection().canAllocate(WatchStream.heapBytesOf(request.range()))) {
       stream.deny(GrpcErrors.toGoErrorString(GrpcErrors.TOO_MANY_REQUESTS));
     } else {
       stream.create(request);
@@ -147,8 +147,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// Checks all watchers, at most once per auth state because clients can trigger this.
   private void reauthorizeWatchers() {
     AuthState state = service.access.state();
-    if (!closed && !state.equals(authorizedAt)) {
-      authorizedAt = state;
+    if (!closed && !state.equals(lastCheckedAuthState)) {
+      lastCheckedAuthState = state;
       stream.terminate(range -> authorizer.reauthorize(range).flatMap(this::cancelReason));
     }
   }
@@ -245,12 +245,13 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
         call.sendMessage(frame);
       }
     }
-    if (message instanceof WatchMessage.ChunkedEvents many) {
+    if (message instanceof WatchMessage.ChunkedEvents chunked) {
       if (closed) {
-        many.events().close();
+        chunked.events().close();
       } else {
         activeSender =
-            new LargeRevisionSender(many, service.encoder, call, writer, this::onLargeRevisionSent);
+            new LargeRevisionSender(
+                chunked, service.encoder, call, writer, this::onLargeRevisionSent);
         activeSender.start();
       }
     }
@@ -261,10 +262,10 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private boolean isForbidden(WatchMessage message) {
     return switch (message) {
       case WatchMessage.Events events -> isForbidden(events.recipient().watchId());
-      case WatchMessage.ChunkedEvents many -> {
-        boolean isForbidden = isForbidden(many.recipient().watchId());
+      case WatchMessage.ChunkedEvents chunked -> {
+        boolean isForbidden = isForbidden(chunked.recipient().watchId());
         if (isForbidden) {
-          many.events().close();
+          chunked.events().close();
         }
         yield isForbidden;
       }

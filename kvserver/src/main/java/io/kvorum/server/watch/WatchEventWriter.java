@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes the events of large revisions to a watch call, subject to flow control, and resets the
 /// call if the client is too slow. Confined to the call's event loop.
 final class WatchEventWriter {
-  private final CallStream body;
+  private final CallStream stream;
   private final Runnable abortCall;
   private final SlowConsumerPolicy policy;
 
@@ -29,7 +29,7 @@ final class WatchEventWriter {
 
   /// Creates a writer for the call being opened on the current thread.
   WatchEventWriter(SlowConsumerPolicy policy) {
-    this.body = StreamResetTracer.currentStream().orElseThrow();
+    this.stream = StreamResetTracer.currentStream().orElseThrow();
     this.abortCall = StreamResetTracer.resetAction();
     this.policy = policy;
   }
@@ -37,14 +37,14 @@ final class WatchEventWriter {
   /// Starts the deadline for a revision whose events total `bytes`.
   void startDeadline(long bytes) {
     Duration timeout = policy.stallTimeout().plusSeconds(bytes / policy.minBytesPerSecond());
-    deadline = body.schedule(timeout, abortCall);
+    deadline = stream.schedule(timeout, abortCall);
   }
 
   /// Writes the next events and runs `onWritten` when the write completes.
   void write(byte[] chunk, Runnable onWritten) {
-    Future<?> timer = body.schedule(policy.stallTimeout(), abortCall);
+    Future<?> timer = stream.schedule(policy.stallTimeout(), abortCall);
     stallTimer = timer;
-    body.write(
+    stream.write(
         chunk,
         () -> {
           timer.cancel(false);

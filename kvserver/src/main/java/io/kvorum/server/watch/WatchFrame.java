@@ -69,7 +69,7 @@ final class WatchFrame extends InputStream
         List.of(),
         false,
         head.size() + message.events().serializedSize(),
-        keyValues(message.events().count(), message.recipient().withPrevious()));
+        keyValues(message.events().count(), message.recipient().withPrevKv()));
   }
 
   /// Returns the prefix of this response. The caller must write [#eventBytes()] after it.
@@ -140,12 +140,12 @@ final class WatchFrame extends InputStream
   }
 
   private static void writeVarint(int value, OutputStream target) throws IOException {
-    int rest = value;
-    while (rest >= 0x80) {
-      target.write((rest & 0x7f) | 0x80);
-      rest >>>= 7;
+    int remaining = value;
+    while (remaining >= 0x80) {
+      target.write((remaining & 0x7f) | 0x80);
+      remaining >>>= 7;
     }
-    target.write(rest);
+    target.write(remaining);
   }
 
   @Override
@@ -155,19 +155,19 @@ final class WatchFrame extends InputStream
 
   @Override
   public int read() throws IOException {
-    return readable().read();
+    return asInputStream().read();
   }
 
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
-    return readable().read(target, offset, length);
+    return asInputStream().read(target, offset, length);
   }
 
-  private InputStream readable() throws IOException {
+  private InputStream asInputStream() throws IOException {
     if (bytes == null) {
-      ByteArrayOutputStream all = new ByteArrayOutputStream((int) sizeBytes);
-      drainTo(all);
-      bytes = new ByteArrayInputStream(all.toByteArray());
+      ByteArrayOutputStream buffer = new ByteArrayOutputStream((int) sizeBytes);
+      drainTo(buffer);
+      bytes = new ByteArrayInputStream(buffer.toByteArray());
     }
     return bytes;
   }

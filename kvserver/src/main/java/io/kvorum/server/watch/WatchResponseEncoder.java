@@ -59,15 +59,16 @@ final class WatchResponseEncoder {
       case WatchMessage.StreamProgress(long revision) ->
           singleFrame(newResponse(INVALID_WATCH_ID, revision));
       case WatchMessage.Events(var target, long revision, var events) ->
-          target.fragments()
+          target.allowFragments()
               ? fragments(target, headers.at(revision), events, Position.LAST)
               : List.of(frame(target, headers.at(revision), events, Position.LAST));
-      case WatchMessage.ChunkedEvents many ->
-          many.recipient().fragments()
+      case WatchMessage.ChunkedEvents chunked ->
+          chunked.recipient().allowFragments()
               ? List.of()
               : List.of(
                   WatchFrame.prefix(
-                      head(many.recipient(), headers.at(many.revision()), Position.LAST), many));
+                      head(chunked.recipient(), headers.at(chunked.revision()), Position.LAST),
+                      chunked));
     };
   }
 
@@ -76,9 +77,9 @@ final class WatchResponseEncoder {
   List<WatchFrame> continuationFrames(
       WatchMessage.ChunkedEvents message, List<WatchEvent> next, Position position) {
     WatchMessage.Recipient target = message.recipient();
-    return target.fragments()
+    return target.allowFragments()
         ? fragments(target, headers.at(message.revision()), next, position)
-        : List.of(new WatchFrame(ByteString.EMPTY, next, target.withPrevious()));
+        : List.of(new WatchFrame(ByteString.EMPTY, next, target.withPrevKv()));
   }
 
   enum Position {
@@ -96,7 +97,7 @@ final class WatchResponseEncoder {
 
   private static String cancelReason(Reason reason) {
     return switch (reason) {
-      case NEGATIVE_START -> "etcdserver: mvcc: required revision has been compacted";
+      case NEGATIVE_START_REVISION -> "etcdserver: mvcc: required revision has been compacted";
       case EMPTY_RANGE -> "mvcc: watcher range is empty";
       case DUPLICATE_ID -> "mvcc: duplicate watch ID provided on the WatchStream";
     };
@@ -116,7 +117,7 @@ final class WatchResponseEncoder {
     int from = 0;
     long size = headBytes;
     for (int i = 0; i < events.size(); i++) {
-      long eventBytes = events.get(i).elementSize(target.withPrevious());
+      long eventBytes = events.get(i).elementSize(target.withPrevKv());
       if (i > from && size + eventBytes >= fragmentBytes) {
         frames.add(frame(target, header, events.subList(from, i), Position.MORE_FOLLOWS));
         from = i;
@@ -133,7 +134,7 @@ final class WatchResponseEncoder {
       ResponseHeader header,
       List<WatchEvent> events,
       Position position) {
-    return new WatchFrame(head(target, header, position), events, target.withPrevious());
+    return new WatchFrame(head(target, header, position), events, target.withPrevKv());
   }
 
   private static ByteString head(

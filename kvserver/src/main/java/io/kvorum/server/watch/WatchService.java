@@ -105,10 +105,10 @@ public final class WatchService implements BindableService {
 
   private ServerCall.Listener<WatchRequest> start(
       ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
-    StreamAuthorizer reader = StreamAuthorizer.ofCurrentCall(access);
-    WatchCall started = new WatchCall(call, headers, this, reader, loops.current());
-    openCalls.add(started);
-    return started;
+    StreamAuthorizer authorizer = StreamAuthorizer.ofCurrentCall(access);
+    WatchCall watchCall = new WatchCall(call, headers, this, authorizer, loops.current());
+    openCalls.add(watchCall);
+    return watchCall;
   }
 
   void onCallClosed(WatchCall call) {
@@ -119,9 +119,9 @@ public final class WatchService implements BindableService {
   /// others of memory. Called a few times per second, from a single thread.
   public void tick() {
     budget.tick();
-    Optional<AuthState> now = Optional.of(access.state());
-    if (!now.equals(lastAuthState)) {
-      lastAuthState = now;
+    Optional<AuthState> currentAuthState = Optional.of(access.state());
+    if (!currentAuthState.equals(lastAuthState)) {
+      lastAuthState = currentAuthState;
       openCalls.forEach(WatchCall::scheduleReauthorization);
     }
   }

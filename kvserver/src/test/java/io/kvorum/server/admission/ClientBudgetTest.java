@@ -15,13 +15,13 @@ class ClientBudgetTest {
 
   @Test
   void heaviestUserAtSoftLimit_bothRequest_onlyOtherIsAdmitted() {
-    ConnectionAccount greedy = user("greedy");
-    ConnectionAccount modest = user("modest");
+    ConnectionAccount heavy = user("greedy");
+    ConnectionAccount light = user("modest");
 
-    greedy.chargeHeap(24 * MIB);
+    heavy.chargeHeap(24 * MIB);
 
-    assertThat(greedy.admits(1)).isFalse();
-    assertThat(modest.admits(3 * MIB)).isTrue();
+    assertThat(heavy.canAllocate(1)).isFalse();
+    assertThat(light.canAllocate(3 * MIB)).isTrue();
     assertThat(evicted).isEmpty();
   }
 
@@ -59,7 +59,7 @@ class ClientBudgetTest {
     anonymous("10.0.0.1").chargeHeap(5 * MIB);
     ConnectionAccount alice = user("alice");
     alice.chargeHeap(26 * MIB);
-    assertThat(alice.admits(2 * MIB)).isTrue();
+    assertThat(alice.canAllocate(2 * MIB)).isTrue();
 
     alice.chargeHeap(2 * MIB);
 
@@ -74,7 +74,7 @@ class ClientBudgetTest {
 
     for (int i = 0; i < 200; i++) {
       ConnectionAccount next = user("greedy");
-      if (next.admits(4 * MIB)) {
+      if (next.canAllocate(4 * MIB)) {
         next.chargeBuffer(2 * MIB);
       }
     }
@@ -86,13 +86,13 @@ class ClientBudgetTest {
   void attackerFromTheSameAddress_budgetNearlyFull_smallRequestIsAdmitted() {
     anonymous("10.0.0.1").chargeHeap(30 * MIB);
 
-    assertThat(anonymous("10.0.0.1").admits(4_000)).isTrue();
+    assertThat(anonymous("10.0.0.1").canAllocate(4_000)).isTrue();
   }
 
   @Test
-  void prepaidBuffers_exceedTheBudget_areNotCharged() {
+  void reservedBuffers_exceedTheBudget_areNotCharged() {
     ConnectionAccount reader = user("reader");
-    reader.prepay(60 * MIB);
+    reader.addReservedBytes(60 * MIB);
 
     reader.chargeBuffer(61 * MIB);
     reader.chargeHeap(2 * MIB);
@@ -101,7 +101,7 @@ class ClientBudgetTest {
   }
 
   @Test
-  void allSlotsTaken_anotherAddressConnects_addressWithTheMostLosesAnIdleConnection() {
+  void allSlotsTaken_anotherAddressConnects_evictsIdleConnectionOfTopAddress() {
     anonymous("10.0.0.2");
     for (int i = 0; i < 6; i++) {
       budget.open("10.0.0.1", () -> evicted.add("busy")).openCall();
@@ -119,9 +119,9 @@ class ClientBudgetTest {
       user("greedy");
     }
 
-    ConnectionAccount modest = user("modest");
+    ConnectionAccount light = user("modest");
 
-    assertThat(modest.isClosed()).isFalse();
+    assertThat(light.isClosed()).isFalse();
     assertThat(evicted).containsExactly("greedy");
   }
 
@@ -139,7 +139,7 @@ class ClientBudgetTest {
   }
 
   @Test
-  void randomOperations_stayWithinLimitAndEndEmpty() {
+  void randomOperations_stayWithinLimitAndLeakNothing() {
     SplittableRandom random = new SplittableRandom(17);
     List<CallAccount> calls = new ArrayList<>();
 

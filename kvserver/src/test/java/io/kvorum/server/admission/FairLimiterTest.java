@@ -12,25 +12,25 @@ class FairLimiterTest {
   private final ManualClock clock = new ManualClock();
   private final FairLimiter limiter = new FairLimiter(100, Duration.ofSeconds(7), clock);
   private final ClientBudget budget = new ClientBudget(1 << 20, 10);
-  private final CallAccount greedy = budget.open("10.0.0.1", () -> {}).openCall();
-  private final CallAccount modest = budget.open("10.0.0.2", () -> {}).openCall();
+  private final CallAccount heavy = budget.open("10.0.0.1", () -> {}).openCall();
+  private final CallAccount light = budget.open("10.0.0.2", () -> {}).openCall();
   private final List<String> events = new ArrayList<>();
 
   @Test
   void operationLargerThanTheCapacity_nothingInFlight_startsAndBlocksOthers() {
-    submit(greedy, "huge", 500);
+    submit(heavy, "huge", 500);
 
-    submit(greedy, "next", 1);
+    submit(heavy, "next", 1);
 
     assertThat(events).containsExactly("huge started");
   }
 
   @Test
-  void backlogOfOneClient_capacityIsReleased_anotherOvertakesIt() {
+  void oneClientHasBacklog_capacityReleased_otherClientRunsFirst() {
     for (String name : List.of("a", "b", "c", "d")) {
-      submit(greedy, name, 100);
+      submit(heavy, name, 100);
     }
-    submit(modest, "other", 100);
+    submit(light, "other", 100);
 
     limiter.release(100);
     limiter.release(100);
@@ -40,10 +40,10 @@ class FairLimiterTest {
 
   @Test
   void queuedOperations_timeOut_areRejectedWithoutTakingCapacity() {
-    submit(greedy, "running", 100);
-    submit(greedy, "late", 100);
+    submit(heavy, "running", 100);
+    submit(heavy, "late", 100);
     clock.advance(Duration.ofSeconds(7));
-    submit(greedy, "fresh", 100);
+    submit(heavy, "fresh", 100);
 
     limiter.release(100);
 
@@ -52,11 +52,11 @@ class FairLimiterTest {
 
   @Test
   void queuedOperation_callCanceled_staysChargedUntilRejected() {
-    submit(greedy, "running", 100);
-    modest.charge(3_000);
-    submit(modest, "cancelled", 100);
+    submit(heavy, "running", 100);
+    light.charge(3_000);
+    submit(light, "cancelled", 100);
 
-    modest.finish();
+    light.finish();
     assertThat(budget.usedBytes()).isEqualTo(3_000);
     limiter.release(100);
 

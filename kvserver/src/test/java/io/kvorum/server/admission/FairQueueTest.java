@@ -45,7 +45,7 @@ class FairQueueTest {
   }
 
   @Test
-  void connectionsOfOneTenant_oneHasABacklog_takeTurns() {
+  void connectionsOfOneTenant_oneHasBacklog_areServedRoundRobin() {
     for (int i = 0; i < 10; i++) {
       queue.add(client("root", 1), "first");
     }
@@ -58,30 +58,30 @@ class FairQueueTest {
   void expensiveClient_sendsOneRequestAtATime_keepsItsDebt() {
     add("cheap", 1, 1_000);
     add("expensive", 2, 1);
-    int expensiveTurns = 0;
+    int expensiveServed = 0;
 
-    for (int turn = 0; turn < 202; turn++) {
+    for (int round = 0; round < 202; round++) {
       if (serve(1, Map.of("cheap", 30L, "expensive", 3_000L)).contains("expensive")) {
-        expensiveTurns++;
+        expensiveServed++;
         add("expensive", 2, 1);
       }
     }
 
-    assertThat(expensiveTurns).isBetween(2, 3);
+    assertThat(expensiveServed).isBetween(2, 3);
   }
 
   @Test
   void backlog_newConnectionsKeepArriving_isNotStarved() {
     add("root", 0, 1_000);
-    int servedOfBacklog = 0;
+    int servedFromBacklog = 0;
 
     for (int connection = 1; connection <= 200; connection++) {
       queue.add(client("root", connection), "new");
-      servedOfBacklog +=
+      servedFromBacklog +=
           Collections.frequency(serve(1, Map.of("root", 3_000L, "new", 3_000L)), "root");
     }
 
-    assertThat(servedOfBacklog).isGreaterThan(5);
+    assertThat(servedFromBacklog).isGreaterThan(5);
   }
 
   @Test

@@ -105,7 +105,7 @@ class ReadBudgetTest {
   }
 
   @Test
-  void headOfTheQueueIsStuckBehindASlowReader_anotherResponseFits_overtakesIt() {
+  void queueHeadBlockedBySlowReader_anotherResponseFits_isGrantedFirst() {
     reserve("slow", 50);
     reserve("stuck", 80);
     reserve(bob, "other", 30);
@@ -117,7 +117,7 @@ class ReadBudgetTest {
   }
 
   @Test
-  void oneResponseHoldsMostOfTheBudget_anotherClientWaitsForFourSeconds_isPreempted() {
+  void oneResponseHoldsMostOfBudget_anotherClientWaitsFourSeconds_isPreempted() {
     reserve("huge", 95);
     reserve(bob, "other", 30);
 
@@ -128,7 +128,7 @@ class ReadBudgetTest {
   }
 
   @Test
-  void oneUserHoldsAllOnTwoConnections_anotherWaitsForFourSeconds_oldestIsPreempted() {
+  void oneUserHoldsEntireBudgetOnTwoConnections_anotherWaitsFourSeconds_oldestIsPreempted() {
     reserve("oldest", 50);
     reserve(callOf("alice"), "newest", 50);
     reserve(bob, "other", 1);
@@ -140,7 +140,7 @@ class ReadBudgetTest {
   }
 
   @Test
-  void budgetExhausted_released_isGivenToTheNextInLine() {
+  void budgetExhausted_released_isGrantedToNextWaiter() {
     Reservation first = reserve("first", 60);
     Reservation second = reserve("second", 70);
     reserve("third", 30);
@@ -169,7 +169,7 @@ class ReadBudgetTest {
   /// A 1,000-byte response can hold memory for 130 s: a 30 s grace period plus 100 s at 10 bytes
   /// per second.
   @Test
-  void threeResponsesInSlices_requested_thirdWaitsForTheFirstTwo() {
+  void threeSlicedResponses_requested_thirdWaitsForFirstTwo() {
     for (String name : List.of("first", "second", "third")) {
       var _ = reserve(name, 1_000);
     }
@@ -226,10 +226,10 @@ class ReadBudgetTest {
   @Test
   void waitingRequest_released_leavesTheQueue() {
     Reservation holder = reserve("holder", 100);
-    Reservation gone = reserve("gone", 80);
+    Reservation abandoned = reserve("gone", 80);
     reserve("next", 20);
 
-    gone.release();
+    abandoned.release();
     assertThat(notifications).containsExactly("holder granted");
     holder.release();
 
@@ -251,7 +251,7 @@ class ReadBudgetTest {
   /// A 100-byte response can hold memory for 40 s: a 30 s grace period plus 10 s at 10 bytes per
   /// second.
   @Test
-  void heldReservation_graceAndSendingTimePass_isOverdue() {
+  void heldReservation_graceAndSendTimeElapse_isOverdue() {
     reserve("slow", 100);
 
     clock.advance(Duration.ofSeconds(39));
@@ -265,7 +265,7 @@ class ReadBudgetTest {
   }
 
   @Test
-  void randomUse_always_staysWithinTheBudgetAndEndsEmpty() {
+  void randomOperations_stayWithinBudgetAndLeakNothing() {
     ReadBudget wide =
         new ReadBudget(
             new ReadBudget.Limits(1000, 0, 50, Duration.ofSeconds(10), Duration.ofSeconds(30), 10),

@@ -45,24 +45,24 @@ class AuthServiceIT {
   private static final PasswordHasher PASSWORDS = new PasswordHasher(Runnable::run, 4);
 
   @TempDir private Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private AuthBlockingStub auth;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    auth = AuthGrpc.newBlockingStub(served.channel());
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    auth = AuthGrpc.newBlockingStub(fixture.channel());
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   /// Enables auth. Alice's password is `letmein`.
   private void enableAuth() throws Exception {
     ByteString hash = PASSWORDS.hash("letmein", () -> false).get();
-    served.apply(
+    fixture.apply(
         new AuthRecords()
                 .withRole("reader", allow(READ, "a", "b"))
                 .withUserAndPassword("alice", hash, "reader")
@@ -74,24 +74,24 @@ class AuthServiceIT {
   }
 
   @Test
-  void newUser_added_isLoggedWithTheHashOnly() throws Exception {
-    served.commands.apply(AuthChange.getDefaultInstance(), 3);
+  void newUser_added_proposesOnlyPasswordHash() throws Exception {
+    fixture.commands.apply(AuthChange.getDefaultInstance(), 3);
 
     assertThat(
             auth.userAdd(
                     AuthUserAddRequest.newBuilder().setName("bob").setPassword("secret").build())
                 .getHeader())
-        .isEqualTo(served.headers.at(3));
+        .isEqualTo(fixture.headers.at(3));
 
-    AuthUserAddRequest logged = served.commands.proposed().getFirst().getAuthChange().getUserAdd();
+    AuthUserAddRequest logged = fixture.commands.proposed().getFirst().getAuthChange().getUserAdd();
     assertThat(logged.getPassword()).isEmpty();
     assertThat(PASSWORDS.matches("secret", decoded(logged.getHashedPassword()), () -> false).get())
         .isTrue();
   }
 
   @Test
-  void userWithoutPassword_added_isLoggedWithoutHash() {
-    served.commands.apply(AuthChange.getDefaultInstance(), 3);
+  void userWithoutPassword_added_proposesNoHash() {
+    fixture.commands.apply(AuthChange.getDefaultInstance(), 3);
 
     auth.userAdd(
         AuthUserAddRequest.newBuilder()
@@ -101,11 +101,11 @@ class AuthServiceIT {
             .build());
     auth.userChangePassword(AuthUserChangePasswordRequest.newBuilder().setName("bob").build());
 
-    assertThat(served.commands.proposed().getFirst().getAuthChange().getUserAdd())
+    assertThat(fixture.commands.proposed().getFirst().getAuthChange().getUserAdd())
         .extracting(AuthUserAddRequest::getPassword, AuthUserAddRequest::getHashedPassword)
         .containsExactly("", "");
     assertThat(
-            served
+            fixture
                 .commands
                 .proposed()
                 .getLast()
@@ -142,7 +142,7 @@ class AuthServiceIT {
     assertThat(
             Calls.failureOf(
                     () ->
-                        served
+                        fixture
                             .as("alice", auth)
                             .userAdd(
                                 AuthUserAddRequest.newBuilder()
@@ -151,17 +151,17 @@ class AuthServiceIT {
                                     .build()))
                 .getDescription())
         .isEqualTo("etcdserver: permission denied");
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   @Test
   void authenticate_correctPassword_returnsTokenWithoutLoggingSecret() throws Exception {
     enableAuth();
-    served.commands.apply(AuthenticateResponse.newBuilder().setToken(".42").build(), 3);
+    fixture.commands.apply(AuthenticateResponse.newBuilder().setToken(".42").build(), 3);
 
     String token = auth.authenticate(authenticateRequest("alice", "letmein")).getToken();
 
-    Login logged = served.commands.proposed().getFirst().getLogin();
+    Login logged = fixture.commands.proposed().getFirst().getLogin();
     assertThat(token).matches("[a-zA-Z]{16}\\.42");
     assertThat(logged)
         .isEqualTo(
@@ -188,7 +188,7 @@ class AuthServiceIT {
             Calls.failureOf(() -> auth.authenticate(authenticateRequest("bob", "letmein")))
                 .getDescription())
         .isEqualTo("etcdserver: authentication failed, invalid user ID or password");
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   /// The password may have been changed since it was checked.
@@ -196,7 +196,7 @@ class AuthServiceIT {
   void authenticate_usersChangeConcurrently_passwordIsRechecked() throws Exception {
     enableAuth();
     AtomicInteger attempts = new AtomicInteger();
-    served.commands.delegateTo(
+    fixture.commands.delegateTo(
         callback ->
             callback.onApplied(
                 attempts.incrementAndGet() < 3
@@ -212,8 +212,8 @@ class AuthServiceIT {
   @Test
   void usersAndRoles_queried_areVisibleOnlyToAuthorizedCallers() throws Exception {
     enableAuth();
-    AuthBlockingStub root = served.as("root", auth);
-    AuthBlockingStub alice = served.as("alice", auth);
+    AuthBlockingStub root = fixture.as("root", auth);
+    AuthBlockingStub alice = fixture.as("alice", auth);
 
     assertThat(root.userList(AuthUserListRequest.getDefaultInstance()).getUsersList())
         .containsExactly("alice", "root");
@@ -249,6 +249,6 @@ class AuthServiceIT {
 
     assertThat(status.getEnabled()).isTrue();
     assertThat(status.getAuthRevision()).isEqualTo(REVISION);
-    assertThat(status.getHeader()).isEqualTo(served.headers.at(1));
+    assertThat(status.getHeader()).isEqualTo(fixture.headers.at(1));
   }
 }

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests DNS discovery for member `a` at 127.0.0.1:2380.
 class DnsDiscoveryIT {
-  private static final String PLAIN = "_etcd-server._tcp.example.com";
-  private static final String ENCRYPTED = "_etcd-server-ssl._tcp.example.com";
+  private static final String HTTP_SRV_NAME = "_etcd-server._tcp.example.com";
+  private static final String HTTPS_SRV_NAME = "_etcd-server-ssl._tcp.example.com";
   private static final SrvRecord LOCAL = new SrvRecord("localhost", 2380);
   private static final SrvRecord SECOND = new SrvRecord("127.0.0.2", 2380);
   private static final SrvRecord THIRD = new SrvRecord("127.0.0.1", 2381);
@@ -42,23 +42,23 @@ class DnsDiscoveryIT {
     return new TreeSet<>(records.get(name));
   }
 
-  private InitialCluster find() throws DiscoveryException {
+  private InitialCluster discover() throws DiscoveryException {
     MemberConfig.Identity identity = EmbeddedMember.resolve(member).identity();
     return DnsDiscovery.discover(
         identity, (MemberConfig.Discovery.Dns) identity.discovery(), this::lookUp);
   }
 
   private void assertRejected(String message) {
-    assertThatThrownBy(this::find)
+    assertThatThrownBy(this::discover)
         .isInstanceOf(DiscoveryException.class)
         .hasMessageContaining(message);
   }
 
   @Test
-  void recordsOfHttpMembers_found_areTheClusterWithItsToken() throws Exception {
-    records.put(PLAIN, List.of(SECOND, LOCAL, THIRD));
+  void httpRecords_resolved_formClusterWithToken() throws Exception {
+    records.put(HTTP_SRV_NAME, List.of(SECOND, LOCAL, THIRD));
 
-    InitialCluster cluster = find();
+    InitialCluster cluster = discover();
 
     assertThat(cluster)
         .hasToString("0=http://127.0.0.1:2381,1=http://127.0.0.2:2380,a=http://localhost:2380");
@@ -66,56 +66,56 @@ class DnsDiscoveryIT {
   }
 
   @Test
-  void recordsOfHttpsMembers_found_areTheCluster() throws Exception {
-    records.put(ENCRYPTED, List.of(SECOND, LOCAL));
+  void httpsRecords_resolved_formCluster() throws Exception {
+    records.put(HTTPS_SRV_NAME, List.of(SECOND, LOCAL));
     member.initialAdvertisePeerUrls(URI.create("https://127.0.0.1:2380"));
 
-    assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
+    assertThat(discover()).hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
   }
 
   @Test
-  void recordsOfBothServices_found_areOneCluster() throws Exception {
-    records.put(PLAIN, List.of(LOCAL));
-    records.put(ENCRYPTED, List.of(SECOND));
+  void recordsOfBothServices_resolved_formOneCluster() throws Exception {
+    records.put(HTTP_SRV_NAME, List.of(LOCAL));
+    records.put(HTTPS_SRV_NAME, List.of(SECOND));
 
-    assertThat(find()).hasToString("0=https://127.0.0.2:2380,a=http://localhost:2380");
+    assertThat(discover()).hasToString("0=https://127.0.0.2:2380,a=http://localhost:2380");
   }
 
   @Test
-  void serviceName_given_isAppendedToBothServices() throws Exception {
+  void serviceName_configured_isAppendedToBothServices() throws Exception {
     records.put("_etcd-server-blue._tcp.example.com", List.of(LOCAL));
     member.discoverySrv("example.com", "blue");
 
-    assertThat(find()).hasToString("a=http://localhost:2380");
+    assertThat(discover()).hasToString("a=http://localhost:2380");
   }
 
   // An operator who publishes records for both schemes lists this member twice.
   @Test
-  void ownRecordForBothSchemes_found_onlyTheAdvertisedSchemeIsUsed() throws Exception {
-    records.put(PLAIN, List.of(LOCAL));
-    records.put(ENCRYPTED, List.of(LOCAL));
+  void localRecordForBothSchemes_resolved_usesAdvertisedScheme() throws Exception {
+    records.put(HTTP_SRV_NAME, List.of(LOCAL));
+    records.put(HTTPS_SRV_NAME, List.of(LOCAL));
 
-    assertThat(find()).hasToString("a=http://localhost:2380");
+    assertThat(discover()).hasToString("a=http://localhost:2380");
   }
 
   @Test
-  void numericMemberName_found_doesNotCollide() throws Exception {
-    records.put(PLAIN, List.of(LOCAL, SECOND));
+  void numericMemberName_resolved_doesNotCollide() throws Exception {
+    records.put(HTTP_SRV_NAME, List.of(LOCAL, SECOND));
     member.name("0");
 
-    assertThat(find()).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
+    assertThat(discover()).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
   }
 
   @Test
   void recordsWithoutThisMember_areRejected() {
-    records.put(PLAIN, List.of(SECOND));
+    records.put(HTTP_SRV_NAME, List.of(SECOND));
 
     assertRejected("cannot find local etcd member \"a\" in SRV records");
   }
 
   @Test
-  void ownRecordOnlyForTheOtherScheme_isRejected() {
-    records.put(ENCRYPTED, List.of(LOCAL));
+  void localRecordOnlyForOtherScheme_isRejected() {
+    records.put(HTTPS_SRV_NAME, List.of(LOCAL));
 
     assertRejected(
         "bootstrap at https://localhost:2380 from DNS for _etcd-server-ssl has scheme mismatch with"
@@ -124,11 +124,11 @@ class DnsDiscoveryIT {
 
   @Test
   void noRecords_areRejected() {
-    assertRejected("error querying DNS SRV records for _etcd-server: " + PLAIN);
+    assertRejected("error querying DNS SRV records for _etcd-server: " + HTTP_SRV_NAME);
   }
 
   @Test
-  void recordText_read_hasHostAndPort() {
+  void srvRecord_parsed_hasHostAndPort() {
     assertThat(SrvRecord.parse("10 60 2380 n1.example.com."))
         .contains(new SrvRecord("n1.example.com", 2380));
     assertThat(SrvRecord.parse("0 0 0 .")).isEmpty();

@@ -40,32 +40,32 @@ class ClusterServiceIT {
   private static final String URL = "http://10.0.0.9:2380";
 
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private ClusterBlockingStub cluster;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    cluster = ClusterGrpc.newBlockingStub(served.channel());
-    served.commands.apply(MemberChange.getDefaultInstance(), 8);
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    cluster = ClusterGrpc.newBlockingStub(fixture.channel());
+    fixture.commands.apply(MemberChange.getDefaultInstance(), 8);
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void removal_ofAMemberThatIsDown_isProposedAndReturnsTheMembers() {
+  void memberRemove_memberIsDown_isProposedAndReturnsMembers() {
     var response = cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(-5).build());
 
-    assertThat(served.commands.proposed().getFirst().getMemberChange().getRemoved()).isEqualTo(-5);
+    assertThat(fixture.commands.proposed().getFirst().getMemberChange().getRemoved()).isEqualTo(-5);
     assertThat(response.getMembersList()).isEqualTo(ApiServerFixture.MEMBERS);
-    assertThat(response.getHeader()).isEqualTo(served.headers.withoutRevision());
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.withoutRevision());
   }
 
   @Test
-  void addition_ofALearner_returnsItsIdAndSortedUrls() {
+  void memberAdd_learner_returnsIdAndSortedUrls() {
     MemberAddResponse response =
         cluster.memberAdd(
             MemberAddRequest.newBuilder()
@@ -75,7 +75,7 @@ class ClusterServiceIT {
                 .build());
 
     MemberChange.Added proposed =
-        served.commands.proposed().getFirst().getMemberChange().getAdded();
+        fixture.commands.proposed().getFirst().getMemberChange().getAdded();
     assertThat(proposed.getPeerUrlsList()).containsExactly("http://10.0.0.8:2380", URL);
     assertThat(proposed.getLearner()).isTrue();
     assertThat(proposed.getMaxLearners()).isEqualTo(1);
@@ -87,7 +87,7 @@ class ClusterServiceIT {
   /// The member list must be authorized against equally recent auth state.
   @Test
   void memberList_authEnabledConcurrently_requiresAuthentication() {
-    served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);
+    fixture.applyBeforeReads = () -> fixture.apply(new AuthRecords()::store);
 
     Status status =
         Calls.failureOf(
@@ -98,7 +98,7 @@ class ClusterServiceIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "10.0.0.9:2380", "ftp://10.0.0.9:2380", "http://h", "http://h:1/x"})
-  void addition_withInvalidPeerUrl_isRejected(String url) {
+  void memberAdd_invalidPeerUrl_isRejected(String url) {
     Status status =
         Calls.failureOf(
             () -> cluster.memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build()));
@@ -108,7 +108,7 @@ class ClusterServiceIT {
   }
 
   @Test
-  void changes_ofAnUnknownMember_areRejected() {
+  void membershipChanges_unknownMember_areRejected() {
     for (Runnable call :
         new Runnable[] {
           () -> cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(99).build()),
@@ -123,14 +123,14 @@ class ClusterServiceIT {
   @ParameterizedTest
   @EnumSource(MembershipError.class)
   void rejection_byTheStateMachineOrTheLeader_hasTheSameStatus(MembershipError rejection) {
-    served.commands.reject(new Rejection.Membership(rejection));
-    Status ofMachine = Calls.failureOf(this::updateUrls);
-    served.commands.fail(new ProposalFailure.ChangeRejected(rejection));
-    Status ofLeader = Calls.failureOf(this::updateUrls);
+    fixture.commands.reject(new Rejection.Membership(rejection));
+    Status stateMachineStatus = Calls.failureOf(this::updateUrls);
+    fixture.commands.fail(new ProposalFailure.ChangeRejected(rejection));
+    Status leaderStatus = Calls.failureOf(this::updateUrls);
 
-    assertThat(ofMachine.getDescription()).startsWith("etcdserver: ");
-    assertThat(ofLeader.getCode()).isEqualTo(ofMachine.getCode());
-    assertThat(ofLeader.getDescription()).isEqualTo(ofMachine.getDescription());
+    assertThat(stateMachineStatus.getDescription()).startsWith("etcdserver: ");
+    assertThat(leaderStatus.getCode()).isEqualTo(stateMachineStatus.getCode());
+    assertThat(leaderStatus.getDescription()).isEqualTo(stateMachineStatus.getDescription());
   }
 
   private void updateUrls() {
@@ -140,9 +140,9 @@ class ClusterServiceIT {
 
   @Test
   void learner_servesItsStatusAndSerializableRangesOnly() {
-    served.learner = true;
-    var keys = KVGrpc.newBlockingStub(served.channel());
-    var maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
+    fixture.learner = true;
+    var keys = KVGrpc.newBlockingStub(fixture.channel());
+    var maintenance = MaintenanceGrpc.newBlockingStub(fixture.channel());
     RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
     assertThat(maintenance.status(StatusRequest.getDefaultInstance()).getIsLearner()).isTrue();
@@ -160,13 +160,13 @@ class ClusterServiceIT {
   }
 
   @Test
-  void leadership_movedByAFollowerOrToAnUnknownMember_isRejected() {
-    var maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
+  void moveLeader_onFollowerOrToUnknownMember_isRejected() {
+    var maintenance = MaintenanceGrpc.newBlockingStub(fixture.channel());
 
     Status atFollower =
         Calls.failureOf(
             () -> maintenance.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(17).build()));
-    served.role = RoleKind.LEADER;
+    fixture.role = RoleKind.LEADER;
     Status toStranger =
         Calls.failureOf(
             () -> maintenance.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(99).build()));

@@ -14,7 +14,7 @@ class GatewayPathsTest {
   }
 
   @Test
-  void methodsOfTheApi_lookedUp_haveAPath() {
+  void everyApiMethod_hasGatewayPath() {
     assertThat(JsonMappingTest.methods().map(GatewayPathsTest::nameOf))
         .hasSize(49)
         .filteredOn(name -> GatewayPaths.of(name).isEmpty())
@@ -22,7 +22,7 @@ class GatewayPathsTest {
   }
 
   @Test
-  void paths_ofAllMethods_differAndBelongToTheGateway() {
+  void allPaths_areUniqueAndRoutedToGateway() {
     List<String> paths =
         JsonMappingTest.methods()
             .flatMap(method -> GatewayPaths.of(nameOf(method)).stream())

@@ -53,15 +53,15 @@ class JsonMappingTest {
   /// Returns a message with every field set.
   ///
   /// @param variant selects the case of each oneof
-  private static DynamicMessage filled(Descriptor type, int variant, int depth) {
+  private static DynamicMessage populated(Descriptor type, int variant, int depth) {
     DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
     for (FieldDescriptor field : type.getFields()) {
       boolean isMessage = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
-      if ((isMessage && depth == MAX_DEPTH) || !isChosen(field, variant)) {
+      if ((isMessage && depth == MAX_DEPTH) || !isSelected(field, variant)) {
         continue;
       }
       Object value =
-          isMessage ? filled(field.getMessageType(), variant, depth + 1) : extreme(field);
+          isMessage ? populated(field.getMessageType(), variant, depth + 1) : boundaryValue(field);
       if (field.isRepeated()) {
         message.addRepeatedField(field, value).addRepeatedField(field, value);
       } else {
@@ -71,7 +71,7 @@ class JsonMappingTest {
     return message.build();
   }
 
-  private static boolean isChosen(FieldDescriptor field, int variant) {
+  private static boolean isSelected(FieldDescriptor field, int variant) {
     if (field.getContainingOneof() == null) {
       return true;
     }
@@ -79,7 +79,7 @@ class JsonMappingTest {
     return choices.get(variant % choices.size()).equals(field);
   }
 
-  private static Object extreme(FieldDescriptor field) {
+  private static Object boundaryValue(FieldDescriptor field) {
     return switch (field.getJavaType()) {
       case INT -> -3; // 4294967293 if unsigned
       case LONG -> Long.MIN_VALUE;
@@ -93,10 +93,10 @@ class JsonMappingTest {
 
   @ParameterizedTest
   @MethodSource("methods")
-  void request_inJson_isReadAsByProtobuf(MethodDescriptor method) throws Exception {
+  void jsonRequest_parsed_matchesProtobufParser(MethodDescriptor method) throws Exception {
     Descriptor type = method.getInputType();
     for (int variant = 0; variant < VARIANTS; variant++) {
-      DynamicMessage request = filled(type, variant, 0);
+      DynamicMessage request = populated(type, variant, 0);
       ByteBuffer json = StandardCharsets.UTF_8.encode(PRINTER.print(request));
 
       assertThat(DynamicMessage.parseFrom(type, RequestTranscoder.transcode(json, type, MAX_BYTES)))
@@ -106,11 +106,11 @@ class JsonMappingTest {
 
   @ParameterizedTest
   @MethodSource("methods")
-  void responses_inJson_areWrittenAsByProtobuf(MethodDescriptor method) throws Exception {
+  void jsonResponses_printed_matchProtobufPrinter(MethodDescriptor method) throws Exception {
     List<Message> responses = new ArrayList<>();
     responses.add(DynamicMessage.getDefaultInstance(method.getOutputType()));
     for (int variant = 0; variant < VARIANTS; variant++) {
-      responses.add(filled(method.getOutputType(), variant, 0));
+      responses.add(populated(method.getOutputType(), variant, 0));
     }
 
     assertThat(chunksOf(responses, Integer.MAX_VALUE)).isEqualTo(printed(responses));
@@ -151,7 +151,7 @@ class JsonMappingTest {
 
   /// Each chunk is buffered until the client reads it.
   @Test
-  void longValuesAndManyKeys_converted_comeInChunks() throws Exception {
+  void longValuesAndManyKeys_transcoded_areChunked() throws Exception {
     KeyValue keyValue = KeyValue.newBuilder().setKey(ByteString.copyFrom(new byte[3_000])).build();
     KeyValue large = KeyValue.newBuilder().setKey(ByteString.copyFrom(new byte[1_000_000])).build();
     Message response =

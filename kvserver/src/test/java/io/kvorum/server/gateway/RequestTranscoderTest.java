@@ -35,7 +35,7 @@ class RequestTranscoderTest {
   }
 
   @Test
-  void names_inEitherSpelling_areUnderstood() throws Exception {
+  void fieldNames_inEitherSpelling_areAccepted() throws Exception {
     RangeRequest expected =
         RangeRequest.newBuilder()
             .setRangeEnd(ByteString.copyFromUtf8("b"))
@@ -47,7 +47,7 @@ class RequestTranscoderTest {
   }
 
   @Test
-  void unknownFieldsAndNulls_given_areIgnored() throws Exception {
+  void unknownFieldsAndNulls_parsed_areIgnored() throws Exception {
     assertThat(range("{\"new\":{\"limit\":[{},[1,\"}\"]]},\"key\":null,\"limit\":3}"))
         .isEqualTo(RangeRequest.newBuilder().setLimit(3).build());
   }
@@ -55,19 +55,19 @@ class RequestTranscoderTest {
   /// PHP escapes slashes.
   @ParameterizedTest
   @ValueSource(strings = {"+/8=", "+/8", "-_8=", "-_8", "+\\/8="})
-  void bytes_inAnyBase64_areUnderstood(String base64) throws Exception {
+  void bytes_inAnyBase64Variant_areAccepted(String base64) throws Exception {
     assertThat(range("{\"key\":\"" + base64 + "\"}").getKey())
         .isEqualTo(ByteString.copyFrom(new byte[] {-5, -1}));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"1000", "\"1000\"", "1000.0", "1e3", "\"1.0E+3\""})
-  void integers_inAnyForm_areUnderstood(String number) throws Exception {
+  void integers_inAnyNotation_areAccepted(String number) throws Exception {
     assertThat(range("{\"limit\":" + number + "}").getLimit()).isEqualTo(1_000);
   }
 
   @Test
-  void largestId_given_isUnderstood() throws Exception {
+  void maxId_parsed_isAccepted() throws Exception {
     InputStream request =
         read("{\"ID\":18446744073709551615}", MemberRemoveRequest.getDescriptor());
 
@@ -79,9 +79,9 @@ class RequestTranscoderTest {
       delimiter = '|',
       quoteCharacter = '#',
       value = {"\"DESCEND\"|DESCEND", "2|DESCEND", "\"UPWARDS\"|NONE", "7|UNRECOGNIZED"})
-  void enums_byNameOrNumber_areUnderstood(String given, RangeRequest.SortOrder expected)
+  void enums_byNameOrNumber_areAccepted(String input, RangeRequest.SortOrder expected)
       throws Exception {
-    assertThat(range("{\"sort_order\":" + given + "}").getSortOrder()).isEqualTo(expected);
+    assertThat(range("{\"sort_order\":" + input + "}").getSortOrder()).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -119,14 +119,14 @@ class RequestTranscoderTest {
         "{\"limit\":01}",
         "{\"a\":\"\\x\"}",
       })
-  void invalidValues_given_areRejected(String json) {
+  void invalidValues_parsed_areRejected(String json) {
     assertThatThrownBy(() -> range(json))
         .isInstanceOf(StatusException.class)
         .hasMessageStartingWith("INVALID_ARGUMENT: ");
   }
 
   @Test
-  void twoFieldsOfOneOneof_given_areRejected() {
+  void twoFieldsInSameOneof_parsed_areRejected() {
     assertThatThrownBy(
             () -> read("{\"request_put\":{},\"request_range\":{}}", RequestOp.getDescriptor()))
         .hasMessageContaining("request_range");
@@ -142,7 +142,7 @@ class RequestTranscoderTest {
 
   /// This JSON expands severalfold when transcoded to protobuf.
   @Test
-  void request_longerThanTheLimit_isRejectedBeforeItIsComplete() {
+  void oversizedRequest_isRejectedBeforeItIsComplete() {
     String json = "{\"filters\":[" + "-1,".repeat(MAX_BYTES / 3) + "-1]}";
 
     assertThatThrownBy(() -> read(json, WatchCreateRequest.getDescriptor()))
@@ -161,7 +161,7 @@ class RequestTranscoderTest {
 
   /// The service rejects deeper nesting with etcd's error message.
   @Test
-  void transactions_nestedAsDeepAsTheServerAllows_areRead() throws Exception {
+  void transactions_nestedToMaxDepth_areAccepted() throws Exception {
     int levels = 127;
     String json = "{\"success\":[{\"request_txn\":".repeat(levels) + "{}" + "}]}".repeat(levels);
 

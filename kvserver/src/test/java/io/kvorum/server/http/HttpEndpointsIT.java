@@ -41,9 +41,9 @@ class HttpEndpointsIT {
     private List<String> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
-    private Optional<String> localProblem = Optional.empty();
-    private Optional<String> leaderProblem = Optional.empty();
-    private Optional<String> longStall = Optional.empty();
+    private Optional<String> serializableReadError = Optional.empty();
+    private Optional<String> linearizableReadError = Optional.empty();
+    private Optional<String> diskStallError = Optional.empty();
 
     @Override
     public List<String> alarms() {
@@ -62,22 +62,22 @@ class HttpEndpointsIT {
 
     @Override
     public Optional<String> checkDiskReadiness() {
-      return longStall;
+      return diskStallError;
     }
 
     @Override
     public Optional<String> checkDiskLiveness() {
-      return longStall;
+      return diskStallError;
     }
 
     @Override
     public void checkSerializableRead(Consumer<Optional<String>> outcome) {
-      outcome.accept(localProblem);
+      outcome.accept(serializableReadError);
     }
 
     @Override
     public void checkLinearizableRead(Consumer<Optional<String>> outcome) {
-      ASYNC_EXECUTOR.execute(() -> outcome.accept(leaderProblem));
+      ASYNC_EXECUTOR.execute(() -> outcome.accept(linearizableReadError));
     }
   }
 
@@ -189,19 +189,19 @@ class HttpEndpointsIT {
         "CORRUPT|/readyz|503|[-]data_corruption failed: alarm activated: CORRUPT",
         "CORRUPT|/readyz?exclude=data_corruption|200|ok",
       })
-  void activeAlarm_queried_failsAffectedChecks(String alarm, String target, int status, String part)
-      throws Exception {
+  void activeAlarm_queried_failsAffectedChecks(
+      String alarm, String target, int status, String expectedSubstring) throws Exception {
     probes.alarms = List.of(alarm);
 
     HttpResponse<String> response = send("GET", target);
 
     assertThat(response.statusCode()).isEqualTo(status);
-    assertThat(response.body()).contains(part);
+    assertThat(response.body()).contains(expectedSubstring);
   }
 
   @Test
-  void diskStalledForLong_livez_fails() throws Exception {
-    probes.longStall = Optional.of("stalled");
+  void prolongedDiskStall_livez_fails() throws Exception {
+    probes.diskStallError = Optional.of("stalled");
 
     HttpResponse<String> response = send("GET", "/livez");
 
@@ -213,17 +213,18 @@ class HttpEndpointsIT {
   void noLeader_health_failsUnlessSerializable() throws Exception {
     probes.hasLeader = false;
 
-    HttpResponse<String> refused = send("GET", "/health");
+    HttpResponse<String> rejected = send("GET", "/health");
 
-    assertThat(refused.statusCode()).isEqualTo(503);
-    assertThat(refused.body()).isEqualTo("{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n");
-    assertThat(refused.headers().firstValue("content-type").orElseThrow()).startsWith("text/plain");
+    assertThat(rejected.statusCode()).isEqualTo(503);
+    assertThat(rejected.body()).isEqualTo("{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n");
+    assertThat(rejected.headers().firstValue("content-type").orElseThrow())
+        .startsWith("text/plain");
     assertThat(send("GET", "/health?serializable=true").statusCode()).isEqualTo(200);
   }
 
   @Test
-  void failingReads_requested_areListedWithTheOthers() throws Exception {
-    probes.leaderProblem = Optional.of("etcdserver: request timed out");
+  void failingReadChecks_requested_areListedWithOtherChecks() throws Exception {
+    probes.linearizableReadError = Optional.of("etcdserver: request timed out");
     probes.isLearner = true;
 
     assertThat(send("GET", "/readyz").body())
@@ -242,7 +243,8 @@ class HttpEndpointsIT {
     "DELETE, /livez",
     "POST, /readyz/non_learner"
   })
-  void wrongMethod_requested_isRejectedWithAllow(String method, String target) throws Exception {
+  void wrongMethod_requested_isRejectedWithAllowHeader(String method, String target)
+      throws Exception {
     HttpResponse<String> response = send(method, target);
 
     assertThat(response.statusCode()).isEqualTo(405);
@@ -297,7 +299,7 @@ class HttpEndpointsIT {
 
   @Test
   void metrics_scraped_haveTheNamesThatDashboardsUse() throws Exception {
-    metrics.calls().forMethod("unary", "etcdserverpb.KV", "Range").handled("OK", 17);
+    metrics.calls().forMethod("unary", "etcdserverpb.KV", "Range").recordHandled("OK", 17);
     send("GET", "/health");
 
     HttpResponse<String> response = send("GET", "/metrics");
@@ -335,8 +337,7 @@ class HttpEndpointsIT {
     "/debug/vars, 404",
     "/v3/watch, 404"
   })
-  void metricsUrl_requested_servesMetricsAndHealthAlone(String target, int status)
-      throws Exception {
+  void metricsUrl_requested_servesOnlyMetricsAndHealth(String target, int status) throws Exception {
     assertThat(send(1, "GET", target).statusCode()).isEqualTo(status);
   }
 }

@@ -31,14 +31,14 @@ class DeferredReadHandlerIT {
       RangeQuery.all(KeyRange.of(TxnRequests.ZERO, TxnRequests.ZERO));
 
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(1 << 20));
-    served.put("a", ByteString.copyFrom(new byte[VALUE_BYTES]));
-    served.put("b", ByteString.copyFrom(new byte[VALUE_BYTES]));
-    served.commands.apply(
+  void setUp() throws Exception {
+    fixture = new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(1 << 20));
+    fixture.put("a", ByteString.copyFrom(new byte[VALUE_BYTES]));
+    fixture.put("b", ByteString.copyFrom(new byte[VALUE_BYTES]));
+    fixture.commands.apply(
         DeleteRangeResponse.newBuilder().setDeleted(2).build(),
         4,
         List.of(new DeferredRead(0, ALL, new Revision(4, 0))));
@@ -46,13 +46,13 @@ class DeferredReadHandlerIT {
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void deletedKeyValuesBeyondTheReadBudget_read_failAndReportTheEffect() {
+  void prevKvsExceedReadBudget_delete_failsButReportsItWasApplied() {
     Status status =
-        Calls.failureOf(() -> KVGrpc.newBlockingStub(served.channel()).deleteRange(DELETE));
+        Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).deleteRange(DELETE));
 
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription())
@@ -61,13 +61,13 @@ class DeferredReadHandlerIT {
   }
 
   @Test
-  void deletedKeyValuesCompactedConcurrently_read_failAndReportTheEffect() {
-    served.put("c", "4");
-    served.put("c", "5");
-    served.compact(5);
+  void prevKvsCompactedConcurrently_delete_failsButReportsItWasApplied() {
+    fixture.put("c", "4");
+    fixture.put("c", "5");
+    fixture.compact(5);
 
     Status status =
-        Calls.failureOf(() -> KVGrpc.newBlockingStub(served.channel()).deleteRange(DELETE));
+        Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).deleteRange(DELETE));
 
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription())

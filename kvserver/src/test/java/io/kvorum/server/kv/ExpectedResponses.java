@@ -11,11 +11,11 @@ import io.kvorum.server.rpc.ApiServerFixture;
 final class ExpectedResponses {
   private ExpectedResponses() {}
 
-  static RangeResponse expected(ApiServerFixture served, RangeRequest request) {
-    try (ReadTxn txn = served.store.read()) {
+  static RangeResponse expected(ApiServerFixture fixture, RangeRequest request) {
+    try (ReadTxn txn = fixture.store.read()) {
       RangeResult result = txn.range(RangeConverter.toQuery(request), request.getRevision());
       return RangeConverter.toResponse(result)
-          .setHeader(served.headers.at(txn.currentRevision()))
+          .setHeader(fixture.headers.at(txn.currentRevision()))
           .build();
     }
   }

@@ -42,22 +42,22 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the KV service over a real connection (spec/api.md §3.1, §4.1).
 class KvServiceIT {
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private KVBlockingStub kv;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    kv = KVGrpc.newBlockingStub(served.channel());
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    kv = KVGrpc.newBlockingStub(fixture.channel());
   }
 
   @AfterEach
   void stop() throws Exception {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void emptyStore_ranged_hasRevisionOne() {
+  void emptyStore_range_returnsRevisionOne() {
     RangeResponse response = kv.range(range("a").build());
 
     assertThat(response.getHeader()).isEqualTo(header(1));
@@ -66,9 +66,9 @@ class KvServiceIT {
   }
 
   @Test
-  void oneKey_ranged_comesWithAllItsFields() {
-    served.put("a", "old");
-    served.write(txn -> txn.put(bytes("a"), bytes("new"), 7));
+  void singleKey_range_returnsAllFields() {
+    fixture.put("a", "old");
+    fixture.write(txn -> txn.put(bytes("a"), bytes("new"), 7));
 
     RangeResponse response = kv.range(range("a").build());
 
@@ -87,17 +87,17 @@ class KvServiceIT {
   }
 
   @Test
-  void linearizableRange_served_isConfirmedAndSerializableIsNot() {
+  void range_onlyIfLinearizable_waitsForReadIndex() {
     kv.range(range("a").setSerializable(true).build());
-    assertThat(served.confirmations).hasValue(0);
+    assertThat(fixture.readIndexRequests).hasValue(0);
 
     kv.range(range("a").build());
-    assertThat(served.confirmations).hasValue(1);
+    assertThat(fixture.readIndexRequests).hasValue(1);
   }
 
   @Test
-  void linearizableRange_notConfirmed_failsWithTheReason() {
-    served.failReads(ReadFailure.LEADER_CHANGED);
+  void linearizableRange_readIndexFails_failsWithReason() {
+    fixture.failReads(ReadFailure.LEADER_CHANGED);
 
     assertThat(failure(() -> kv.range(range("a").build())))
         .isEqualTo("UNAVAILABLE: etcdserver: leader changed");
@@ -105,11 +105,11 @@ class KvServiceIT {
 
   /// Cases 3, 4 and 5.
   @Test
-  void compactedStore_rangedAroundTheCompactRevision_rejectsBelowOnly() {
-    served.put("a", "1");
-    served.put("a", "2");
-    served.put("a", "3");
-    served.compact(3);
+  void compactedStore_rangeNearCompactRevision_rejectsOnlyOlderRevisions() {
+    fixture.put("a", "1");
+    fixture.put("a", "2");
+    fixture.put("a", "3");
+    fixture.compact(3);
 
     assertThat(kv.range(range("a").setRevision(3).build()).getKvs(0).getValue())
         .isEqualTo(bytes("2"));
@@ -124,9 +124,9 @@ class KvServiceIT {
 
   /// Cases 17, 18 and 20.
   @Test
-  void prefix_rangedWithLimits_countsAllKeys() {
+  void prefix_rangeWithLimit_countsAllKeys() {
     for (String key : new String[] {"p1", "p2", "p3", "q"}) {
-      served.put(key, "v");
+      fixture.put(key, "v");
     }
 
     RangeResponse limited = kv.range(prefix("p").setLimit(2).build());
@@ -147,8 +147,8 @@ class KvServiceIT {
   }
 
   @Test
-  void putApplied_completed_carriesHeaderOfItsRevision() {
-    served.commands.apply(
+  void put_applied_headerHasItsRevision() {
+    fixture.commands.apply(
         PutResponse.newBuilder()
             .setPrevKv(io.kvorum.proto.mvcc.KeyValue.getDefaultInstance())
             .build(),
@@ -159,18 +159,18 @@ class KvServiceIT {
 
     assertThat(response.getHeader()).isEqualTo(header(9));
     assertThat(response.hasPrevKv()).as("case 15").isTrue();
-    assertThat(served.commands.proposed())
+    assertThat(fixture.commands.proposed())
         .containsExactly(LogCommand.newBuilder().setPut(put).build());
   }
 
   @Test
-  void putRejectedOrWithoutLeader_completed_failsWithTheReason() {
+  void put_rejectedOrNoLeader_failsWithReason() {
     PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).setLease(7).build();
 
-    served.commands.reject(new Rejection.LeaseNotFound(new LeaseId(7)));
+    fixture.commands.reject(new Rejection.LeaseNotFound(new LeaseId(7)));
     assertThat(failure(() -> kv.put(put)))
         .isEqualTo("NOT_FOUND: etcdserver: requested lease not found");
-    served.commands.fail(new ProposalFailure.NoLeader());
+    fixture.commands.fail(new ProposalFailure.NoLeader());
     assertThat(failure(() -> kv.put(put)))
         .isEqualTo("DEADLINE_EXCEEDED: context deadline exceeded");
   }
@@ -183,12 +183,12 @@ class KvServiceIT {
         .isEqualTo("INVALID_ARGUMENT: etcdserver: key is not provided");
     assertThat(failure(() -> kv.range(range("a").setSortOrderValue(200).build())))
         .isEqualTo("INVALID_ARGUMENT: etcdserver: invalid sort option");
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   @Test
-  void deleteRangeApplied_completed_carriesHeader() {
-    served.commands.apply(DeleteRangeResponse.newBuilder().setDeleted(4).build(), 11);
+  void deleteRange_applied_hasHeader() {
+    fixture.commands.apply(DeleteRangeResponse.newBuilder().setDeleted(4).build(), 11);
 
     DeleteRangeResponse response =
         kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("a")).build());
@@ -201,13 +201,13 @@ class KvServiceIT {
   /// member raises the alarm for itself.
   @Test
   void quotaExhausted_put_isRejectedFirstAndRaisesTheAlarm() {
-    served.quotaUsed(ApiServerFixture.QUOTA_BYTES - 256);
-    served.commands.apply(AlarmResponse.getDefaultInstance(), 1);
+    fixture.setQuotaUsage(ApiServerFixture.QUOTA_BYTES - 256);
+    fixture.commands.apply(AlarmResponse.getDefaultInstance(), 1);
 
     assertThat(failure(() -> kv.put(PutRequest.getDefaultInstance())))
         .isEqualTo("RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
 
-    assertThat(served.commands.proposed())
+    assertThat(fixture.commands.proposed())
         .containsExactly(
             LogCommand.newBuilder()
                 .setAlarm(
@@ -222,67 +222,67 @@ class KvServiceIT {
   /// would arrive first.
   @Test
   void quotaExhausted_put_isRejectedAfterTheAlarmIsRaised() throws Exception {
-    served.quotaUsed(ApiServerFixture.QUOTA_BYTES);
+    fixture.setQuotaUsage(ApiServerFixture.QUOTA_BYTES);
     CompletableFuture<ProposalTracker.Callback> alarm = new CompletableFuture<>();
-    served.commands.delegateTo(alarm::complete);
-    CompletableFuture<PutResponse> refused = new CompletableFuture<>();
+    fixture.commands.delegateTo(alarm::complete);
+    CompletableFuture<PutResponse> rejected = new CompletableFuture<>();
 
-    KVGrpc.newStub(served.channel())
+    KVGrpc.newStub(fixture.channel())
         .put(
             PutRequest.newBuilder().setKey(bytes("a")).build(),
             new StreamObserver<>() {
               @Override
               public void onNext(PutResponse response) {
-                refused.complete(response);
+                rejected.complete(response);
               }
 
               @Override
               public void onError(Throwable failure) {
-                refused.completeExceptionally(failure);
+                rejected.completeExceptionally(failure);
               }
 
               @Override
               public void onCompleted() {}
             });
     kv.range(range("a").build());
-    assertThat(refused.isDone()).isFalse();
+    assertThat(rejected.isDone()).isFalse();
     alarm
         .get(20, TimeUnit.SECONDS)
         .onApplied(new ApplyResult.Applied(AlarmResponse.getDefaultInstance(), 1));
 
-    assertThatThrownBy(refused::get).hasMessageContaining("mvcc: database space exceeded");
+    assertThatThrownBy(rejected::get).hasMessageContaining("mvcc: database space exceeded");
   }
 
   @Test
-  void quotaExhausted_deleteAndRange_stillPass() {
-    served.quotaUsed(2 * ApiServerFixture.QUOTA_BYTES);
-    served.commands.apply(DeleteRangeResponse.getDefaultInstance(), 1);
+  void quotaExhausted_deleteAndRange_stillSucceed() {
+    fixture.setQuotaUsage(2 * ApiServerFixture.QUOTA_BYTES);
+    fixture.commands.apply(DeleteRangeResponse.getDefaultInstance(), 1);
 
     kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("a")).build());
     kv.range(range("a").build());
 
-    assertThat(served.commands.proposed()).hasSize(1);
+    assertThat(fixture.commands.proposed()).hasSize(1);
   }
 
   @Test
   void physicalCompaction_applied_respondsAfterRemoval() {
-    served.put("a", "1");
-    served.put("a", "2");
-    served.compact(3);
-    served.commands.apply(CompactionResponse.getDefaultInstance(), 3);
+    fixture.put("a", "1");
+    fixture.put("a", "2");
+    fixture.compact(3);
+    fixture.commands.apply(CompactionResponse.getDefaultInstance(), 3);
 
     CompactionResponse response =
         kv.compact(CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build());
 
     assertThat(response.getHeader()).isEqualTo(header(3));
-    assertThat(served.store.durableIndex()).as("removal flushes first").isEqualTo(3);
+    assertThat(fixture.store.durableIndex()).as("removal flushes first").isEqualTo(3);
   }
 
   @Test
   void physicalCompaction_alreadyCompacted_stillWaitsAndThenFails() {
-    served.put("a", "1");
-    served.compact(2);
-    served.commands.reject(new Rejection.Compacted(new RevisionBounds(2, 2)));
+    fixture.put("a", "1");
+    fixture.compact(2);
+    fixture.commands.reject(new Rejection.Compacted(new RevisionBounds(2, 2)));
 
     assertThat(
             failure(
@@ -290,7 +290,7 @@ class KvServiceIT {
                     kv.compact(
                         CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build())))
         .isEqualTo("OUT_OF_RANGE: etcdserver: mvcc: required revision has been compacted");
-    assertThat(served.store.durableIndex()).isEqualTo(2);
+    assertThat(fixture.store.durableIndex()).isEqualTo(2);
   }
 
   private static ResponseHeader header(long revision) {

@@ -44,25 +44,26 @@ class LargeRangeIT {
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();
 
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(BUDGET_BYTES));
+  void setUp() throws Exception {
+    fixture =
+        new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(BUDGET_BYTES));
     SplittableRandom random = new SplittableRandom(5);
     byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < KEYS; i++) {
       random.nextBytes(value);
-      served.put("key-%03d".formatted(i), ByteString.copyFrom(value));
+      fixture.put("key-%03d".formatted(i), ByteString.copyFrom(value));
     }
   }
 
   @AfterEach
   void stop() {
-    served.awaitRangeThreads();
-    int keptAfterwards = served.kv.buffers.inUseCount();
-    served.close();
-    assertThat(keptAfterwards).as("buffers held by completed calls").isZero();
+    fixture.awaitRangeThreads();
+    int leakedBuffers = fixture.kv.buffers.inUseCount();
+    fixture.close();
+    assertThat(leakedBuffers).as("buffers held by completed calls").isZero();
   }
 
   @Test
@@ -70,15 +71,15 @@ class LargeRangeIT {
     List<Future<RangeResponse>> responses = new ArrayList<>();
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
-      ManagedChannel channel = served.newChannel();
+      ManagedChannel channel = fixture.newChannel();
       channels.add(channel);
       responses.add(Calls.start(() -> KVGrpc.newBlockingStub(channel).range(ALL)));
     }
 
-    long highestReserved = 0;
+    long peakReserved = 0;
     for (Future<RangeResponse> response : responses) {
       while (!response.isDone()) {
-        highestReserved = Math.max(highestReserved, served.budget.reservedBytes());
+        peakReserved = Math.max(peakReserved, fixture.budget.reservedBytes());
         Thread.onSpinWait();
       }
       assertThat(response.get().getKvsCount()).isEqualTo(KEYS);
@@ -87,19 +88,19 @@ class LargeRangeIT {
     }
     channels.forEach(ManagedChannel::shutdownNow);
 
-    assertThat(highestReserved).isBetween(RESPONSE_BYTES, BUDGET_BYTES);
+    assertThat(peakReserved).isBetween(RESPONSE_BYTES, BUDGET_BYTES);
     assertThat(responses.getFirst().get()).isEqualTo(responses.getLast().get());
   }
 
   @Test
-  void largeResponse_served_equalsTheStore() {
-    RangeResponse response = KVGrpc.newBlockingStub(served.channel()).range(ALL);
+  void largeResponse_served_matchesStore() {
+    RangeResponse response = KVGrpc.newBlockingStub(fixture.channel()).range(ALL);
 
-    assertThat(response).isEqualTo(ExpectedResponses.expected(served, ALL));
+    assertThat(response).isEqualTo(ExpectedResponses.expected(fixture, ALL));
   }
 
   @Test
-  void sortedLargeResponse_served_equalsTheStore() {
+  void sortedLargeResponse_served_matchesStore() {
     RangeRequest sorted =
         ALL.toBuilder()
             .setSortOrder(SortOrder.DESCEND)
@@ -107,18 +108,18 @@ class LargeRangeIT {
             .setLimit(100)
             .build();
 
-    RangeResponse response = KVGrpc.newBlockingStub(served.channel()).range(sorted);
+    RangeResponse response = KVGrpc.newBlockingStub(fixture.channel()).range(sorted);
 
-    assertThat(response).isEqualTo(ExpectedResponses.expected(served, sorted));
+    assertThat(response).isEqualTo(ExpectedResponses.expected(fixture, sorted));
   }
 
   @Test
-  void largeReadOnlyTransaction_served_equalsItsRanges() {
+  void largeReadOnlyTxn_served_matchesIndividualRanges() {
     RequestOp all = RequestOp.newBuilder().setRequestRange(ALL).build();
     RequestOp one = TxnRequests.range("key-000");
 
     TxnResponse response =
-        KVGrpc.newBlockingStub(served.channel())
+        KVGrpc.newBlockingStub(fixture.channel())
             .txn(TxnRequest.newBuilder().addSuccess(one).addSuccess(all).addSuccess(one).build());
 
     assertThat(response.getSucceeded()).isTrue();
@@ -127,14 +128,14 @@ class LargeRangeIT {
     RangeResponse inner = response.getResponses(1).getResponseRange();
     assertThat(inner.getHeader().getRevision()).isEqualTo(KEYS + 1);
     assertThat(inner.getHeader().getMemberId()).as("only the revision is set").isZero();
-    assertThat(inner.getKvsList()).isEqualTo(ExpectedResponses.expected(served, ALL).getKvsList());
+    assertThat(inner.getKvsList()).isEqualTo(ExpectedResponses.expected(fixture, ALL).getKvsList());
     assertThat(response.getResponses(0)).isEqualTo(response.getResponses(2));
   }
 
   /// Only responses in key order can be sent in slices. Any other order requires all key-values in
   /// memory.
   @Test
-  void sortedResponseBeyondTheBudget_requested_isRejected() {
+  void sortedResponseExceedingBudget_requested_isRejected() {
     RequestOp all = RequestOp.newBuilder().setRequestRange(ALL).build();
     RequestOp sorted =
         RequestOp.newBuilder()
@@ -143,44 +144,44 @@ class LargeRangeIT {
     TxnRequest both =
         TxnRequest.newBuilder().addSuccess(all).addSuccess(all).addSuccess(sorted).build();
 
-    Status status = Calls.failureOf(() -> KVGrpc.newBlockingStub(served.channel()).txn(both));
+    Status status = Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).txn(both));
 
     assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(status.getDescription()).contains("exceeds the read budget of " + BUDGET_BYTES);
-    assertThat(served.budget.reservedBytes()).isZero();
+    assertThat(fixture.budget.reservedBytes()).isZero();
   }
 
   @Test
   void slowConsumers_blockOthersUntilResetByTimeout() throws Exception {
-    StalledCall first = new StalledCall(served.newChannel());
-    StalledCall second = new StalledCall(served.newChannel());
+    StalledCall first = new StalledCall(fixture.newChannel());
+    StalledCall second = new StalledCall(fixture.newChannel());
     awaitReserved(2 * RESPONSE_BYTES);
     Future<RangeResponse> waiting =
-        Calls.start(() -> KVGrpc.newBlockingStub(served.channel()).range(ALL));
+        Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(ALL));
     awaitWaiting(1);
 
-    served.clock.advance(Duration.ofSeconds(29));
-    served.budget.tick();
+    fixture.clock.advance(Duration.ofSeconds(29));
+    fixture.budget.tick();
     assertThat(waiting.isDone()).isFalse();
-    served.clock.advance(Duration.ofHours(1));
-    served.budget.tick();
+    fixture.clock.advance(Duration.ofHours(1));
+    fixture.budget.tick();
 
     awaitNothingReserved();
     assertThat(Calls.failureOf(() -> join(waiting)).getDescription())
         .as("the response timed out in the queue")
         .isEqualTo("etcdserver: too many requests");
-    assertThat(KVGrpc.newBlockingStub(served.channel()).range(ALL).getKvsCount()).isEqualTo(KEYS);
+    assertThat(KVGrpc.newBlockingStub(fixture.channel()).range(ALL).getKvsCount()).isEqualTo(KEYS);
     first.channel.shutdownNow();
     second.channel.shutdownNow();
   }
 
   @Test
   void stalledClient_cancels_freesMemoryForNext() throws Exception {
-    StalledCall first = new StalledCall(served.newChannel());
-    StalledCall second = new StalledCall(served.newChannel());
+    StalledCall first = new StalledCall(fixture.newChannel());
+    StalledCall second = new StalledCall(fixture.newChannel());
     awaitReserved(2 * RESPONSE_BYTES);
     Future<RangeResponse> waiting =
-        Calls.start(() -> KVGrpc.newBlockingStub(served.channel()).range(ALL));
+        Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(ALL));
     awaitWaiting(1);
 
     first.call.cancel("no longer wanted", null);
@@ -194,33 +195,33 @@ class LargeRangeIT {
 
   @Test
   void responseWaitingForMemory_canceled_releasesBuffers() throws Exception {
-    StalledCall first = new StalledCall(served.newChannel());
-    StalledCall second = new StalledCall(served.newChannel());
+    StalledCall first = new StalledCall(fixture.newChannel());
+    StalledCall second = new StalledCall(fixture.newChannel());
     awaitReserved(2 * RESPONSE_BYTES);
     // Both responses must have released their buffers, or the third might not get enough.
-    Calls.await(() -> served.kv.buffers.inUseCount() == 0);
-    StalledCall waiting = new StalledCall(served.newChannel());
+    Calls.await(() -> fixture.kv.buffers.inUseCount() == 0);
+    StalledCall waiting = new StalledCall(fixture.newChannel());
     awaitWaiting(1);
-    assertThat(served.kv.buffers.inUseCount()).isEqualTo(1 + KEYS);
+    assertThat(fixture.kv.buffers.inUseCount()).isEqualTo(1 + KEYS);
 
     waiting.call.cancel("no longer wanted", null);
 
     awaitWaiting(0);
-    assertThat(served.kv.buffers.inUseCount()).isZero();
+    assertThat(fixture.kv.buffers.inUseCount()).isZero();
     List.of(first, second, waiting).forEach(stalled -> stalled.channel.shutdownNow());
     awaitNothingReserved();
   }
 
   private void awaitReserved(long bytes) {
-    Calls.await(() -> served.budget.reservedBytes() >= bytes);
+    Calls.await(() -> fixture.budget.reservedBytes() >= bytes);
   }
 
   private void awaitNothingReserved() {
-    Calls.await(() -> served.budget.reservedBytes() == 0);
+    Calls.await(() -> fixture.budget.reservedBytes() == 0);
   }
 
   private void awaitWaiting(int count) {
-    Calls.await(() -> served.budget.waitingCount() == count);
+    Calls.await(() -> fixture.budget.waitingCount() == count);
   }
 
   private static void join(Future<RangeResponse> response) {

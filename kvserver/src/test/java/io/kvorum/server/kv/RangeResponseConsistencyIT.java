@@ -28,50 +28,50 @@ class RangeResponseConsistencyIT {
 
   @TempDir Path directory;
   private final SplittableRandom random = new SplittableRandom(19);
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private KVBlockingStub kv;
 
   /// Writes 600 keys with values of up to 8 KiB, so that responses range from small to over a
   /// megabyte. Then updates two thirds of the keys, deletes some, and compacts the first 100
   /// revisions.
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    kv = KVGrpc.newBlockingStub(served.channel());
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    kv = KVGrpc.newBlockingStub(fixture.channel());
     for (int i = 0; i < 600; i++) {
-      served.put(key(i), value());
+      fixture.put(key(i), value());
     }
     for (int i = 0; i < 400; i++) {
       String key = key(random.nextInt(600));
       if (random.nextInt(10) == 0) {
-        served.write(
+        fixture.write(
             txn ->
                 txn.deleteRange(
                     io.kvorum.mvcc.KeyRange.single(ByteString.copyFromUtf8(key)), false));
       } else {
-        served.put(key, value());
+        fixture.put(key, value());
       }
     }
-    served.compact(100);
+    fixture.compact(100);
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
   void randomRanges_served_matchStore() {
     assertRandomRanges();
 
-    served.awaitRangeThreads();
-    assertThat(served.kv.buffers.inUseCount()).isZero();
+    fixture.awaitRangeThreads();
+    assertThat(fixture.kv.buffers.inUseCount()).isZero();
   }
 
   @Test
   void randomRanges_servedWithoutBuffers_matchStore() {
     for (int i = 0; i < ReadBufferPool.MAX_BUFFERS; i++) {
-      assertThat(served.kv.buffers.tryAcquire()).isPresent();
+      assertThat(fixture.kv.buffers.tryAcquire()).isPresent();
     }
 
     assertRandomRanges();
@@ -81,11 +81,11 @@ class RangeResponseConsistencyIT {
     for (int round = 0; round < ROUNDS; round++) {
       RangeRequest request = request(SortOrder.values(), SortTarget.values()).build();
 
-      assertThat(kv.range(request).equals(ExpectedResponses.expected(served, request)))
+      assertThat(kv.range(request).equals(ExpectedResponses.expected(fixture, request)))
           .as("round %d: %s", round, request)
           .isTrue();
     }
-    assertThat(served.budget.reservedBytes()).isZero();
+    assertThat(fixture.budget.reservedBytes()).isZero();
   }
 
   /// Case 73.
@@ -102,7 +102,7 @@ class RangeResponseConsistencyIT {
 
       List<RangeResponse> chunks = chunks(kv.rangeStream(request));
 
-      assertThat(merged(chunks).equals(ExpectedResponses.expected(served, request)))
+      assertThat(merged(chunks).equals(ExpectedResponses.expected(fixture, request)))
           .as("round %d: %s", round, request)
           .isTrue();
       for (RangeResponse chunk : chunks.subList(0, chunks.size() - 1)) {
@@ -116,7 +116,7 @@ class RangeResponseConsistencyIT {
   }
 
   @Test
-  void rangeStreamSortedByOtherTargetWithoutOrder_oneChunk_isInTheOrderOfRange() {
+  void rangeStreamWithSortTargetButNoOrder_singleChunk_matchesRangeOrder() {
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key(20)))
@@ -127,7 +127,7 @@ class RangeResponseConsistencyIT {
     List<RangeResponse> chunks = chunks(kv.rangeStream(request));
 
     assertThat(chunks).hasSize(1);
-    assertThat(chunks.getFirst()).isEqualTo(ExpectedResponses.expected(served, request));
+    assertThat(chunks.getFirst()).isEqualTo(ExpectedResponses.expected(fixture, request));
   }
 
   private RangeRequest.Builder request(SortOrder[] orders, SortTarget[] targets) {
@@ -142,7 +142,7 @@ class RangeResponseConsistencyIT {
       request.setLimit(random.nextInt(4) == 0 ? random.nextInt(650) : random.nextInt(-1, 20));
     }
     if (random.nextInt(3) == 0) {
-      request.setRevision(random.nextLong(100, served.store.currentRevision() + 1));
+      request.setRevision(random.nextLong(100, fixture.store.currentRevision() + 1));
     }
     if (random.nextInt(3) == 0) {
       request.setMinModRevision(random.nextInt(1000)).setMaxCreateRevision(random.nextInt(1000));
@@ -158,12 +158,12 @@ class RangeResponseConsistencyIT {
         .setSerializable(random.nextBoolean());
   }
 
-  private static SortOrder recognized(SortOrder order, SortOrder otherwise) {
-    return order == SortOrder.UNRECOGNIZED ? otherwise : order;
+  private static SortOrder recognized(SortOrder order, SortOrder fallback) {
+    return order == SortOrder.UNRECOGNIZED ? fallback : order;
   }
 
-  private static SortTarget recognized(SortTarget target, SortTarget otherwise) {
-    return target == SortTarget.UNRECOGNIZED ? otherwise : target;
+  private static SortTarget recognized(SortTarget target, SortTarget fallback) {
+    return target == SortTarget.UNRECOGNIZED ? fallback : target;
   }
 
   private ByteString randomKey() {

@@ -41,20 +41,20 @@ class RangeStreamIT {
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();
 
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void manySmallKeys_streamed_comeInDoublingChunks() {
+  void manySmallKeys_streamed_chunkSizeDoubles() {
     fill(100, 10);
     SlowReader reader = new SlowReader(ALL);
 
@@ -73,7 +73,7 @@ class RangeStreamIT {
 
   /// If each value exceeds the target size of a chunk, the keys are sent one by one.
   @Test
-  void hugeValues_streamed_comeOneByOne() {
+  void hugeValues_streamed_areSentOnePerChunk() {
     fill(12, 1_200_000);
     SlowReader reader = new SlowReader(ALL);
 
@@ -94,29 +94,29 @@ class RangeStreamIT {
 
     new SlowReader(ALL, "abc.7").rest();
 
-    assertThat(served.bulkReadTokens).hasSize(4).allMatch(Optional::isPresent);
+    assertThat(fixture.bulkReadTokens).hasSize(4).allMatch(Optional::isPresent);
   }
 
   @Test
   void userWithoutPermission_streams_isDeniedBeforeAnyChunkIsScheduled() {
-    served.apply(new AuthRecords().withUser("alice")::store);
+    fixture.apply(new AuthRecords().withUser("alice")::store);
 
-    Status status = new SlowReader(ALL, served.tokenOf("alice")).drainToEnd();
+    Status status = new SlowReader(ALL, fixture.tokenOf("alice")).drainToEnd();
 
     assertThat(status.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-    assertThat(served.bulkReadTokens).isEmpty();
+    assertThat(fixture.bulkReadTokens).isEmpty();
   }
 
   @Test
   void permissionRevokedBetweenChunks_streamed_failsAsDenied() {
     fill(100, 100_000);
-    served.apply(
+    fixture.apply(
         new AuthRecords().withRole("reader", allow(READ, "\0", "\0")).withUser("alice", "reader")
             ::store);
-    SlowReader reader = new SlowReader(ALL, served.tokenOf("alice"));
+    SlowReader reader = new SlowReader(ALL, fixture.tokenOf("alice"));
     reader.next();
 
-    served.apply(new AuthRecords().withUser("alice")::store);
+    fixture.apply(new AuthRecords().withUser("alice")::store);
 
     assertThat(reader.drainToEnd().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
   }
@@ -126,10 +126,10 @@ class RangeStreamIT {
     fill(50, 100_000);
     SlowReader reader = new SlowReader(ALL);
     RangeResponse first = reader.next();
-    long started = served.store.currentRevision();
+    long started = fixture.store.currentRevision();
 
-    served.put("key-00000-new", "later");
-    served.put("key-00049", "later");
+    fixture.put("key-00000-new", "later");
+    fixture.put("key-00049", "later");
     List<RangeResponse> rest = reader.rest();
 
     assertThat(first.getKvsCount() + rest.stream().mapToInt(RangeResponse::getKvsCount).sum())
@@ -140,13 +140,13 @@ class RangeStreamIT {
   }
 
   @Test
-  void compactionBetweenChunks_streamed_failsAsCompactedAfterPartOfTheData() {
+  void compactionBetweenChunks_streamed_failsAsCompactedMidStream() {
     fill(100, 100_000);
     SlowReader reader = new SlowReader(ALL);
     reader.next();
 
-    served.put("other", "1");
-    served.compact(served.store.currentRevision());
+    fixture.put("other", "1");
+    fixture.compact(fixture.store.currentRevision());
     Status end = reader.drainToEnd();
 
     assertThat(end.getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
@@ -173,8 +173,8 @@ class RangeStreamIT {
   }
 
   @Test
-  void unservedOrRejectedRequests_streamed_failWithTheirStatus() {
-    served.put("a", "1");
+  void unsupportedOrInvalidRequests_streamed_failWithTheirStatus() {
+    fixture.put("a", "1");
 
     assertThat(new SlowReader(ALL.toBuilder().setSortOrder(SortOrder.DESCEND).build()).end())
         .extracting(Status::getCode, Status::getDescription)
@@ -182,7 +182,7 @@ class RangeStreamIT {
             Status.Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders");
     assertThat(new SlowReader(ALL.toBuilder().setRevision(9).build()).end().getDescription())
         .isEqualTo("etcdserver: mvcc: required revision is a future revision");
-    served.failReads(ReadFailure.TIMED_OUT);
+    fixture.failReads(ReadFailure.TIMED_OUT);
     assertThat(new SlowReader(ALL).end().getDescription())
         .isEqualTo("etcdserver: request timed out");
     assertThat(new SlowReader(ALL.toBuilder().setSerializable(true).build()).rest()).hasSize(1);
@@ -191,26 +191,26 @@ class RangeStreamIT {
   private void fill(int keys, int valueBytes) {
     ByteString value = ByteString.copyFrom(new byte[valueBytes]);
     for (int i = 0; i < keys; i++) {
-      served.put("key-%05d".formatted(i), value);
+      fixture.put("key-%05d".formatted(i), value);
     }
   }
 
   /// A client that requests one chunk at a time.
   private final class SlowReader
       implements ClientResponseObserver<RangeRequest, RangeStreamResponse> {
-    private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private final CompletableFuture<ClientCallStreamObserver<RangeRequest>> call =
         new CompletableFuture<>();
     private int keysSeen;
 
     SlowReader(RangeRequest request) {
-      KVGrpc.newStub(served.channel()).rangeStream(request, this);
+      KVGrpc.newStub(fixture.channel()).rangeStream(request, this);
     }
 
     SlowReader(RangeRequest request, String token) {
       Metadata headers = new Metadata();
       headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-      KVGrpc.newStub(served.channel())
+      KVGrpc.newStub(fixture.channel())
           .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
           .rangeStream(request, this);
     }
@@ -253,7 +253,7 @@ class RangeStreamIT {
     private Object take() {
       try {
         call.join().request(1);
-        Object item = arrived.poll(20, TimeUnit.SECONDS);
+        Object item = received.poll(20, TimeUnit.SECONDS);
         if (item instanceof RangeResponse chunk) {
           keysSeen += chunk.getKvsCount();
         }
@@ -265,17 +265,17 @@ class RangeStreamIT {
 
     @Override
     public void onNext(RangeStreamResponse chunk) {
-      arrived.add(chunk.getRangeResponse());
+      received.add(chunk.getRangeResponse());
     }
 
     @Override
     public void onError(Throwable failure) {
-      arrived.add(((StatusRuntimeException) failure).getStatus());
+      received.add(((StatusRuntimeException) failure).getStatus());
     }
 
     @Override
     public void onCompleted() {
-      arrived.add(Status.OK);
+      received.add(Status.OK);
     }
   }
 }

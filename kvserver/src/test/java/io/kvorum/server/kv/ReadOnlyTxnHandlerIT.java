@@ -37,33 +37,33 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Tests read-only transactions, which bypass the Raft log (spec/api.md §3.2).
 class ReadOnlyTxnHandlerIT {
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private KVBlockingStub kv;
 
   /// Revisions 2 and 3 put `a`, the second time with lease 7. Revision 4 puts `b` without a lease.
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    kv = KVGrpc.newBlockingStub(served.channel());
-    served.put("a", "1");
-    served.write(txn -> txn.put(bytes("a"), bytes("2"), 7));
-    served.put("b", "x");
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    kv = KVGrpc.newBlockingStub(fixture.channel());
+    fixture.put("a", "1");
+    fixture.write(txn -> txn.put(bytes("a"), bytes("2"), 7));
+    fixture.put("b", "x");
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void readOnlyTransaction_served_isConfirmedAndNotLogged() {
+  void readOnlyTxn_served_usesReadIndexAndBypassesLog() {
     TxnResponse response =
         kv.txn(TxnRequest.newBuilder().addSuccess(range("a")).addSuccess(range("none")).build());
 
-    assertThat(served.commands.proposed()).isEmpty();
-    assertThat(served.confirmations).hasValue(1);
+    assertThat(fixture.commands.proposed()).isEmpty();
+    assertThat(fixture.readIndexRequests).hasValue(1);
     assertThat(response.getSucceeded()).isTrue();
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(4));
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(4));
     RangeResponse inner = response.getResponses(0).getResponseRange();
     assertThat(inner.getHeader()).isEqualTo(ResponseHeader.newBuilder().setRevision(4).build());
     assertThat(inner.getKvs(0).getValue()).isEqualTo(bytes("2"));
@@ -71,8 +71,8 @@ class ReadOnlyTxnHandlerIT {
   }
 
   @Test
-  void readOnlyTransaction_notConfirmed_fails() {
-    served.failReads(ReadFailure.TIMED_OUT);
+  void readOnlyTxn_readIndexFails_fails() {
+    fixture.failReads(ReadFailure.TIMED_OUT);
 
     assertThat(
             Calls.failureOf(() -> kv.txn(TxnRequest.newBuilder().addFailure(range("a")).build()))
@@ -81,8 +81,8 @@ class ReadOnlyTxnHandlerIT {
   }
 
   @Test
-  void allRangesSerializable_served_needNoConfirmation() {
-    served.failReads(ReadFailure.TIMED_OUT);
+  void allRangesSerializable_served_skipReadIndex() {
+    fixture.failReads(ReadFailure.TIMED_OUT);
     RequestOp local =
         RequestOp.newBuilder()
             .setRequestRange(RangeRequest.newBuilder().setKey(bytes("a")).setSerializable(true))
@@ -107,14 +107,14 @@ class ReadOnlyTxnHandlerIT {
   /// Quirk: a transaction without operations counts as serializable.
   @Test
   void txnWithoutOperations_served_evaluatesComparesLocally() {
-    served.failReads(ReadFailure.TIMED_OUT);
+    fixture.failReads(ReadFailure.TIMED_OUT);
 
     TxnResponse response =
         kv.txn(TxnRequest.newBuilder().addCompare(version("a", CompareResult.EQUAL, 1)).build());
 
     assertThat(response.getSucceeded()).isFalse();
     assertThat(response.getResponsesList()).isEmpty();
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(4));
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(4));
   }
 
   @Test
@@ -135,20 +135,20 @@ class ReadOnlyTxnHandlerIT {
 
   @Test
   void writesOrNestedTransactions_sent_goThroughTheLog() {
-    served.commands.apply(TxnResponse.newBuilder().setSucceeded(true).build(), 5);
+    fixture.commands.apply(TxnResponse.newBuilder().setSucceeded(true).build(), 5);
 
     TxnResponse response = kv.txn(TxnRequest.newBuilder().addFailure(put("a")).build());
     kv.txn(TxnRequest.newBuilder().addSuccess(nested(range("a"))).build());
 
-    assertThat(served.commands.proposed()).hasSize(2);
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(5));
+    assertThat(fixture.commands.proposed()).hasSize(2);
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(5));
   }
 
   /// Negative revisions are compared with the compacted revision unchanged. Only the executed
   /// branch is checked.
   @Test
   void explicitRevisions_served_areCheckedOnTheBranchTaken() {
-    served.compact(3);
+    fixture.compact(3);
 
     assertThat(failureAt(2)).isEqualTo("etcdserver: mvcc: required revision has been compacted");
     assertThat(failureAt(-1)).isEqualTo("etcdserver: mvcc: required revision has been compacted");
@@ -167,7 +167,7 @@ class ReadOnlyTxnHandlerIT {
     assertThat(failureAt(-2)).isEqualTo("etcdserver: mvcc: required revision has been compacted");
   }
 
-  static Stream<Arguments> guards() {
+  static Stream<Arguments> compareCases() {
     Compare.Builder a = Compare.newBuilder().setKey(bytes("a"));
     Compare.Builder none = Compare.newBuilder().setKey(bytes("none"));
     ByteString all = TxnRequests.ZERO;
@@ -217,15 +217,16 @@ class ReadOnlyTxnHandlerIT {
   }
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("guards")
-  void compare_evaluated_matchesSpecTable(String name, Compare.Builder comparison, boolean holds) {
+  @MethodSource("compareCases")
+  void compare_evaluated_matchesSpecTable(
+      String name, Compare.Builder comparison, boolean succeeds) {
     TxnRequest request =
         TxnRequest.newBuilder()
             .addAllCompare(List.of(comparison.build()))
             .addSuccess(range("a"))
             .build();
 
-    assertThat(kv.txn(request).getSucceeded()).isEqualTo(holds);
+    assertThat(kv.txn(request).getSucceeded()).isEqualTo(succeeds);
   }
 
   private String failureAt(long revision) {

@@ -3,9 +3,9 @@ package io.kvorum.server.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
-import io.kvorum.replica.LeaseOutcomes;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.RecordingLeaseCallback;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -18,9 +18,9 @@ class FairLessorTest {
   @Test
   void allSlotsHeldByStuckKeepAlives_afterShortDelay_nextIsSent() {
     for (int i = 0; i < 1_024; i++) {
-      lessor.keepAlive(new LeaseId(13), loop, new LeaseOutcomes<>());
+      lessor.keepAlive(new LeaseId(13), loop, new RecordingLeaseCallback<>());
     }
-    lessor.keepAlive(new LeaseId(7), loop, new LeaseOutcomes<>());
+    lessor.keepAlive(new LeaseId(7), loop, new RecordingLeaseCallback<>());
     loop.runAll();
     assertThat(leader.waitingCount()).isEqualTo(1_024);
 

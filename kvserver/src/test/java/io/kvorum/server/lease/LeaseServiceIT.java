@@ -44,62 +44,62 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the Lease service (spec/api.md §3.4 and §8 cases 37 to 40).
 class LeaseServiceIT {
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private LeaseBlockingStub leases;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    leases = LeaseGrpc.newBlockingStub(served.channel());
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    leases = LeaseGrpc.newBlockingStub(fixture.channel());
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
   void leaseLimitReached_grant_isRejectedWithoutAProposal() {
-    served.hasTooManyLeases = true;
+    fixture.hasTooManyLeases = true;
 
     assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
         .hasMessageStartingWith("RESOURCE_EXHAUSTED: kvorum: too many leases");
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   @Test
   void grantWithoutId_proposed_hasPositiveIdAndAtLeastTheMinimumTtl() {
-    served.commands.apply(LeaseGrantResponse.newBuilder().setID(9).setTTL(2).build(), 4);
+    fixture.commands.apply(LeaseGrantResponse.newBuilder().setID(9).setTTL(2).build(), 4);
 
     LeaseGrantResponse response =
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(-3).build());
 
-    LeaseGrantRequest logged = served.commands.proposed().getFirst().getLeaseGrant();
+    LeaseGrantRequest logged = fixture.commands.proposed().getFirst().getLeaseGrant();
     assertThat(logged.getID()).isPositive();
     assertThat(logged.getTTL()).isEqualTo(ApiServerFixture.MIN_TTL_SECONDS);
     assertThat(response.getID()).isEqualTo(9);
     assertThat(response.getTTL()).isEqualTo(2);
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(4));
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(4));
     assertThat(response.getError()).isEmpty();
   }
 
   /// Case 37.
   @Test
   void grantWithNegativeId_proposed_keepsIdAndTtl() {
-    served.commands.apply(LeaseGrantResponse.getDefaultInstance(), 4);
+    fixture.commands.apply(LeaseGrantResponse.getDefaultInstance(), 4);
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(Long.MIN_VALUE).setTTL(9_000_000_000L).build();
 
     leases.leaseGrant(request);
 
-    assertThat(served.commands.proposed())
+    assertThat(fixture.commands.proposed())
         .containsExactly(LogCommand.newBuilder().setLeaseGrant(request).build());
   }
 
   /// Case 38.
   @Test
   void grantWithTooLargeTtlOrUsedId_rejected_failsWithTheReason() {
-    served.commands.reject(new Rejection.LeaseTtlTooLarge(9_000_000_001L));
+    fixture.commands.reject(new Rejection.LeaseTtlTooLarge(9_000_000_001L));
     assertThat(
             Calls.failureOf(
                     () ->
@@ -107,7 +107,7 @@ class LeaseServiceIT {
                             LeaseGrantRequest.newBuilder().setTTL(9_000_000_001L).build()))
                 .getDescription())
         .isEqualTo("etcdserver: too large lease TTL");
-    served.commands.reject(new Rejection.LeaseExists(new LeaseId(7)));
+    fixture.commands.reject(new Rejection.LeaseExists(new LeaseId(7)));
     assertThat(
             Calls.failureOf(
                     () ->
@@ -119,12 +119,12 @@ class LeaseServiceIT {
 
   @Test
   void revoke_applied_hasHeader() {
-    served.commands.apply(LeaseRevokeResponse.getDefaultInstance(), 6);
+    fixture.commands.apply(LeaseRevokeResponse.getDefaultInstance(), 6);
 
     LeaseRevokeResponse response =
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
 
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(6));
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(6));
   }
 
   @Test
@@ -133,9 +133,9 @@ class LeaseServiceIT {
     stream.send(7);
     stream.send(8);
     stream.send(9);
-    PendingRequest<KeepAliveResult> first = served.lessor.next();
-    PendingRequest<KeepAliveResult> second = served.lessor.next();
-    PendingRequest<KeepAliveResult> third = served.lessor.next();
+    PendingRequest<KeepAliveResult> first = fixture.lessor.next();
+    PendingRequest<KeepAliveResult> second = fixture.lessor.next();
+    PendingRequest<KeepAliveResult> third = fixture.lessor.next();
 
     third.respond(new KeepAliveResult.Renewed(90));
     second.respond(new KeepAliveResult.NotFound());
@@ -152,11 +152,11 @@ class LeaseServiceIT {
   @Test
   void keepAlive_completed_hasTheRevisionFromBeforeTheRenewal() {
     KeepAliveClient stream = new KeepAliveClient();
-    long before = served.put("a", "1");
+    long before = fixture.put("a", "1");
     stream.send(7);
-    PendingRequest<KeepAliveResult> pending = served.lessor.next();
+    PendingRequest<KeepAliveResult> pending = fixture.lessor.next();
 
-    served.put("a", "2");
+    fixture.put("a", "2");
     pending.respond(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, before));
@@ -165,12 +165,12 @@ class LeaseServiceIT {
   /// etcd's `KeepAliveOnce` sends one request, half-closes the stream and then waits for the
   /// response.
   @Test
-  void keepAlive_clientHalfClosesBeforeTheResponse_endsAfterIt() {
+  void keepAlive_clientHalfClosesBeforeResponse_closesAfterResponding() {
     KeepAliveClient stream = new KeepAliveClient();
     stream.send(7);
     stream.requests.onCompleted();
 
-    served.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.Renewed(70));
+    fixture.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.Renewed(70));
 
     assertThat(stream.next()).isEqualTo(response(7, 70, 1));
     assertThat(stream.next()).isEqualTo(Status.OK);
@@ -181,7 +181,7 @@ class LeaseServiceIT {
     KeepAliveClient stream = new KeepAliveClient();
     stream.send(7);
 
-    served.lessor.<KeepAliveResult>next().fail(LeaseFailure.NO_LEADER);
+    fixture.lessor.<KeepAliveResult>next().fail(LeaseFailure.NO_LEADER);
 
     assertThat(((Status) stream.next()).getDescription()).isEqualTo("etcdserver: no leader");
   }
@@ -195,7 +195,7 @@ class LeaseServiceIT {
     }
 
     for (int i = 1; i <= count; i++) {
-      PendingRequest<KeepAliveResult> pending = served.lessor.next();
+      PendingRequest<KeepAliveResult> pending = fixture.lessor.next();
       assertThat(pending.subject()).isEqualTo(new LeaseId(i));
       pending.respond(new KeepAliveResult.Renewed(5));
     }
@@ -212,16 +212,16 @@ class LeaseServiceIT {
             () ->
                 leases.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
-    PendingRequest<TimeToLiveResult> pending = served.lessor.next();
+    PendingRequest<TimeToLiveResult> pending = fixture.lessor.next();
 
-    long revision = served.lease(7, "b", "a");
+    long revision = fixture.lease(7, "b", "a");
     pending.respond(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(pending.subject()).isEqualTo(new LeaseId(7));
     assertThat(response.get())
         .isEqualTo(
             LeaseTimeToLiveResponse.newBuilder()
-                .setHeader(served.headers.at(revision))
+                .setHeader(fixture.headers.at(revision))
                 .setID(7)
                 .setTTL(41)
                 .setGrantedTTL(60)
@@ -238,7 +238,7 @@ class LeaseServiceIT {
                 leases.leaseTimeToLive(
                     LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
 
-    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
+    fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(response.get().getTTL()).isEqualTo(-1);
     assertThat(response.get().getGrantedTTL()).isZero();
@@ -251,12 +251,12 @@ class LeaseServiceIT {
         Calls.start(
             () -> leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
 
-    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.NotFound());
+    fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.NotFound());
 
     assertThat(response.get())
         .isEqualTo(
             LeaseTimeToLiveResponse.newBuilder()
-                .setHeader(served.headers.at(1))
+                .setHeader(fixture.headers.at(1))
                 .setID(7)
                 .setTTL(-1)
                 .build());
@@ -265,7 +265,7 @@ class LeaseServiceIT {
   /// The leader may have enabled auth before this member applies that entry.
   @Test
   void timeToLive_authEnabledOnLeader_requiresAuthentication() throws Exception {
-    served.applyBeforeReads = () -> served.apply(new AuthRecords()::store);
+    fixture.applyBeforeReads = () -> fixture.apply(new AuthRecords()::store);
     Future<Status> response =
         Calls.start(
             () ->
@@ -274,7 +274,7 @@ class LeaseServiceIT {
                         leases.leaseTimeToLive(
                             LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
 
-    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
+    fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
 
     assertThat(response.get().getDescription()).isEqualTo("etcdserver: user name is empty");
   }
@@ -284,29 +284,29 @@ class LeaseServiceIT {
     Future<LeaseLeasesResponse> response =
         Calls.start(() -> leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
 
-    PendingRequest<List<ListedLease>> pending = served.lessor.next();
-    long revision = served.put("a", "1");
+    PendingRequest<List<ListedLease>> pending = fixture.lessor.next();
+    long revision = fixture.put("a", "1");
     pending.respond(
         List.of(new ListedLease(new LeaseId(-1), 70), new ListedLease(new LeaseId(9), 30)));
 
     assertThat(response.get().getLeasesList())
         .containsExactly(
             LeaseStatus.newBuilder().setID(9).build(), LeaseStatus.newBuilder().setID(-1).build());
-    assertThat(response.get().getHeader()).isEqualTo(served.headers.at(revision));
+    assertThat(response.get().getHeader()).isEqualTo(fixture.headers.at(revision));
   }
 
   private LeaseKeepAliveResponse response(long id, long ttlSeconds, long revision) {
     return LeaseKeepAliveResponse.newBuilder()
-        .setHeader(served.headers.at(revision))
+        .setHeader(fixture.headers.at(revision))
         .setID(id)
         .setTTL(ttlSeconds)
         .build();
   }
 
   private final class KeepAliveClient implements StreamObserver<LeaseKeepAliveResponse> {
-    private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private final StreamObserver<LeaseKeepAliveRequest> requests =
-        LeaseGrpc.newStub(served.channel()).leaseKeepAlive(this);
+        LeaseGrpc.newStub(fixture.channel()).leaseKeepAlive(this);
 
     void send(long lease) {
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
@@ -315,7 +315,7 @@ class LeaseServiceIT {
     /// Returns the next response, or the status if the stream has ended.
     Object next() {
       try {
-        return arrived.poll(20, TimeUnit.SECONDS);
+        return received.poll(20, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }
@@ -323,17 +323,17 @@ class LeaseServiceIT {
 
     @Override
     public void onNext(LeaseKeepAliveResponse response) {
-      arrived.add(response);
+      received.add(response);
     }
 
     @Override
     public void onError(Throwable failure) {
-      arrived.add(Status.fromThrowable(failure));
+      received.add(Status.fromThrowable(failure));
     }
 
     @Override
     public void onCompleted() {
-      arrived.add(Status.OK);
+      received.add(Status.OK);
     }
   }
 }

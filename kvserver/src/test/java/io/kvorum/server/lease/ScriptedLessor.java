@@ -19,7 +19,7 @@ public final class ScriptedLessor implements Lessor {
   /// A request awaiting its response.
   public record PendingRequest<T>(Object subject, Executor loop, Callback<T> callback) {
     public void respond(T response) {
-      loop.execute(() -> callback.answered(response));
+      loop.execute(() -> callback.onSuccess(response));
     }
 
     void fail(LeaseFailure failure) {
@@ -38,7 +38,7 @@ public final class ScriptedLessor implements Lessor {
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
+  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
     pending.add(new PendingRequest<>(List.of(), loop, callback));
   }
 

@@ -46,25 +46,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests member listing (spec/api.md §3.5) and the Maintenance service (spec/api.md §3.6).
 class MaintenanceServiceIT {
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private MaintenanceBlockingStub maintenance;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    maintenance = MaintenanceGrpc.newBlockingStub(fixture.channel());
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void freshMember_status_hasEveryFieldThatClientsReadFrom() {
+  void freshMember_status_hasAllFieldsThatClientsUse() {
     StatusResponse status = maintenance.status(StatusRequest.getDefaultInstance());
 
-    assertThat(status.getHeader()).isEqualTo(served.headers.at(1));
+    assertThat(status.getHeader()).isEqualTo(fixture.headers.at(1));
     assertThat(status.getVersion()).isEqualTo("3.7.4");
     assertThat(status.getStorageVersion()).isEqualTo("3.7.0");
     assertThat(status.getLeader()).isEqualTo(ApiServerFixture.LEADER.value());
@@ -80,9 +80,9 @@ class MaintenanceServiceIT {
 
   @Test
   void memberWithAlarmAndWithoutLeader_status_listsBoth() {
-    served.put("a", "some value");
-    served.leaderKnown = false;
-    served.alarms =
+    fixture.put("a", "some value");
+    fixture.leaderKnown = false;
+    fixture.alarms =
         List.of(AlarmMember.newBuilder().setMemberID(-1).setAlarm(AlarmType.NOSPACE).build());
 
     StatusResponse status = maintenance.status(StatusRequest.getDefaultInstance());
@@ -98,13 +98,13 @@ class MaintenanceServiceIT {
   void alarmRequest_everyAction_goesThroughTheLog() {
     AlarmMember raised =
         AlarmMember.newBuilder().setMemberID(3).setAlarm(AlarmType.CORRUPT).build();
-    served.commands.apply(AlarmResponse.newBuilder().addAlarms(raised).build(), 8);
+    fixture.commands.apply(AlarmResponse.newBuilder().addAlarms(raised).build(), 8);
 
     AlarmResponse response = maintenance.alarm(AlarmRequest.getDefaultInstance());
 
     assertThat(response.getAlarmsList()).containsExactly(raised);
-    assertThat(response.getHeader()).isEqualTo(served.headers.at(8));
-    assertThat(served.commands.proposed())
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(8));
+    assertThat(fixture.commands.proposed())
         .containsExactly(
             LogCommand.newBuilder().setAlarm(AlarmRequest.getDefaultInstance()).build());
   }
@@ -121,39 +121,39 @@ class MaintenanceServiceIT {
         .isEqualTo(Status.Code.INVALID_ARGUMENT);
     assertThat(Calls.failureOf(() -> maintenance.alarm(unknownAlarm)).getCode())
         .isEqualTo(Status.Code.INVALID_ARGUMENT);
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   /// Cases 62 and 64.
   @Test
   void hashes_requestedTwice_areEqualAndNotZero() {
-    served.put("a", "1");
-    served.put("b", "2");
+    fixture.put("a", "1");
+    fixture.put("b", "2");
 
     HashKVResponse first = maintenance.hashKV(HashKVRequest.getDefaultInstance());
     HashKVResponse again = maintenance.hashKV(HashKVRequest.newBuilder().setRevision(3).build());
-    HashResponse whole = maintenance.hash(HashRequest.getDefaultInstance());
+    HashResponse fullHash = maintenance.hash(HashRequest.getDefaultInstance());
 
     assertThat(first).isEqualTo(again);
-    assertThat(first.getHeader()).isEqualTo(served.headers.at(3));
+    assertThat(first.getHeader()).isEqualTo(fixture.headers.at(3));
     assertThat(first.getHashRevision()).isEqualTo(3);
     assertThat(first.getCompactRevision()).as("never compacted").isEqualTo(-1);
     assertThat(first.getHash()).isNotZero();
-    assertThat(whole.getHash()).isNotZero();
-    assertThat(whole.getHeader()).isEqualTo(served.headers.at(3));
+    assertThat(fullHash.getHash()).isNotZero();
+    assertThat(fullHash.getHeader()).isEqualTo(fixture.headers.at(3));
   }
 
   /// Hashing a large store takes seconds, and monitoring tools request hashes frequently.
   @Test
   void manyHashes_requested_leaveTheRangeThreadsFree() throws Exception {
-    served.put("a", "1");
+    fixture.put("a", "1");
     CountDownLatch longHash = new CountDownLatch(1);
-    served.hashes.execute(() -> ApiServerFixture.await(longHash));
+    fixture.hashes.execute(() -> ApiServerFixture.await(longHash));
 
     List<CompletableFuture<HashKVResponse>> hashes =
         Stream.generate(this::hashAsync).limit(8).toList();
     var _ = maintenance.status(StatusRequest.getDefaultInstance()); // hash requests have arrived
-    served.awaitRangeThreads();
+    fixture.awaitRangeThreads();
     var _ =
         maintenance.status(
             StatusRequest.getDefaultInstance()); // any responses would have arrived by now
@@ -167,7 +167,7 @@ class MaintenanceServiceIT {
 
   private CompletableFuture<HashKVResponse> hashAsync() {
     CompletableFuture<HashKVResponse> hash = new CompletableFuture<>();
-    MaintenanceGrpc.newStub(served.channel())
+    MaintenanceGrpc.newStub(fixture.channel())
         .hashKV(
             HashKVRequest.getDefaultInstance(),
             new StreamObserver<>() {
@@ -189,9 +189,9 @@ class MaintenanceServiceIT {
 
   @Test
   void hashKv_outsideTheRetainedRevisions_isRejected() {
-    served.put("a", "1");
-    served.put("a", "2");
-    served.compact(3);
+    fixture.put("a", "1");
+    fixture.put("a", "2");
+    fixture.compact(3);
 
     assertThat(hashFailureAt(4))
         .isEqualTo("etcdserver: mvcc: required revision is a future revision");
@@ -211,12 +211,12 @@ class MaintenanceServiceIT {
 
   @Test
   void defragment_requested_runsAndResponds() {
-    served.put("a", "1");
+    fixture.put("a", "1");
 
     DefragmentResponse response = maintenance.defragment(DefragmentRequest.getDefaultInstance());
 
     assertThat(response.hasHeader()).as("etcd sends no header").isFalse();
-    assertThat(served.defragmentations).hasValue(1);
+    assertThat(fixture.defragmentations).hasValue(1);
   }
 
   @ParameterizedTest
@@ -239,7 +239,7 @@ class MaintenanceServiceIT {
     if (outcome.equals("OK")) {
       DowngradeResponse response = maintenance.downgrade(request);
       assertThat(response.getVersion()).isEqualTo("3.7");
-      assertThat(response.getHeader()).isEqualTo(served.headers.at(1));
+      assertThat(response.getHeader()).isEqualTo(fixture.headers.at(1));
     } else {
       assertThat(Calls.failureOf(() -> maintenance.downgrade(request)).getDescription())
           .isEqualTo(outcome);
@@ -259,7 +259,7 @@ class MaintenanceServiceIT {
 
   @Test
   void downgrade_ofAClusterWithoutVersion_isRejected() {
-    served.version = Optional.empty();
+    fixture.version = Optional.empty();
     DowngradeRequest request = DowngradeRequest.newBuilder().setVersion("3.6").build();
 
     assertThat(Calls.failureOf(() -> maintenance.downgrade(request)).getDescription())
@@ -271,13 +271,13 @@ class MaintenanceServiceIT {
   /// Case 57. IDs are unsigned; the header has no revision.
   @Test
   void memberList_withoutQuorum_isServedLocallyOnly() {
-    served.failReads(ReadFailure.TIMED_OUT);
-    var cluster = ClusterGrpc.newBlockingStub(served.channel());
+    fixture.failReads(ReadFailure.TIMED_OUT);
+    var cluster = ClusterGrpc.newBlockingStub(fixture.channel());
 
     MemberListResponse local = cluster.memberList(MemberListRequest.getDefaultInstance());
 
     assertThat(local.getMembersList()).extracting(Member::getID).containsExactly(17L, -5L);
-    assertThat(local.getHeader()).isEqualTo(served.headers.withoutRevision());
+    assertThat(local.getHeader()).isEqualTo(fixture.headers.withoutRevision());
     assertThat(
             Calls.failureOf(
                     () ->

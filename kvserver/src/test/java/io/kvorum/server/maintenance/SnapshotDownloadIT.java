@@ -33,36 +33,36 @@ class SnapshotDownloadIT {
   private static final int DIGEST_BYTES = 32;
 
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
 
   /// Stores more data than the server and the connection can buffer for a stalled client.
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    served.apply(
+  void setUp() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    fixture.apply(
         batch -> ClusterState.bootstrap(batch, List.of(Member.newBuilder().setId(17).build())));
     for (int i = 0; i < 24; i++) {
       byte[] value = new byte[1 << 20];
       new Random(i).nextBytes(value);
-      served.put("k" + i, ByteString.copyFrom(value));
+      fixture.put("k" + i, ByteString.copyFrom(value));
     }
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   /// A client that reads one message and then stalls.
-  private final class IdleClient
+  private final class StalledClient
       implements ClientResponseObserver<SnapshotRequest, SnapshotResponse> {
     private final CompletableFuture<SnapshotResponse> first = new CompletableFuture<>();
 
     @SuppressWarnings("NullAway.Init") // set in [#beforeStart]
     private ClientCallStreamObserver<SnapshotRequest> call;
 
-    IdleClient() {
-      MaintenanceGrpc.newStub(served.channel())
+    StalledClient() {
+      MaintenanceGrpc.newStub(fixture.channel())
           .snapshot(SnapshotRequest.getDefaultInstance(), this);
     }
 
@@ -88,14 +88,14 @@ class SnapshotDownloadIT {
 
   private List<SnapshotResponse> download() {
     List<SnapshotResponse> messages = new ArrayList<>();
-    MaintenanceGrpc.newBlockingStub(served.channel())
+    MaintenanceGrpc.newBlockingStub(fixture.channel())
         .snapshot(SnapshotRequest.getDefaultInstance())
         .forEachRemaining(messages::add);
     return messages;
   }
 
   @Test
-  void snapshot_received_isAFileAndThenItsDigest() throws Exception {
+  void snapshot_downloaded_isFileFollowedByDigest() throws Exception {
     List<SnapshotResponse> messages = download();
 
     ByteString digest = messages.removeLast().getBlob();
@@ -112,9 +112,9 @@ class SnapshotDownloadIT {
   }
 
   @Test
-  void thirdClient_whileTwoAreServed_isRejectedUntilOneLeaves() {
-    IdleClient one = new IdleClient();
-    IdleClient two = new IdleClient();
+  void thirdClient_whileTwoAreDownloading_isRejectedUntilOneDisconnects() {
+    StalledClient one = new StalledClient();
+    StalledClient two = new StalledClient();
     var _ = one.first.join();
     var _ = two.first.join();
 
@@ -126,23 +126,23 @@ class SnapshotDownloadIT {
 
   @Test
   void clientsStalledForAMinute_areEvicted() {
-    var _ = new IdleClient().first.join();
-    var _ = new IdleClient().first.join();
+    var _ = new StalledClient().first.join();
+    var _ = new StalledClient().first.join();
 
     // A minute counts as idle only if nothing was sent during it, and the connection may still have
     // buffer space.
     Calls.await(
         () -> {
-          served.clock.advance(Duration.ofSeconds(61));
-          served.maintenance.tick();
+          fixture.clock.advance(Duration.ofSeconds(61));
+          fixture.maintenance.tick();
           return isServed();
         });
   }
 
   @Test
-  void idleClient_leaves_freesItsCheckpoint() {
+  void stalledClient_cancels_freesItsCheckpoint() {
     Path temporary = directory.resolve("tmp");
-    IdleClient client = new IdleClient();
+    StalledClient client = new StalledClient();
     var _ = client.first.join();
     var _ = download(); // the first download stalls in the meantime
 

@@ -45,7 +45,7 @@ class PrometheusFormatterTest {
 
   @Test
   void allMeters_written_parse() {
-    metrics.calls().forMethod("bidi_stream", "etcdserverpb.Watch", "Watch").started();
+    metrics.calls().forMethod("bidi_stream", "etcdserverpb.Watch", "Watch").recordStarted();
 
     assertThat(samples())
         .containsEntry(
@@ -55,10 +55,10 @@ class PrometheusFormatterTest {
   }
 
   @Test
-  void syncs_recorded_fallIntoEtcdsBuckets() {
-    metrics.logDisk().onSync(900_000);
-    metrics.logDisk().onSync(3_000_000);
-    metrics.logDisk().onSync(20_000_000_000L);
+  void syncs_recorded_useEtcdBuckets() {
+    metrics.walListener().onSync(900_000);
+    metrics.walListener().onSync(3_000_000);
+    metrics.walListener().onSync(20_000_000_000L);
 
     String name = "etcd_disk_wal_fsync_duration_seconds";
     assertThat(samples())

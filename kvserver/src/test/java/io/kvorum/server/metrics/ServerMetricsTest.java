@@ -83,7 +83,7 @@ class ServerMetricsTest {
   }
 
   @Test
-  void command_slowerThanAllowed_countsAsSlow() {
+  void command_aboveWarningThreshold_countsAsSlow() {
     metrics.applied().recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(100));
     metrics.applied().recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(101));
 
@@ -171,7 +171,7 @@ class ServerMetricsTest {
               @Override
               public void keepAlive(
                   LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
-                callback.answered(
+                callback.onSuccess(
                     lease.value() == 1
                         ? new KeepAliveResult.Renewed(60)
                         : new KeepAliveResult.NotFound());
@@ -182,7 +182,7 @@ class ServerMetricsTest {
                   LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {}
 
               @Override
-              public void leases(Executor loop, Callback<List<ListedLease>> callback) {}
+              public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {}
             });
 
     lessor.keepAlive(new LeaseId(1), Runnable::run, new NoopCallback<>());
@@ -193,14 +193,14 @@ class ServerMetricsTest {
 
   private record NoopCallback<T>() implements Lessor.Callback<T> {
     @Override
-    public void answered(T response) {}
+    public void onSuccess(T response) {}
 
     @Override
     public void failed(LeaseFailure failure) {}
   }
 
   @Test
-  void proposals_completedAndFailed_areTimedAndTheFailedCount() {
+  void proposals_completedAndFailed_areTimedAndFailuresAreCounted() {
     var submitter =
         metrics.instrumentWrites(
             (_, command, _, callback) -> {
@@ -208,7 +208,7 @@ class ServerMetricsTest {
               if (command.hasPut()) {
                 callback.onApplied(APPLIED);
               } else {
-                callback.failed(new ProposalFailure.TooManyRequests());
+                callback.onFailed(new ProposalFailure.TooManyRequests());
               }
             });
     ProposalTracker.Callback nobody =
@@ -217,7 +217,7 @@ class ServerMetricsTest {
           public void onApplied(ApplyResult result) {}
 
           @Override
-          public void failed(ProposalFailure failure) {}
+          public void onFailed(ProposalFailure failure) {}
         };
 
     submitter.submit(Principal.ANONYMOUS, put("a", "b").toBuilder(), Runnable::run, nobody);
@@ -236,21 +236,21 @@ class ServerMetricsTest {
   }
 
   @Test
-  void reads_confirmedLateOrNotAtAll_areCounted() {
-    var gate =
+  void readIndexes_slowOrFailed_areCounted() {
+    var barrier =
         metrics.instrumentReads(
             (_, _, callback) -> {
               clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(501));
-              callback.ready();
+              callback.onReadReady();
               callback.onFailure(ReadFailure.STOPPED);
             });
 
-    gate.whenReady(
+    barrier.whenReady(
         Runnable::run,
         LinearizableReads.Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {}
+          public void onReadReady() {}
 
           @Override
           public void onFailure(ReadFailure failure) {}
@@ -262,8 +262,8 @@ class ServerMetricsTest {
 
   @Test
   void disk_writesSyncsAndRewrites_areMeasured() {
-    metrics.logDisk().onWrite(4096, 2_000_000);
-    metrics.logDisk().onSync(900_000);
+    metrics.walListener().onWrite(4096, 2_000_000);
+    metrics.walListener().onSync(900_000);
     metrics
         .timedDefragmentation(
             () -> {
@@ -281,13 +281,13 @@ class ServerMetricsTest {
   }
 
   @Test
-  void calls_extensiveDetail_haveHistogramsOfTheirTime() {
+  void calls_extensiveMetrics_haveLatencyHistograms() {
     ServerMetrics extensive = new ServerMetrics(TestObservability.EXTENSIVE, clock::get);
     for (ServerMetrics each : new ServerMetrics[] {metrics, extensive}) {
       CallRecorder.MethodRecorder range =
           each.calls().forMethod("unary", "etcdserverpb.KV", "Range");
-      range.handled("OK", 7_000_000);
-      range.handled("OutOfRange", 300_000);
+      range.recordHandled("OK", 7_000_000);
+      range.recordHandled("OutOfRange", 300_000);
     }
 
     assertThat(metrics.scrape()).doesNotContain("grpc_server_handling_seconds");
@@ -300,10 +300,10 @@ class ServerMetricsTest {
   }
 
   @Test
-  void clients_ofManyVersions_shareALabelBeyondTheBound() {
-    metrics.calls().clientRequest("unary", "3.5");
+  void clientVersions_aboveCardinalityLimit_shareOneLabel() {
+    metrics.calls().recordClientRequest("unary", "3.5");
     for (int i = 0; i < 100; i++) {
-      metrics.calls().clientRequest("unary", "made-up-" + i);
+      metrics.calls().recordClientRequest("unary", "made-up-" + i);
     }
 
     assertSample("etcd_server_client_requests_total{client_api_version=\"3.5\",type=\"unary\"} 1");
@@ -312,7 +312,7 @@ class ServerMetricsTest {
   }
 
   @Test
-  void peer_connectedHeardAndLost_isCountedUnderBothDirections() {
+  void peer_connectsSendsAndDisconnects_isCountedInBothDirections() {
     PeerListener peers = metrics.peerMetrics(new MemberId(0xa1));
     MemberId peer = new MemberId(0xb2);
 
@@ -342,7 +342,7 @@ class ServerMetricsTest {
   }
 
   @Test
-  void receivedSnapshot_isTimedUntilItIsSaved_aFailedOneIsNot() {
+  void receivedSnapshot_isTimedUntilSaved_unlessItFails() {
     MemberId peer = new MemberId(0xb2);
 
     metrics.snapshots().onReceiveStarted(peer);
@@ -357,7 +357,7 @@ class ServerMetricsTest {
   }
 
   @Test
-  void removedMember_isNoLongerKnown_andItsSeriesStay() {
+  void removedMember_isNoLongerAKnownPeer_butKeepsItsSeries() {
     MemberId self = new MemberId(0xa1);
     MemberId peer = new MemberId(0xb2);
     PeerListener peers = metrics.peerMetrics(self);

@@ -19,7 +19,7 @@ class ClientEventLoopTest {
   }
 
   @Test
-  void backlogOfWriteResults_ordinaryTaskArrives_overtakesIt() throws Exception {
+  void backlogOfWriteResults_regularTaskArrives_runsFirst() throws Exception {
     loop.execute(
         () -> {
           for (int i = 0; i < 1_000; i++) {
@@ -32,7 +32,7 @@ class ClientEventLoopTest {
   }
 
   @Test
-  void backlogOfOrdinaryTasks_keepAliveArrives_overtakesIt() throws Exception {
+  void backlogOfRegularTasks_keepAliveArrives_runsFirst() throws Exception {
     loop.execute(
         () -> {
           for (int i = 0; i < 1_000; i++) {

@@ -94,7 +94,7 @@ class ClientPortContractIT {
   }
 
   @Test
-  void http2HeadOfResource_sharedPort_hasHeadersOnly() throws Exception {
+  void http2HeadRequest_sharedPort_returnsHeadersOnly() throws Exception {
     try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.request(1, "HEAD", "/health", "", RawHttp2.END_STREAM);
 
@@ -193,11 +193,11 @@ class ClientPortContractIT {
   }
 
   @Test
-  void http1HeadInChunks_sharedPort_isServedOnceItIsComplete() throws Exception {
+  void http1HeadersInChunks_sharedPort_areServedOnceComplete() throws Exception {
     try (Socket socket = port.connect()) {
       socket.setTcpNoDelay(true);
-      for (String piece : List.of("GET /hea", "lth HTTP/1.1\r\nHost: h", "\r\n")) {
-        socket.getOutputStream().write(piece.getBytes(StandardCharsets.ISO_8859_1));
+      for (String chunk : List.of("GET /hea", "lth HTTP/1.1\r\nHost: h", "\r\n")) {
+        socket.getOutputStream().write(chunk.getBytes(StandardCharsets.ISO_8859_1));
         port.awaitLoop();
       }
       socket
@@ -210,7 +210,7 @@ class ClientPortContractIT {
   }
 
   @Test
-  void http1HeadLargerThanOneRead_sharedPort_isServed() throws Exception {
+  void http1HeadersLargerThanOneRead_sharedPort_areServed() throws Exception {
     String cookie = "Cookie: " + "c".repeat(7_000) + "\r\n";
 
     assertThat(
@@ -222,7 +222,7 @@ class ClientPortContractIT {
   }
 
   @Test
-  void http1HeadWithoutEnd_sharedPort_isRejectedWith400() throws Exception {
+  void unterminatedHttp1Headers_sharedPort_areRejectedWith400() throws Exception {
     assertThat(port.exchange("GET /" + "a".repeat(8_300)))
         .startsWith("HTTP/1.1 400 Bad Request\r\n");
   }
@@ -255,7 +255,7 @@ class ClientPortContractIT {
   }
 
   @Test
-  void healthService_whileClientsShouldGoElsewhere_isNotServing() {
+  void healthService_servingDisabled_reportsNotServing() {
     var health = HealthGrpc.newBlockingStub(channel);
 
     port.setServing(false);
@@ -303,7 +303,7 @@ class ClientPortContractIT {
   }
 
   @Test
-  void manySilentConnections_newClient_isServed() throws Exception {
+  void manyIdleConnections_newClient_isServed() throws Exception {
     int silentCount = 2 * PortLimits.MAX_PENDING_CONNECTIONS;
     Socket[] silent = new Socket[silentCount];
     try {

@@ -101,9 +101,10 @@ class ClientPortLifecycleIT {
   @Test
   void addressInUse_opened_failsWithTheAddressAndTheReason() throws Exception {
     try (TestPort first = new TestPort(TestPort.LIMITS, OK)) {
-      int taken = first.address().getPort();
+      int usedPort = first.address().getPort();
       ListenUrl url =
-          new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", taken, "http://127.0.0.1:" + taken);
+          new ListenUrl(
+              ListenUrl.Scheme.HTTP, "127.0.0.1", usedPort, "http://127.0.0.1:" + usedPort);
 
       assertThatThrownBy(
               () ->
@@ -119,7 +120,7 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void fileLimitWithoutRoomForClients_bounded_isRejected() throws Exception {
+  void fileLimitTooLowForClients_validated_isRejected() throws Exception {
     assertThat(PortLimits.maxConnectionsForFileLimit(1_024)).isEqualTo(874);
     assertThatThrownBy(() -> PortLimits.maxConnectionsForFileLimit(150))
         .isInstanceOf(IOException.class)
@@ -180,7 +181,7 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void pipelinedHttp1Requests_completedLateAndOnOtherThreads_comeInOrder() throws Exception {
+  void pipelinedHttp1Requests_completedAsynchronously_respondInOrder() throws Exception {
     HttpExchange.Handler late =
         exchange ->
             Thread.ofVirtual()
@@ -207,12 +208,12 @@ class ClientPortLifecycleIT {
     ManagedChannel channel = port.grpc();
     KVGrpc.newBlockingStub(channel).put(PutRequest.getDefaultInstance());
     InetSocketAddress address = port.address();
-    try (Socket kept = port.connect()) {
-      sendRequest(kept);
+    try (Socket persistent = port.connect()) {
+      sendRequest(persistent);
 
       port.close();
 
-      assertThat(kept.getInputStream().read()).isNegative();
+      assertThat(persistent.getInputStream().read()).isNegative();
       assertThatThrownBy(() -> new Socket(address.getAddress(), address.getPort()).close())
           .isInstanceOf(IOException.class);
       assertThat(channel.getState(false)).isNotEqualTo(ConnectivityState.READY);
@@ -223,7 +224,7 @@ class ClientPortLifecycleIT {
 
   /// A late ping or window update must not cause the client to lose unread responses.
   @Test
-  void connectionEndedByTheServer_clientStillSends_isNotReset() throws Exception {
+  void connectionClosedByServer_clientKeepsSending_isNotReset() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
     try (RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
       client.readUntil(RawHttp2.SETTINGS);
@@ -271,12 +272,12 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void portClosed_requestInProgressBesideAStream_stillCompletes() throws Exception {
+  void portClosed_inFlightRequestAlongsideStream_stillCompletes() throws Exception {
     TestPort port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), OK);
     ManagedChannel channel = port.grpc();
     WatchObserver watchObserver = watch(channel);
-    Future<PutResponse> response = put(channel, TestPort.held("answered late"));
-    port.awaitHeldPut();
+    Future<PutResponse> response = put(channel, TestPort.blockingPut("answered late"));
+    port.awaitBlockedPut();
 
     Thread closing = Thread.ofVirtual().start(port::close);
     assertThat(closing.join(Duration.ofMillis(600))).isFalse();
@@ -295,8 +296,8 @@ class ClientPortLifecycleIT {
   void portClosed_requestNeverCompletes_isAbortedAfterGracePeriod() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
     ManagedChannel channel = port.grpc();
-    Future<PutResponse> response = put(channel, TestPort.held("never answered"));
-    port.awaitHeldPut();
+    Future<PutResponse> response = put(channel, TestPort.blockingPut("never answered"));
+    port.awaitBlockedPut();
 
     port.close();
 
@@ -306,9 +307,9 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void portClosed_http1RequestInProgress_stillCompletes() throws Exception {
-    CompletableFuture<HttpExchange> asked = new CompletableFuture<>();
-    TestPort port = new TestPort(TestPort.LIMITS, asked::complete);
+  void portClosed_inFlightHttp1Request_stillCompletes() throws Exception {
+    CompletableFuture<HttpExchange> requested = new CompletableFuture<>();
+    TestPort port = new TestPort(TestPort.LIMITS, requested::complete);
     CompletableFuture<String> response =
         CompletableFuture.supplyAsync(
             () -> {
@@ -318,7 +319,7 @@ class ClientPortLifecycleIT {
                 throw new UncheckedIOException(e);
               }
             });
-    HttpExchange exchange = asked.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    HttpExchange exchange = requested.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     Thread closing = Thread.ofVirtual().start(port::close);
     exchange.send(SimpleHttpResponse.text(200, "late\n"));
@@ -328,7 +329,7 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void current_outsideTheLoops_isAProgrammingError() throws Exception {
+  void current_calledOutsideEventLoop_throws() throws Exception {
     try (NettyEventLoops loops = NettyEventLoops.start(2)) {
       AtomicReference<Executor> seen = new AtomicReference<>();
       var loop = loops.group().next();

@@ -31,10 +31,10 @@ class HttpExchangeIT {
   private static final int MAX_BODY_BYTES = TestPort.LIMITS.maxMessageBytes();
 
   /// Exceeds the socket buffers of both ends of a connection.
-  private static final long KERNEL_BYTES = 64 << 20;
+  private static final long MAX_SOCKET_BUFFER_BYTES = 64 << 20;
 
   /// Event loop iterations without progress after which a transfer counts as stalled.
-  private static final int QUIET_ROUNDS = 20;
+  private static final int IDLE_ITERATIONS = 20;
 
   private final HttpEcho echo = new HttpEcho();
   private final HttpClient client =
@@ -95,7 +95,7 @@ class HttpExchangeIT {
       port.awaitLoop();
     }
     long seen = 0;
-    for (int rounds = 0; rounds < QUIET_ROUNDS && seen < KERNEL_BYTES; rounds++) {
+    for (int rounds = 0; rounds < IDLE_ITERATIONS && seen < MAX_SOCKET_BUFFER_BYTES; rounds++) {
       port.awaitLoop();
       long now = echo.flooded.get();
       rounds = now == seen ? rounds : 0;
@@ -110,7 +110,7 @@ class HttpExchangeIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 17, 100_000, 2 << 20})
-  void http1Body_withinTheLimit_isReadWhole(int bytes) throws Exception {
+  void http1Body_withinLimit_isReadInFull(int bytes) throws Exception {
     byte[] body = new byte[bytes];
 
     assertThat(post("/size", BodyPublishers.ofByteArray(body)).body()).isEqualTo(bytes + " bytes;");
@@ -118,7 +118,7 @@ class HttpExchangeIT {
   }
 
   @Test
-  void http2Body_largerThanTheWindow_isReadWhole() throws Exception {
+  void http2Body_largerThanWindow_isReadInFull() throws Exception {
     try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "POST", "/size", "application/json", 0);
       http2.sendBody(1, MAX_BODY_BYTES);
@@ -143,13 +143,13 @@ class HttpExchangeIT {
   }
 
   @Test
-  void http1Body_growsTooLong_isRejected() throws Exception {
+  void http1Body_exceedsLimit_isRejected() throws Exception {
     assertThat(post("/size", chunked(new byte[MAX_BODY_BYTES + 10_000])).statusCode())
         .isEqualTo(413);
   }
 
   @Test
-  void http2Body_growsTooLong_isRejectedAndTheConnectionStaysOpen() throws Exception {
+  void http2Body_exceedsLimit_isRejectedAndConnectionStaysOpen() throws Exception {
     try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "POST", "/size", "application/json", 0);
       http2.sendPartialBody(1, MAX_BODY_BYTES + 10_000);
@@ -248,11 +248,11 @@ class HttpExchangeIT {
   void http1Client_readsNothing_responsePausesUntilItDoes() throws Exception {
     try (Socket socket = port.connect()) {
       send(socket, "GET /flood HTTP/1.1\r\nHost: h\r\n\r\n");
-      assertThat(awaitFloodStalled(1)).isLessThan(KERNEL_BYTES);
+      assertThat(awaitFloodStalled(1)).isLessThan(MAX_SOCKET_BUFFER_BYTES);
 
-      socket.getInputStream().skipNBytes(2 * KERNEL_BYTES);
+      socket.getInputStream().skipNBytes(2 * MAX_SOCKET_BUFFER_BYTES);
 
-      assertThat(echo.flooded.get()).isGreaterThan(KERNEL_BYTES);
+      assertThat(echo.flooded.get()).isGreaterThan(MAX_SOCKET_BUFFER_BYTES);
     }
     assertThat(await(echo.cancelled)).isEqualTo("/flood");
   }
@@ -282,20 +282,20 @@ class HttpExchangeIT {
       await(echo.waiting);
       socket.configureBlocking(false);
       long sent = 0;
-      for (int rounds = 0; rounds < QUIET_ROUNDS && sent < KERNEL_BYTES; rounds++) {
+      for (int rounds = 0; rounds < IDLE_ITERATIONS && sent < MAX_SOCKET_BUFFER_BYTES; rounds++) {
         int taken = socket.write(ByteBuffer.allocate(100_000));
         rounds = taken == 0 ? rounds : 0;
         sent += taken;
         port.awaitLoop();
       }
 
-      assertThat(sent).isLessThan(KERNEL_BYTES);
+      assertThat(sent).isLessThan(MAX_SOCKET_BUFFER_BYTES);
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/stream", "/wait"})
-  void http1Client_disconnects_exchangeEndsImmediately(String path) throws Exception {
+  void http1Client_disconnects_exchangeClosesImmediately(String path) throws Exception {
     try (Socket socket = port.connect()) {
       send(socket, "GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n");
       port.awaitLoop();
@@ -307,7 +307,7 @@ class HttpExchangeIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"/stream", "/wait"})
-  void http2Client_disconnects_exchangeEndsImmediately(String path) throws Exception {
+  void http2Client_disconnects_exchangeClosesImmediately(String path) throws Exception {
     try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "GET", path, "", RawHttp2.END_STREAM);
       port.awaitLoop();
@@ -333,7 +333,7 @@ class HttpExchangeIT {
   }
 
   @Test
-  void portClosed_http2RequestBesideAStream_stillCompletes() throws Exception {
+  void portClosed_http2RequestAlongsideStream_stillCompletes() throws Exception {
     useLongGracePeriod();
     try (RawHttp2 http2 = new RawHttp2(port.address()).sendPreface()) {
       http2.request(1, "GET", "/stream", "", RawHttp2.END_STREAM);

@@ -26,7 +26,7 @@ class PeerHttpResponseIT {
   @BeforeEach
   void configure(@TempDir Path directory) throws Exception {
     TestCa ca = new TestCa(directory);
-    tls = ca.configOf(ca.issue("member"), false);
+    tls = ca.tlsConfig(ca.issue("member"), false);
   }
 
   @Test

@@ -99,17 +99,18 @@ final class RawHttp2 implements AutoCloseable {
     return ByteBufUtil.getBytes(frame);
   }
 
-  /// Sends request headers. `type` is the content type (omitted if empty); `more` holds alternating
-  /// names and values.
-  void request(int stream, String method, String path, String type, int flags, String... more)
+  /// Sends request headers. `type` is the content type (omitted if empty); `extraHeaders` holds
+  /// alternating names and values.
+  void request(
+      int stream, String method, String path, String type, int flags, String... extraHeaders)
       throws IOException, Http2Exception {
     Http2Headers headers =
         new DefaultHttp2Headers().method(method).path(path).scheme("http").authority("h:1");
     if (!type.isEmpty()) {
       headers.add("content-type", type).add("te", "trailers");
     }
-    for (int i = 0; i < more.length; i += 2) {
-      headers.add(more[i], more[i + 1]);
+    for (int i = 0; i < extraHeaders.length; i += 2) {
+      headers.add(extraHeaders[i], extraHeaders[i + 1]);
     }
     ByteBuf block = Unpooled.buffer();
     encoder.encodeHeaders(stream, headers, block);

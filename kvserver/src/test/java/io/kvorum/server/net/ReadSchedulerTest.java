@@ -69,7 +69,7 @@ class ReadSchedulerTest {
   }
 
   @Test
-  void clientDisconnectedAfterExpensiveRequests_nettyDrainsTheSocket_restIsDropped() {
+  void clientDisconnectedAfterExpensiveRequests_nettyDrainsSocket_remainderIsDropped() {
     read(50);
 
     assertThat(reads).isOne();

@@ -27,8 +27,8 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
 /// A client port on an ephemeral address with stub services. `Put` returns the value length as the
-/// revision, either immediately or, if [#held], once released. `Watch` sends an empty response per
-/// request and never closes the stream.
+/// revision, either immediately or, if [#blockingPut], once released. `Watch` sends an empty
+/// response per request and never closes the stream.
 final class TestPort implements AutoCloseable {
   static final PortLimits LIMITS =
       new PortLimits(
@@ -42,7 +42,7 @@ final class TestPort implements AutoCloseable {
           Duration.ofMillis(300));
   private static final int READ_TIMEOUT_MILLIS = 20_000;
 
-  private static final ByteString HELD = ByteString.copyFromUtf8("held");
+  private static final ByteString BLOCKING_KEY = ByteString.copyFromUtf8("held");
 
   private final NettyEventLoops loops = NettyEventLoops.start(1);
   private final StubKvService stubKvService = new StubKvService(loops);
@@ -82,12 +82,15 @@ final class TestPort implements AutoCloseable {
   }
 
   /// Returns a put that blocks until [#release].
-  static PutRequest held(String value) {
-    return PutRequest.newBuilder().setKey(HELD).setValue(ByteString.copyFromUtf8(value)).build();
+  static PutRequest blockingPut(String value) {
+    return PutRequest.newBuilder()
+        .setKey(BLOCKING_KEY)
+        .setValue(ByteString.copyFromUtf8(value))
+        .build();
   }
 
-  void awaitHeldPut() throws InterruptedException {
-    stubKvService.hasHeld.await();
+  void awaitBlockedPut() throws InterruptedException {
+    stubKvService.putBlocked.await();
   }
 
   void release() {
@@ -106,7 +109,7 @@ final class TestPort implements AutoCloseable {
         grace);
   }
 
-  static PortLimits withPrefaceTimeout(Duration greeting) {
+  static PortLimits withPrefaceTimeout(Duration timeout) {
     return new PortLimits(
         LIMITS.maxConnections(),
         64L << 20,
@@ -114,7 +117,7 @@ final class TestPort implements AutoCloseable {
         LIMITS.maxMessageBytes(),
         LIMITS.keepAlive(),
         LIMITS.reusePort(),
-        greeting,
+        timeout,
         LIMITS.gracePeriod());
   }
 
@@ -184,7 +187,7 @@ final class TestPort implements AutoCloseable {
 
   private static final class StubKvService extends KVGrpc.KVImplBase {
     private final NettyEventLoops loops;
-    private final CountDownLatch hasHeld = new CountDownLatch(1);
+    private final CountDownLatch putBlocked = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
 
     StubKvService(NettyEventLoops loops) {
@@ -203,8 +206,8 @@ final class TestPort implements AutoCloseable {
             responses.onNext(response);
             responses.onCompleted();
           };
-      if (request.getKey().equals(HELD)) {
-        hasHeld.countDown();
+      if (request.getKey().equals(BLOCKING_KEY)) {
+        putBlocked.countDown();
         Thread.ofVirtual()
             .start(
                 () -> {

@@ -33,18 +33,18 @@ class WebSocketBridgeIT {
 
   /// Records what the client receives: message text, `pong`, and `closed` with the status code.
   private static final class Messages implements WebSocket.Listener {
-    private final BlockingQueue<String> arrived = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
     private final StringBuilder text = new StringBuilder();
 
     String next() throws InterruptedException {
-      return Objects.requireNonNull(arrived.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no message");
+      return Objects.requireNonNull(received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no message");
     }
 
     @Override
     public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence part, boolean last) {
       text.append(part);
       if (last) {
-        arrived.add(text.toString());
+        received.add(text.toString());
         text.setLength(0);
       }
       socket.request(1);
@@ -53,14 +53,14 @@ class WebSocketBridgeIT {
 
     @Override
     public @Nullable CompletionStage<?> onPong(WebSocket socket, ByteBuffer message) {
-      arrived.add("pong");
+      received.add("pong");
       socket.request(1);
       return null;
     }
 
     @Override
     public @Nullable CompletionStage<?> onClose(WebSocket socket, int code, String reason) {
-      arrived.add("closed " + code);
+      received.add("closed " + code);
       return null;
     }
   }
@@ -85,7 +85,7 @@ class WebSocketBridgeIT {
   }
 
   @Test
-  void lines_sentInAnyNumberOfMessages_comeBackAsOneMessageEach() throws Exception {
+  void lines_sentInAnyNumberOfMessages_areEchoedOnePerMessage() throws Exception {
     WebSocket socket = connect("/socket");
     assertThat(socket.getSubprotocol()).isEqualTo("Bearer");
 
@@ -100,7 +100,7 @@ class WebSocketBridgeIT {
   }
 
   @Test
-  void client_closesTheSocket_isConfirmedAndTheExchangeIsCanceled() throws Exception {
+  void client_closesSocket_closeIsAcknowledgedAndExchangeIsCanceled() throws Exception {
     WebSocket socket = connect("/socket");
 
     var _ = socket.sendClose(WebSocket.NORMAL_CLOSURE, "").join();
@@ -118,7 +118,7 @@ class WebSocketBridgeIT {
   }
 
   @Test
-  void handshake_invalid_isHandledAsOrdinaryRequest() throws Exception {
+  void handshake_invalid_isHandledAsRegularRequest() throws Exception {
     String older =
         port.exchange(HANDSHAKE + "Sec-WebSocket-Version: 8\r\n\r\nGET /a HTTP/1.0\r\n\r\n");
     String withoutKey =

@@ -91,11 +91,11 @@ public final class ApiServerFixture implements AutoCloseable {
   private static final int BCRYPT_COST = 4; // the minimum cost
 
   public final ManualClock clock = new ManualClock();
-  public final ScriptedCommands commands = new ScriptedCommands();
-  public final AtomicInteger confirmations = new AtomicInteger();
+  public final ScriptedSubmitter commands = new ScriptedSubmitter();
+  public final AtomicInteger readIndexRequests = new AtomicInteger();
   public final AtomicInteger defragmentations = new AtomicInteger();
   public final ScriptedLessor lessor = new ScriptedLessor();
-  final RecordingMeters meters = new RecordingMeters();
+  final FakeCallRecorder meters = new FakeCallRecorder();
   final LeaderRequiredStreams streams;
   public volatile boolean leaderKnown = true;
   public volatile boolean learner;
@@ -114,7 +114,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
   final SimpleTokenProvider tokens = new SimpleTokenProvider(Duration.ofMinutes(5), clock);
   final AccessControl access;
-  private final ReadIndexBarrier confirmed;
+  private final ReadIndexBarrier readIndexBarrier;
   public final KeyspaceHasher hashes;
   public final KvService kv;
   public final MaintenanceService maintenance;
@@ -143,8 +143,8 @@ public final class ApiServerFixture implements AutoCloseable {
     this.store =
         MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
 
-    this.confirmed = new ReadIndexBarrier(this::whenReady, servingState, loops());
-    this.access = new AccessControl(store, tokens, false, confirmed);
+    this.readIndexBarrier = new ReadIndexBarrier(this::whenReady, servingState, loops());
+    this.access = new AccessControl(store, tokens, false, readIndexBarrier);
     this.hashes =
         new KeyspaceHasher(
             store, KeyspaceHasher.CompactionHashing.DISABLED, Throwable::printStackTrace);
@@ -191,7 +191,7 @@ public final class ApiServerFixture implements AutoCloseable {
         headers,
         access,
         writes(),
-        confirmed,
+        readIndexBarrier,
         budget,
         loops(),
         new ServiceContext.Pools(
@@ -269,7 +269,7 @@ public final class ApiServerFixture implements AutoCloseable {
     }
 
     @Override
-    public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
+    public boolean proposeConfigChange(long token, ConfigChange change, ByteString payload) {
       return false;
     }
 
@@ -318,7 +318,7 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   /// Sets the usage reported to the quota.
-  public void quotaUsed(long bytes) {
+  public void setQuotaUsage(long bytes) {
     quotaUsedBytes.set(bytes);
   }
 
@@ -332,9 +332,9 @@ public final class ApiServerFixture implements AutoCloseable {
       LinearizableReads.Callback callback) {
     loop.execute(
         () -> {
-          confirmations.incrementAndGet();
+          readIndexRequests.incrementAndGet();
           applyBeforeReads.run();
-          readFailure.ifPresentOrElse(callback::onFailure, callback::ready);
+          readFailure.ifPresentOrElse(callback::onFailure, callback::onReadReady);
         });
   }
 

@@ -24,14 +24,16 @@ class CallValidationInterceptorTest {
   private static final byte[] NOT_UTF8 = {'3', (byte) 0xc3, (byte) 0x28};
   private static final byte[] UTF8 = "3.6é".getBytes(StandardCharsets.UTF_8);
 
-  private final CallValidationInterceptor checks =
+  private final CallValidationInterceptor interceptor =
       new CallValidationInterceptor(
           new FixedServingState(true, false),
           new LeaderRequiredStreams(() -> true, () -> Runnable::run),
           new CallValidationInterceptor.HandlerStarter() {
             @Override
-            public <Q, A> ServerCall.Listener<Q> start(
-                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> handler) {
+            public <ReqT, RespT> ServerCall.Listener<ReqT> start(
+                ServerCall<ReqT, RespT> call,
+                Metadata headers,
+                ServerCallHandler<ReqT, RespT> handler) {
               return ClientCredentials.of(headers, call.getAttributes())
                   .start(call, headers, handler);
             }
@@ -56,7 +58,7 @@ class CallValidationInterceptorTest {
   }
 
   @Test
-  void severalVersions_checked_theFirstCounts() {
+  void severalVersions_checked_firstOneWins() {
     byte[] name = VERSION.getBytes(StandardCharsets.US_ASCII);
 
     assertThat(statusFor(InternalMetadata.newMetadata(name, UTF8, name, NOT_UTF8))).isEmpty();
@@ -81,20 +83,20 @@ class CallValidationInterceptorTest {
   private Optional<String> tokenAtHandler(String key, String value) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER), value);
-    List<ClientCredentials> callers = new ArrayList<>();
+    List<ClientCredentials> seenCredentials = new ArrayList<>();
     ServerCall.Listener<RangeRequest> handler =
-        checks.interceptCall(
-            new ClosedCall(),
+        interceptor.interceptCall(
+            new RecordingServerCall(),
             headers,
             (_, _) ->
                 new ServerCall.Listener<>() {
                   @Override
                   public void onMessage(RangeRequest request) {
-                    callers.add(ClientCredentials.ofCurrentCall());
+                    seenCredentials.add(ClientCredentials.ofCurrentCall());
                   }
                 });
     handler.onMessage(RangeRequest.getDefaultInstance());
-    return callers.getFirst().token();
+    return seenCredentials.getFirst().token();
   }
 
   private Optional<Status> statusFor(String key, byte[] value) {
@@ -103,9 +105,9 @@ class CallValidationInterceptorTest {
 
   /// Returns the rejection status, or empty if the call reached its handler.
   private Optional<Status> statusFor(Metadata headers) {
-    ClosedCall call = new ClosedCall();
+    RecordingServerCall call = new RecordingServerCall();
     boolean[] reached = new boolean[1];
-    checks.interceptCall(
+    interceptor.interceptCall(
         call,
         headers,
         (_, _) -> {
@@ -116,7 +118,7 @@ class CallValidationInterceptorTest {
     return call.status;
   }
 
-  private static final class ClosedCall extends ServerCall<RangeRequest, RangeResponse> {
+  private static final class RecordingServerCall extends ServerCall<RangeRequest, RangeResponse> {
     private Optional<Status> status = Optional.empty();
 
     @Override

@@ -16,7 +16,7 @@ public final class Calls {
   private Calls() {}
 
   /// Makes the call on a new thread.
-  public static <A> Future<A> start(Supplier<A> call) {
+  public static <RespT> Future<RespT> start(Supplier<RespT> call) {
     return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
   }
 

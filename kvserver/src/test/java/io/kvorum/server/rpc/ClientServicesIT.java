@@ -45,22 +45,22 @@ class ClientServicesIT {
   private static final int MAX_RECEIVE_BYTES = ApiServerFixture.MAX_REQUEST_BYTES + 524_288;
 
   @TempDir Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private KVBlockingStub kv;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    kv = KVGrpc.newBlockingStub(served.channel());
+  void startServer() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    kv = KVGrpc.newBlockingStub(fixture.channel());
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   @Test
-  void everyMethodOfTheBoundServices_serverStarted_hasAMeter() {
+  void serverStarted_registersMetricsForEveryMethod() {
     List<String> expected = new ArrayList<>();
     for (ServiceDescriptor service : WatchRequest.getDescriptor().getFile().getServices()) {
       for (MethodDescriptor method : service.getMethods()) {
@@ -70,10 +70,10 @@ class ClientServicesIT {
     expected.remove("etcdserverpb.Watch/Watch");
 
     assertThat(
-            served.meters.methods.stream().map(method -> method.substring(0, method.indexOf(' '))))
+            fixture.meters.methods.stream().map(method -> method.substring(0, method.indexOf(' '))))
         .containsExactlyInAnyOrderElementsOf(expected)
         .hasSize(41);
-    assertThat(served.meters.methods)
+    assertThat(fixture.meters.methods)
         .contains(
             "etcdserverpb.KV/Range unary",
             "etcdserverpb.KV/RangeStream server_stream",
@@ -96,16 +96,16 @@ class ClientServicesIT {
         .isEqualTo(
             "grpc: received message larger than max (%d vs. %d)"
                 .formatted(tooLarge.getSerializedSize(), MAX_RECEIVE_BYTES));
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   @Test
   void txnNested127Deep_sent_reachesLog() {
-    served.commands.apply(TxnResponse.getDefaultInstance(), 2);
+    fixture.commands.apply(TxnResponse.getDefaultInstance(), 2);
 
     kv.txn(nest(127, put("deep")));
 
-    assertThat(served.commands.proposed()).hasSize(1);
+    assertThat(fixture.commands.proposed()).hasSize(1);
   }
 
   /// spec/api.md §3.2. The nesting is too deep for recursive code, so the test builds the request
@@ -151,57 +151,57 @@ class ClientServicesIT {
             .setRequestMarshaller(new RawBytes())
             .setResponseMarshaller(new RawBytes())
             .build();
-    ClientCalls.blockingUnaryCall(served.channel(), raw, CallOptions.DEFAULT, request);
+    ClientCalls.blockingUnaryCall(fixture.channel(), raw, CallOptions.DEFAULT, request);
   }
 
   /// Case 67.
   @Test
-  void leaderRequired_noneKnown_isRejectedImmediately() {
-    served.leaderKnown = false;
+  void leaderRequired_noLeader_isRejectedImmediately() {
+    fixture.leaderKnown = false;
 
-    assertThat(Calls.failureOf(() -> requiringLeader("true").range(RANGE)))
+    assertThat(Calls.failureOf(() -> stubRequiringLeader("true").range(RANGE)))
         .extracting(Status::getCode, Status::getDescription)
         .containsExactly(Status.Code.UNAVAILABLE, "etcdserver: no leader");
-    assertThat(requiringLeader("True").range(RANGE).getCount())
+    assertThat(stubRequiringLeader("True").range(RANGE).getCount())
         .as("other header values are ignored")
         .isZero();
-    served.leaderKnown = true;
-    assertThat(requiringLeader("true").range(RANGE).getCount()).isZero();
+    fixture.leaderKnown = true;
+    assertThat(stubRequiringLeader("true").range(RANGE).getCount()).isZero();
   }
 
   /// Case 68.
   @Test
   void leaderLost_threeElectionTimeoutsPass_requireLeaderStreamsClose() throws Exception {
     KeepAliveClient needsLeader = new KeepAliveClient("true");
-    KeepAliveClient doesNot = new KeepAliveClient("false");
-    served.leaderKnown = false;
+    KeepAliveClient notRequired = new KeepAliveClient("false");
+    fixture.leaderKnown = false;
 
-    served.streams.onElectionTimeout();
-    served.streams.onElectionTimeout();
-    assertThat(served.streams.openCount()).isEqualTo(1);
-    served.streams.onElectionTimeout();
+    fixture.streams.onElectionTimeout();
+    fixture.streams.onElectionTimeout();
+    assertThat(fixture.streams.openCount()).isEqualTo(1);
+    fixture.streams.onElectionTimeout();
 
     assertThat(needsLeader.end.get(20, TimeUnit.SECONDS))
         .extracting(Status::getCode, Status::getDescription)
         .containsExactly(Status.Code.UNAVAILABLE, "etcdserver: no leader");
-    assertThat(served.streams.openCount()).isZero();
-    doesNot.requests.onCompleted();
-    assertThat(doesNot.end.get(20, TimeUnit.SECONDS).isOk()).isTrue();
+    assertThat(fixture.streams.openCount()).isZero();
+    notRequired.requests.onCompleted();
+    assertThat(notRequired.end.get(20, TimeUnit.SECONDS).isOk()).isTrue();
   }
 
   @Test
-  void leaderReturnsInTime_electionTimeoutsPass_countStartsAgain() {
+  void leaderReturnsInTime_electionTimeoutsPass_counterIsReset() {
     KeepAliveClient stream = new KeepAliveClient("true");
-    served.leaderKnown = false;
-    served.streams.onElectionTimeout();
-    served.streams.onElectionTimeout();
-    served.leaderKnown = true;
-    served.streams.onElectionTimeout();
-    served.leaderKnown = false;
-    served.streams.onElectionTimeout();
-    served.streams.onElectionTimeout();
+    fixture.leaderKnown = false;
+    fixture.streams.onElectionTimeout();
+    fixture.streams.onElectionTimeout();
+    fixture.leaderKnown = true;
+    fixture.streams.onElectionTimeout();
+    fixture.leaderKnown = false;
+    fixture.streams.onElectionTimeout();
+    fixture.streams.onElectionTimeout();
 
-    assertThat(served.streams.openCount()).isEqualTo(1);
+    assertThat(fixture.streams.openCount()).isEqualTo(1);
     assertThat(stream.end).isNotDone();
   }
 
@@ -209,15 +209,15 @@ class ClientServicesIT {
   void calls_completedOrRejected_areCounted() {
     kv.range(RANGE);
     Calls.failureOf(() -> kv.put(PutRequest.getDefaultInstance()));
-    served.leaderKnown = false;
-    Calls.failureOf(() -> requiringLeader("true").range(RANGE));
+    fixture.leaderKnown = false;
+    Calls.failureOf(() -> stubRequiringLeader("true").range(RANGE));
 
-    assertThat(served.meters.events)
+    assertThat(fixture.meters.events)
         .startsWith("Range started", "Range received", "Range sent", "Range handled OK")
         .contains("Put handled InvalidArgument", "Range handled Unavailable");
   }
 
-  private KVBlockingStub requiringLeader(String value) {
+  private KVBlockingStub stubRequiringLeader(String value) {
     return kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader(value)));
   }
 
@@ -236,11 +236,11 @@ class ClientServicesIT {
 
     KeepAliveClient(String value) {
       requests =
-          LeaseGrpc.newStub(served.channel())
+          LeaseGrpc.newStub(fixture.channel())
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader(value)))
               .leaseKeepAlive(this);
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-      served.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.NotFound());
+      fixture.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.NotFound());
       answered.orTimeout(20, TimeUnit.SECONDS).join();
     }
 

@@ -61,11 +61,11 @@ class GrpcErrorsTest {
             Code.INVALID_ARGUMENT,
             "etcdserver: invalid sort option"),
         row(
-            of(ValidationError.STREAM_WITH_SORT_ORDER),
+            of(ValidationError.STREAM_SORT_UNSUPPORTED),
             Code.UNIMPLEMENTED,
             "RangeStream does not support custom sort orders"),
         row(
-            of(ValidationError.STREAM_WITH_REVISION_FILTER),
+            of(ValidationError.STREAM_FILTER_UNSUPPORTED),
             Code.UNIMPLEMENTED,
             "RangeStream does not support revision filters"));
   }
@@ -198,7 +198,7 @@ class GrpcErrorsTest {
             Code.UNAVAILABLE,
             "etcdserver: request timed out"),
         row(
-            of(new ProposalFailure.TimedOut(TimeoutCause.NONE)),
+            of(new ProposalFailure.TimedOut(TimeoutCause.UNKNOWN)),
             Code.UNAVAILABLE,
             "etcdserver: request timed out"),
         row(
@@ -233,13 +233,13 @@ class GrpcErrorsTest {
 
   @ParameterizedTest(name = "{2}")
   @MethodSource("statuses")
-  void failure_mapped_hasCodeAndMessageOfEtcd(Status status, Code code, String text) {
+  void failure_mapped_matchesEtcdCodeAndMessage(Status status, Code code, String message) {
     assertThat(status.getCode()).isEqualTo(code);
-    assertThat(status.getDescription()).isEqualTo(text);
+    assertThat(status.getDescription()).isEqualTo(message);
   }
 
-  private static Arguments row(Status status, Code code, String text) {
-    return arguments(status, code, text);
+  private static Arguments row(Status status, Code code, String message) {
+    return arguments(status, code, message);
   }
 
   private static Status of(ValidationError validationError) {

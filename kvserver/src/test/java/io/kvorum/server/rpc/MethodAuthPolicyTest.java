@@ -48,7 +48,7 @@ class MethodAuthPolicyTest {
     assertThat(MethodAuthPolicy.of("etcdserverpb.Cluster/MemberList").responseAccess())
         .isEqualTo(RequiredAccess.ANY_USER);
     assertThat(MethodAuthPolicy.of("etcdserverpb.Cluster/MemberRemove").responseAccess())
-        .isEqualTo(RequiredAccess.NOTHING);
+        .isEqualTo(RequiredAccess.NONE);
   }
 
   @Test

@@ -109,7 +109,7 @@ class RequestSpansTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void request_traced_hasTheSpanOfEtcd(String method, MessageLite request, String expected) {
+  void request_traced_matchesEtcdSpan(String method, MessageLite request, String expected) {
     ReadableSpan span =
         (ReadableSpan)
             RequestSpans.of("etcdserverpb." + method, request, TRACER::spanBuilder)

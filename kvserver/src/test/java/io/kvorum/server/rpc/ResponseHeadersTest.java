@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ResponseHeadersTest {
   @Test
-  void header_created_namesClusterMemberAndCurrentTerm() {
+  void header_created_hasClusterIdMemberIdAndCurrentTerm() {
     AtomicLong term = new AtomicLong(3);
     ResponseHeaders headers =
         new ResponseHeaders(0x8000_0000_0000_0001L, new MemberId(17), term::get);

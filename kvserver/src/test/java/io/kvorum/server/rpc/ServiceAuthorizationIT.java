@@ -51,27 +51,27 @@ class ServiceAuthorizationIT {
   private static final Status.Code DENIED = Status.Code.PERMISSION_DENIED;
 
   @TempDir private Path directory;
-  private ApiServerFixture served;
+  private ApiServerFixture fixture;
   private KVBlockingStub kv;
   private KVBlockingStub alice;
   private LeaseBlockingStub leases;
 
   @BeforeEach
-  void serve() throws Exception {
-    served = ApiServerFixture.in(directory.resolve("db"));
-    served.write(txn -> txn.put(bytes("a"), ByteString.EMPTY, 7));
-    served.write(txn -> txn.put(bytes("d"), ByteString.EMPTY, 7));
-    served.apply(
+  void startServer() throws Exception {
+    fixture = ApiServerFixture.in(directory.resolve("db"));
+    fixture.write(txn -> txn.put(bytes("a"), ByteString.EMPTY, 7));
+    fixture.write(txn -> txn.put(bytes("d"), ByteString.EMPTY, 7));
+    fixture.apply(
         new AuthRecords().withRole("writer", allow(READWRITE, "a", "c")).withUser("alice", "writer")
             ::store);
-    kv = KVGrpc.newBlockingStub(served.channel());
-    alice = served.as("alice", kv);
-    leases = LeaseGrpc.newBlockingStub(served.channel());
+    kv = KVGrpc.newBlockingStub(fixture.channel());
+    alice = fixture.as("alice", kv);
+    leases = LeaseGrpc.newBlockingStub(fixture.channel());
   }
 
   @AfterEach
   void stop() {
-    served.close();
+    fixture.close();
   }
 
   private static RangeRequest range(String key, String rangeEnd) {
@@ -97,7 +97,7 @@ class ServiceAuthorizationIT {
                     () -> alice.range(range("d", "").toBuilder().setCountOnly(true).build()))
                 .getCode())
         .isEqualTo(DENIED);
-    assertThat(served.as("root", kv).range(range("\0", "\0")).getCount()).isEqualTo(2);
+    assertThat(fixture.as("root", kv).range(range("\0", "\0")).getCount()).isEqualTo(2);
   }
 
   @Test
@@ -144,14 +144,14 @@ class ServiceAuthorizationIT {
             Calls.failureOf(() -> forged.put(PutRequest.newBuilder().setKey(bytes("a")).build()))
                 .getDescription())
         .isEqualTo("etcdserver: invalid auth token");
-    assertThat(served.commands.proposed()).isEmpty();
+    assertThat(fixture.commands.proposed()).isEmpty();
   }
 
   @Test
   void token_unusedForItsTtl_isRejected() {
     assertThat(alice.range(range("a", "")).getCount()).isEqualTo(1);
 
-    served.clock.advance(Duration.ofMinutes(5));
+    fixture.clock.advance(Duration.ofMinutes(5));
 
     assertThat(Calls.failureOf(() -> alice.range(range("a", ""))).getDescription())
         .isEqualTo("etcdserver: invalid auth token");
@@ -160,10 +160,10 @@ class ServiceAuthorizationIT {
   /// A member can receive a token issued through another member before it has applied the
   /// authenticate entry.
   @Test
-  void tokenOfALaterEntry_used_waitsUntilTheMemberHasAppliedIt() {
+  void tokenFromUnappliedEntry_used_waitsUntilEntryIsApplied() {
     Metadata metadata = new Metadata();
     metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "secret.1000");
-    int before = served.confirmations.get();
+    int before = fixture.readIndexRequests.get();
 
     Status status =
         Calls.failureOf(
@@ -172,54 +172,54 @@ class ServiceAuthorizationIT {
                     .range(range("a", "").toBuilder().setSerializable(true).build()));
 
     assertThat(status.getDescription()).isEqualTo("etcdserver: invalid auth token");
-    assertThat(served.confirmations).as("one wait, and no read").hasValue(before + 1);
+    assertThat(fixture.readIndexRequests).as("one wait, and no read").hasValue(before + 1);
   }
 
   @Test
   void put_proposed_carriesUser() {
-    served.commands.apply(PutResponse.getDefaultInstance(), 5);
+    fixture.commands.apply(PutResponse.getDefaultInstance(), 5);
 
     alice.put(PutRequest.newBuilder().setKey(bytes("a")).build());
 
-    assertThat(served.commands.principals())
+    assertThat(fixture.commands.principals())
         .containsExactly(new Principal.User("alice", AuthRecords.REVISION));
   }
 
   @Test
-  void requestsForRoot_madeByOthers_doNotReachTheirHandler() {
-    var maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
+  void rootOnlyRequests_fromOtherUsers_doNotReachHandler() {
+    var maintenance = MaintenanceGrpc.newBlockingStub(fixture.channel());
 
     assertThat(
             Calls.failureOf(
                     () ->
-                        served.as("alice", maintenance).hashKV(HashKVRequest.getDefaultInstance()))
+                        fixture.as("alice", maintenance).hashKV(HashKVRequest.getDefaultInstance()))
                 .getCode())
         .isEqualTo(DENIED);
-    assertThat(served.as("root", maintenance).hashKV(HashKVRequest.getDefaultInstance()).getHash())
+    assertThat(fixture.as("root", maintenance).hashKV(HashKVRequest.getDefaultInstance()).getHash())
         .isNotZero();
     assertThat(
             Calls.failureOf(() -> maintenance.status(StatusRequest.getDefaultInstance()))
                 .getDescription())
         .isEqualTo("etcdserver: user name is empty");
     assertThat(
-            served.as("alice", maintenance).status(StatusRequest.getDefaultInstance()).getLeader())
+            fixture.as("alice", maintenance).status(StatusRequest.getDefaultInstance()).getLeader())
         .isEqualTo(ApiServerFixture.LEADER.value());
   }
 
   /// Key names are confidential as well.
   @Test
-  void keysOfALease_requested_needPermissionToReadThem() {
-    served.lease(7, "a", "d");
+  void leaseKeys_requested_requireReadPermission() {
+    fixture.lease(7, "a", "d");
     LeaseTimeToLiveRequest request =
         LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build();
 
     Future<Status> denied =
         Calls.start(
-            () -> Calls.failureOf(() -> served.as("alice", leases).leaseTimeToLive(request)));
-    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(5, 10));
+            () -> Calls.failureOf(() -> fixture.as("alice", leases).leaseTimeToLive(request)));
+    fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(5, 10));
     Future<Long> allowed =
-        Calls.start(() -> served.as("root", leases).leaseTimeToLive(request).getTTL());
-    served.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(5, 10));
+        Calls.start(() -> fixture.as("root", leases).leaseTimeToLive(request).getTTL());
+    fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(5, 10));
 
     assertThat(denied)
         .succeedsWithin(20, TimeUnit.SECONDS)
@@ -235,18 +235,18 @@ class ServiceAuthorizationIT {
             () ->
                 Calls.failureOf(
                     () ->
-                        served
+                        fixture
                             .as("alice", leases)
                             .leaseLeases(LeaseLeasesRequest.getDefaultInstance())));
-    served.lessor.<List<ListedLease>>next().respond(List.of(new ListedLease(new LeaseId(7), 0)));
+    fixture.lessor.<List<ListedLease>>next().respond(List.of(new ListedLease(new LeaseId(7), 0)));
     Future<Integer> allowed =
         Calls.start(
             () ->
-                served
+                fixture
                     .as("alice", leases)
                     .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
                     .getLeasesCount());
-    served.lessor.<List<ListedLease>>next().respond(List.of(new ListedLease(new LeaseId(8), 0)));
+    fixture.lessor.<List<ListedLease>>next().respond(List.of(new ListedLease(new LeaseId(8), 0)));
 
     assertThat(denied)
         .succeedsWithin(20, TimeUnit.SECONDS)
@@ -257,23 +257,23 @@ class ServiceAuthorizationIT {
 
   @Test
   void lease_renewed_needsPermissionToWriteItsKeys() {
-    assertThat(renewal("alice", 7))
+    assertThat(renew("alice", 7))
         .failsWithin(20, TimeUnit.SECONDS)
         .withThrowableThat()
         .withMessageContaining("permission denied");
 
-    CompletableFuture<Long> ofRoot = renewal("root", 7);
-    served.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.Renewed(60));
+    CompletableFuture<Long> rootResult = renew("root", 7);
+    fixture.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.Renewed(60));
 
-    assertThat(ofRoot).succeedsWithin(20, TimeUnit.SECONDS).isEqualTo(60L);
+    assertThat(rootResult).succeedsWithin(20, TimeUnit.SECONDS).isEqualTo(60L);
   }
 
   /// Renews a lease once, and returns its TTL.
-  private CompletableFuture<Long> renewal(String user, long lease) {
+  private CompletableFuture<Long> renew(String user, long lease) {
     CompletableFuture<Long> ttl = new CompletableFuture<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
-        served
-            .as(user, LeaseGrpc.newStub(served.channel()))
+        fixture
+            .as(user, LeaseGrpc.newStub(fixture.channel()))
             .leaseKeepAlive(
                 new StreamObserver<>() {
                   @Override
@@ -295,7 +295,7 @@ class ServiceAuthorizationIT {
 
   @Test
   void permissionsChanged_nextRead_seesChange() {
-    served.apply(
+    fixture.apply(
         new AuthRecords().withRole("other", allow(READ, "d", "")).withUser("alice", "other")
             ::store);
 

@@ -29,7 +29,7 @@ class UnaryDeadlineTest {
   }
 
   @Test
-  void serverStillWorking_manyTicksPass_isLeftAlone() {
+  void serverStillProcessing_manyTicksPass_doesNotTimeOut() {
     deadline.onRequestReceived();
 
     advanceTicks(100);
@@ -50,10 +50,10 @@ class UnaryDeadlineTest {
   }
 
   @Test
-  void largeResponseBeingRead_manyTicksPass_isLeftToTheReadBudget() {
+  void largeResponseBeingRead_manyTicksPass_isGovernedByReadBudget() {
     deadline.onRequestReceived();
     hasResponded = true;
-    account.connection().prepay(200 << 20);
+    account.connection().addReservedBytes(200 << 20);
 
     advanceTicks(10);
 

@@ -34,16 +34,16 @@ class WriteAdmissionControllerTest {
           .build();
 
   private final List<LogCommand> log = new ArrayList<>();
-  private boolean areRangesShort;
+  private boolean shortRanges;
   private final WriteAdmissionController admission =
       new WriteAdmissionController(
           (_, command, _, _) -> log.add(command.build()),
-          _ -> areRangesShort,
+          _ -> shortRanges,
           Duration.ofSeconds(7),
           new ManualClock());
 
   @Test
-  void thousandsOfPutsInFlight_leaseIsRevoked_overtakesQueuedPuts() {
+  void thousandsOfPutsInFlight_leaseRevoke_bypassesQueuedPuts() {
     submit(PUT, 5_000);
 
     submit(REVOKE, 1);
@@ -52,7 +52,7 @@ class WriteAdmissionControllerTest {
   }
 
   @Test
-  void manyComparesOfLongRanges_submitted_onlyOneIsAheadOfAPut() {
+  void manyLongRangeCompares_submitted_atMostOnePrecedesPut() {
     submit(RANGE_COMPARE, 20);
 
     submit(PUT, 1);
@@ -61,8 +61,8 @@ class WriteAdmissionControllerTest {
   }
 
   @Test
-  void manyComparesOfShortRanges_submitted_areSmallWrites() {
-    areRangesShort = true;
+  void manyShortRangeCompares_submitted_countAsSmallWrites() {
+    shortRanges = true;
 
     submit(RANGE_COMPARE, 20);
 
@@ -80,6 +80,6 @@ class WriteAdmissionControllerTest {
     public void onApplied(ApplyResult result) {}
 
     @Override
-    public void failed(ProposalFailure failure) {}
+    public void onFailed(ProposalFailure failure) {}
   }
 }

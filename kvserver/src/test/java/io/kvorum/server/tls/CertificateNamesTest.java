@@ -10,22 +10,22 @@ import org.junit.jupiter.api.io.TempDir;
 class CertificateNamesTest {
   @TempDir private Path directory;
 
-  private Optional<String> commonNameIn(String subject) throws Exception {
+  private Optional<String> commonNameOf(String subject) throws Exception {
     String withoutType = subject.replaceFirst("^CN=", "");
-    return CertificateNames.of(new TestCa(directory).certificateOf(withoutType).getCertificate())
+    return CertificateNames.of(new TestCa(directory).issueInMemory(withoutType).getCertificate())
         .commonName();
   }
 
   /// The string form of a subject lists its RDNs in reverse order.
   @Test
-  void subjectWithSeveralCommonNames_read_hasTheLastOneAsInEtcd() throws Exception {
-    assertThat(commonNameIn("CN=alice,CN=root")).contains("alice");
-    assertThat(commonNameIn("CN=alice,O=team,CN=root,C=DE")).contains("alice");
+  void subjectWithMultipleCommonNames_read_usesLastLikeEtcd() throws Exception {
+    assertThat(commonNameOf("CN=alice,CN=root")).contains("alice");
+    assertThat(commonNameOf("CN=alice,O=team,CN=root,C=DE")).contains("alice");
   }
 
   @Test
   void multiValuedRdn_read_hasItsCommonName() throws Exception {
-    assertThat(commonNameIn("CN=alice+C=DE,CN=root")).contains("alice");
-    assertThat(commonNameIn("CN=alice+CN=bob,CN=root")).isEmpty();
+    assertThat(commonNameOf("CN=alice+C=DE,CN=root")).contains("alice");
+    assertThat(commonNameOf("CN=alice+CN=bob,CN=root")).isEmpty();
   }
 }

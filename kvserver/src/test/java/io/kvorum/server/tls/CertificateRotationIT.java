@@ -37,47 +37,47 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Tests certificate rotation while connections are open (decision 27). The remote end never
 /// initiates a close.
 @ParameterizedClass
-@EnumSource(Tls.Side.class)
+@EnumSource(Tls.EndpointType.class)
 class CertificateRotationIT {
   private static final long TIMEOUT_SECONDS = 60;
 
-  private final Tls.Side side;
+  private final Tls.EndpointType endpointType;
   @TempDir Path directory;
   private final EventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-  private TestCa old;
-  private TestCa next;
+  private TestCa oldCa;
+  private TestCa newCa;
   private X509Bundle revoked;
   private X509Bundle client;
   private TlsConfig.KeyPair server;
   private Tls tls;
   private InetSocketAddress address;
 
-  CertificateRotationIT(Tls.Side side) {
-    this.side = side;
+  CertificateRotationIT(Tls.EndpointType endpointType) {
+    this.endpointType = endpointType;
   }
 
   @BeforeEach
   void listen() throws Exception {
-    old = new TestCa(directory.resolve("old"));
-    next = new TestCa(directory.resolve("next"));
-    revoked = old.certificateOf("revoked");
-    client = old.certificateOf("client");
-    server = old.issue("server", "127.0.0.1");
-    trust(old);
-    old.revoke(revocations());
-    TlsConfig usual = old.configOf(server, false);
+    oldCa = new TestCa(directory.resolve("old"));
+    newCa = new TestCa(directory.resolve("next"));
+    revoked = oldCa.issueInMemory("revoked");
+    client = oldCa.issueInMemory("client");
+    server = oldCa.issue("server", "127.0.0.1");
+    trust(oldCa);
+    oldCa.revoke(crlFile());
+    TlsConfig usual = oldCa.tlsConfig(server, false);
     tls =
         Tls.start(
-            side,
+            endpointType,
             new TlsConfig(
                 usual.serverCertificate(),
                 usual.clientCertificate(),
                 Optional.empty(),
                 new TlsConfig.Trust(
-                    Optional.of(trusted()),
+                    Optional.of(trustedCaFile()),
                     true,
-                    Optional.of(revocations()),
+                    Optional.of(crlFile()),
                     List.of(),
                     List.of(),
                     false),
@@ -107,61 +107,61 @@ class CertificateRotationIT {
 
   @Test
   void certificateRevoked_whileConnected_closesOnlyItsConnections() throws Exception {
-    Channel leaving = connect(revoked);
-    Channel staying = connect(client);
+    Channel toBeClosed = connect(revoked);
+    Channel toStayOpen = connect(client);
 
-    old.revoke(revocations(), revoked);
+    oldCa.revoke(crlFile(), revoked);
 
-    assertThat(leaving.closeFuture().await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
-    assertThat(staying.isActive()).isTrue();
+    assertThat(toBeClosed.closeFuture().await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+    assertThat(toStayOpen.isActive()).isTrue();
     assertThatThrownBy(() -> connect(revoked)).isInstanceOf(IOException.class);
   }
 
   @Test
-  void caReplaced_whileConnected_closesConnectionsOfTheOldOne() throws Exception {
+  void caReplaced_whileConnected_closesConnectionsFromOldCa() throws Exception {
     Channel before = connect(client);
 
-    X509Bundle nextClient = next.certificateOf("client");
-    trust(old, next);
+    X509Bundle nextClient = newCa.issueInMemory("client");
+    trust(oldCa, newCa);
     awaitTrue(() -> isAccepted(nextClient));
     assertThat(before.isActive()).isTrue();
 
-    trust(next);
+    trust(newCa);
     assertThat(before.closeFuture().await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(isAccepted(client)).isFalse();
   }
 
   @Test
-  void serverCertificateReplaced_thenBroken_isPresentedUntilAUsableOneComes() throws Exception {
-    X509Certificate first = presented();
+  void serverCertificateReplaced_thenCorrupted_lastValidOneIsPresented() throws Exception {
+    X509Certificate first = serverCertificate();
 
-    var _ = old.issue("server", "127.0.0.1");
-    awaitTrue(() -> !presented().equals(first));
-    X509Certificate second = presented();
+    var _ = oldCa.issue("server", "127.0.0.1");
+    awaitTrue(() -> !serverCertificate().equals(first));
+    X509Certificate second = serverCertificate();
 
     Files.writeString(server.key(), "no key");
-    awaitTrue(tls::hasUnusableFiles);
-    assertThat(presented()).isEqualTo(second);
+    awaitTrue(tls::hasInvalidFiles);
+    assertThat(serverCertificate()).isEqualTo(second);
 
-    var _ = old.issue("server", "127.0.0.1");
-    awaitTrue(() -> !tls.hasUnusableFiles());
-    assertThat(presented()).isNotEqualTo(second);
+    var _ = oldCa.issue("server", "127.0.0.1");
+    awaitTrue(() -> !tls.hasInvalidFiles());
+    assertThat(serverCertificate()).isNotEqualTo(second);
   }
 
-  private Path trusted() {
+  private Path trustedCaFile() {
     return directory.resolve("trusted.pem");
   }
 
-  private Path revocations() {
+  private Path crlFile() {
     return directory.resolve("revoked.crl");
   }
 
-  private void trust(TestCa... authorities) throws IOException {
+  private void trust(TestCa... cas) throws IOException {
     StringBuilder bundle = new StringBuilder();
-    for (TestCa authority : authorities) {
-      bundle.append(Files.readString(authority.certificate()));
+    for (TestCa ca : cas) {
+      bundle.append(Files.readString(ca.certificate()));
     }
-    Files.writeString(trusted(), bundle);
+    Files.writeString(trustedCaFile(), bundle);
   }
 
   private boolean isAccepted(X509Bundle clientCert) {
@@ -174,7 +174,7 @@ class CertificateRotationIT {
   }
 
   /// Returns the certificate that new connections get from the server.
-  private X509Certificate presented() {
+  private X509Certificate serverCertificate() {
     try {
       Channel channel = connect(client);
       X509Certificate certificate = Tls.remoteCertificate(channel).orElseThrow();

@@ -46,7 +46,7 @@ class KeyTypesIT {
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private TestCa ca;
 
-  enum Key {
+  enum KeyType {
     P_256,
     ED25519,
     RSA_FOR_ENCIPHERMENT;
@@ -79,8 +79,8 @@ class KeyTypesIT {
     "RSA_FOR_ENCIPHERMENT, P_256, 2",
     "P_256, RSA_FOR_ENCIPHERMENT, 2"
   })
-  void peers_withTheseKeys_connectAndReconnect(Key serverKey, Key clientKey, int maxAttempts)
-      throws Exception {
+  void peers_withTheseKeys_connectAndReconnect(
+      KeyType serverKey, KeyType clientKey, int maxAttempts) throws Exception {
     try (Tls server = start("server", serverKey.template());
         Tls client = start("client", clientKey.template())) {
       int port = listen(server);
@@ -99,7 +99,7 @@ class KeyTypesIT {
 
   @ParameterizedTest
   @CsvSource({"ED25519, ED25519", "ED25519, P_256", "RSA_FOR_ENCIPHERMENT, P_256"})
-  void javaClientAndServer_withTheseKeys_connectImmediately(Key serverKey, Key clientKey)
+  void javaClientAndServer_withTheseKeys_connectImmediately(KeyType serverKey, KeyType clientKey)
       throws Exception {
     try (Tls server = start("server", serverKey.template())) {
       int port = listen(server);
@@ -110,14 +110,14 @@ class KeyTypesIT {
 
   @ParameterizedTest
   @EnumSource(names = {"ED25519", "RSA_FOR_ENCIPHERMENT"})
-  void ordinaryClientOfTheSameHost_connectsBetweenTwoAttempts_secondAttemptSucceeds(Key key)
+  void defaultClientOnSameHost_connectsBetweenAttempts_secondAttemptSucceeds(KeyType keyType)
       throws Exception {
-    try (Tls server = start("server", Key.P_256.template())) {
+    try (Tls server = start("server", KeyType.P_256.template())) {
       int port = listen(server);
-      Function<Channel, ChannelHandler> unusual = javaClient("unusual", key, port);
+      Function<Channel, ChannelHandler> unusual = javaClient("unusual", keyType, port);
       var _ = echoes(port, unusual);
 
-      assertThat(echoes(port, javaClient("ordinary", Key.P_256, port))).isTrue();
+      assertThat(echoes(port, javaClient("ordinary", KeyType.P_256, port))).isTrue();
 
       assertThat(echoes(port, unusual)).isTrue();
     }
@@ -134,12 +134,12 @@ class KeyTypesIT {
   }
 
   private Tls start(String name, CertificateBuilder template) throws Exception {
-    return Tls.start(Tls.Side.PEER, ca.configOf(ca.issue(name, template), false));
+    return Tls.start(Tls.EndpointType.PEER, ca.tlsConfig(ca.issue(name, template), false));
   }
 
-  private Function<Channel, ChannelHandler> javaClient(String name, Key key, int port)
+  private Function<Channel, ChannelHandler> javaClient(String name, KeyType keyType, int port)
       throws Exception {
-    TlsConfig.KeyPair own = ca.issue(name, key.template());
+    TlsConfig.KeyPair own = ca.issue(name, keyType.template());
     ReloadingTlsContext client =
         new ReloadingTlsContext(
             new ReloadingTlsContext.Options(
@@ -171,7 +171,8 @@ class KeyTypesIT {
     return ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
-  private boolean echoes(int port, Function<Channel, ChannelHandler> encryption) throws Exception {
+  private boolean echoes(int port, Function<Channel, ChannelHandler> tlsHandlerFactory)
+      throws Exception {
     CompletableFuture<Boolean> echoed = new CompletableFuture<>();
     ChannelHandler reader =
         new ChannelInboundHandlerAdapter() {
@@ -199,7 +200,7 @@ class KeyTypesIT {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel opened) {
-                    opened.pipeline().addLast(encryption.apply(opened), reader);
+                    opened.pipeline().addLast(tlsHandlerFactory.apply(opened), reader);
                   }
                 })
             .connect(HOST, port)

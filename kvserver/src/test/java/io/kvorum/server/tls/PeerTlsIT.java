@@ -52,13 +52,13 @@ class PeerTlsIT {
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final LogLines lines = new LogLines();
   private final AtomicInteger snapshots = new AtomicInteger();
-  private TestCa authority;
+  private TestCa ca;
 
   @BeforeEach
   void createCa() throws Exception {
     lines.start();
     LOG.addAppender(lines);
-    authority = new TestCa(directory.resolve("certificates"));
+    ca = new TestCa(directory.resolve("certificates"));
   }
 
   @AfterEach
@@ -121,12 +121,12 @@ class PeerTlsIT {
       return this;
     }
 
-    void follow(Node other) {
-      follow(other.self, other.addresses);
+    void setPeer(Node other) {
+      setPeer(other.self, other.addresses);
     }
 
-    void follow(MemberId other, List<PeerAddress> where) {
-      transport.links().update(Map.of(self, addresses, other, where));
+    void setPeer(MemberId other, List<PeerAddress> peerAddresses) {
+      transport.links().update(Map.of(self, addresses, other, peerAddresses));
     }
 
     void await(String event) throws InterruptedException {
@@ -154,7 +154,7 @@ class PeerTlsIT {
   }
 
   private Node member(MemberId self, String... hosts) throws Exception {
-    return new Node(self, authority.configOf(authority.issue("member-" + self, hosts), true));
+    return new Node(self, ca.tlsConfig(ca.issue("member-" + self, hosts), true));
   }
 
   private static PeerAddress withSecurity(PeerAddress address, Security security) {
@@ -162,12 +162,12 @@ class PeerTlsIT {
   }
 
   @Test
-  void certificatesForTheAddresses_connected_exchangeMessages() throws Exception {
+  void certificatesMatchAddresses_connected_exchangeMessages() throws Exception {
     Node first = member(FIRST, LOOPBACK).listen("https://" + LOOPBACK);
     Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
 
-    first.follow(second);
-    second.follow(first);
+    first.setPeer(second);
+    second.setPeer(first);
 
     first.await("round trip");
     second.await("round trip");
@@ -179,19 +179,19 @@ class PeerTlsIT {
     Node first = member(FIRST, "localhost").listen("https://localhost");
     Node second = member(SECOND, "localhost").listen("https://localhost");
 
-    first.follow(second);
-    second.follow(first);
+    first.setPeer(second);
+    second.setPeer(first);
 
     first.await("round trip");
     second.await("round trip");
   }
 
   @Test
-  void certificateForAnotherName_isNotConnectedTo() throws Exception {
+  void certificateForWrongHost_connectionFails() throws Exception {
     Node first = member(FIRST, LOOPBACK);
     Node second = member(SECOND, LOOPBACK).listen("https://localhost");
 
-    first.follow(second);
+    first.setPeer(second);
 
     first.await("failed");
     assertThat(lines.containing("cannot connect to peer"))
@@ -201,11 +201,11 @@ class PeerTlsIT {
   }
 
   @Test
-  void connectionFromAnAddressThatIsNotInItsCertificate_isRejected() throws Exception {
+  void sourceAddressNotInCertificate_isRejected() throws Exception {
     Node first = member(FIRST, "10.1.2.3");
     Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
 
-    first.follow(second);
+    first.setPeer(second);
 
     first.await("failed");
     assertThat(lines.containing("rejected connection on peer endpoint"))
@@ -216,20 +216,20 @@ class PeerTlsIT {
   }
 
   /// Creates member 2, configured with a different host in member 1's URL.
-  private Node secondWithOtherHostForFirst(boolean checksAddresses) throws Exception {
+  private Node secondMemberWithWrongPeerHost(boolean verifyAddresses) throws Exception {
     Node second =
-        new Node(SECOND, authority.configOf(authority.issue("second", LOOPBACK), checksAddresses))
+        new Node(SECOND, ca.tlsConfig(ca.issue("second", LOOPBACK), verifyAddresses))
             .listen("https://" + LOOPBACK);
-    second.follow(FIRST, List.of(PeerAddress.parse("https://127.0.0.2:1").orElseThrow()));
+    second.setPeer(FIRST, List.of(PeerAddress.parse("https://127.0.0.2:1").orElseThrow()));
     return second;
   }
 
   @Test
-  void certificateOfAnotherMember_cannotImpersonateIt() throws Exception {
-    Node second = secondWithOtherHostForFirst(true);
+  void otherMembersCertificate_cannotBeUsedToImpersonate() throws Exception {
+    Node second = secondMemberWithWrongPeerHost(true);
     Node impostor = member(FIRST, LOOPBACK);
 
-    impostor.follow(second);
+    impostor.setPeer(second);
 
     impostor.await("failed");
     assertThat(lines.containing("the peer rejected this member: wrong certificate")).hasSize(1);
@@ -242,37 +242,37 @@ class PeerTlsIT {
     assertThat(snapshots).hasValue(0);
 
     Node owner = member(FIRST, LOOPBACK, "127.0.0.2");
-    owner.follow(second);
+    owner.setPeer(second);
     owner.await("connected OUTGOING");
   }
 
   @Test
-  void certificateOfAnotherMember_addressesAreNotChecked_isAccepted() throws Exception {
-    Node second = secondWithOtherHostForFirst(false);
+  void otherMembersCertificate_addressVerificationDisabled_isAccepted() throws Exception {
+    Node second = secondMemberWithWrongPeerHost(false);
     Node other = member(FIRST, "10.1.2.3");
 
-    other.follow(second);
+    other.setPeer(second);
 
     other.await("connected OUTGOING");
   }
 
   @Test
-  void certificateOfAnUnknownCa_isRejectedOnBothSides() throws Exception {
+  void certificateFromUnknownCa_isRejectedOnBothSides() throws Exception {
     Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
     TestCa unknown = new TestCa(directory.resolve("unknown"));
     TlsConfig.KeyPair foreign = unknown.issue("foreign", LOOPBACK);
 
-    Node trusting = new Node(FIRST, authority.configOf(foreign, true));
-    trusting.follow(second);
+    Node trusting = new Node(FIRST, ca.tlsConfig(foreign, true));
+    trusting.setPeer(second);
     trusting.await("failed");
     assertThat(lines.containing("rejected connection on peer endpoint"))
         .first()
         .asString()
         .contains("the certificate for CN=foreign was rejected");
 
-    Node distrusting = new Node(FIRST, unknown.configOf(foreign, true));
-    distrusting.follow(second);
-    distrusting.await("failed");
+    Node untrusting = new Node(FIRST, unknown.tlsConfig(foreign, true));
+    untrusting.setPeer(second);
+    untrusting.await("failed");
     assertThat(lines.containing("cannot connect to peer"))
         .last()
         .asString()
@@ -280,11 +280,11 @@ class PeerTlsIT {
   }
 
   @Test
-  void plainText_toAnEncryptedAddress_isExplainedOnBothSides() throws Exception {
+  void plaintextConnection_toTlsAddress_logsCauseOnBothSides() throws Exception {
     Node first = member(FIRST, LOOPBACK);
     Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
 
-    first.follow(SECOND, List.of(withSecurity(second.addresses.getFirst(), Security.PLAIN)));
+    first.setPeer(SECOND, List.of(withSecurity(second.addresses.getFirst(), Security.PLAINTEXT)));
 
     first.await("failed");
     first.await("failed");
@@ -297,11 +297,11 @@ class PeerTlsIT {
   }
 
   @Test
-  void encryptedConnection_toAPlainAddress_isExplainedOnBothSides() throws Exception {
+  void tlsConnection_toPlaintextAddress_logsCauseOnBothSides() throws Exception {
     Node first = member(FIRST, LOOPBACK);
     Node second = member(SECOND, LOOPBACK).listen("http://" + LOOPBACK);
 
-    first.follow(SECOND, List.of(withSecurity(second.addresses.getFirst(), Security.ENCRYPTED)));
+    first.setPeer(SECOND, List.of(withSecurity(second.addresses.getFirst(), Security.TLS)));
 
     first.await("failed");
     first.await("failed");
@@ -317,7 +317,7 @@ class PeerTlsIT {
 
   /// Such a member uses the JDK's default trust store, which lacks the test CA.
   @Test
-  void memberWithoutCertificates_usesTlsOnlyToConnectToEncryptedAddresses() throws Exception {
+  void memberWithoutCertificates_usesTlsOnlyWhenDialingTlsAddresses() throws Exception {
     TlsConfig.Trust everybody =
         new TlsConfig.Trust(Optional.empty(), false, Optional.empty(), List.of(), List.of(), true);
     Node plain =
@@ -332,7 +332,7 @@ class PeerTlsIT {
     Node second = member(SECOND, LOOPBACK).listen("https://" + LOOPBACK);
     assertThat(plain.started).isEmpty();
 
-    plain.follow(second);
+    plain.setPeer(second);
 
     plain.await("failed");
     assertThat(plain.started).hasSize(1);

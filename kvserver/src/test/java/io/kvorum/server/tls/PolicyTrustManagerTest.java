@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class PolicyTrustManagerTest {
   @Test
-  void chainOfAClient_acceptedEarlier_isRejectedWhenItHasExpired() throws Exception {
+  void previouslyAcceptedClientChain_expired_isRejected() throws Exception {
     X509Bundle authority =
         new CertificateBuilder()
             .subject("CN=authority")
@@ -30,17 +30,17 @@ class PolicyTrustManagerTest {
             Set.of(),
             new TlsConfig.Trust(
                 Optional.empty(), true, Optional.empty(), List.of(), List.of(), false));
-    Instant end = Instant.now().plus(Duration.ofSeconds(2));
+    Instant expiry = Instant.now().plus(Duration.ofSeconds(2));
     X509Certificate[] chain =
         new CertificateBuilder()
             .subject("CN=client")
             .addExtendedKeyUsageClientAuth()
-            .notAfter(end)
+            .notAfter(expiry)
             .buildIssuedBy(authority)
             .getCertificatePath();
     rule.checkClientTrusted(chain, "EC");
 
-    while (!Instant.now().isAfter(end)) {
+    while (!Instant.now().isAfter(expiry)) {
       TimeUnit.MILLISECONDS.sleep(20);
     }
 

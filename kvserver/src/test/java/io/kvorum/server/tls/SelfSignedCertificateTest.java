@@ -24,21 +24,21 @@ class SelfSignedCertificateTest {
   /// X.509 encodes years from 2050 onward in a different format.
   @ParameterizedTest
   @ValueSource(ints = {1, 10, 60})
-  void namesItsHostsAndIsSignedWithItsOwnKey(int years) throws Exception {
+  void generated_listsHostsAndIsSelfSigned(int years) throws Exception {
     Instant before = Instant.now();
-    TlsConfig.KeyPair files = make(years, List.of("localhost", "127.0.0.1", "::1"));
+    TlsConfig.KeyPair files = generate(years, List.of("localhost", "127.0.0.1", "::1"));
 
-    X509Certificate made = read(files.certificate());
-    made.verify(made.getPublicKey());
-    made.checkValidity();
-    assertThat(made.getVersion()).isEqualTo(3);
-    assertThat(made.getNotAfter().toInstant())
+    X509Certificate generated = read(files.certificate());
+    generated.verify(generated.getPublicKey());
+    generated.checkValidity();
+    assertThat(generated.getVersion()).isEqualTo(3);
+    assertThat(generated.getNotAfter().toInstant())
         .isBetween(
             before.plus(365L * years, ChronoUnit.DAYS).minusSeconds(1),
             Instant.now().plus(365L * years, ChronoUnit.DAYS));
-    assertThat(made.getExtendedKeyUsage())
+    assertThat(generated.getExtendedKeyUsage())
         .containsExactly("1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2");
-    assertThat(made.getSubjectAlternativeNames())
+    assertThat(generated.getSubjectAlternativeNames())
         .containsExactly(
             List.of(2, "localhost"), List.of(7, "127.0.0.1"), List.of(7, "0:0:0:0:0:0:0:1"));
     assertThat(Files.getPosixFilePermissions(files.key()))
@@ -47,16 +47,16 @@ class SelfSignedCertificateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 20, 400})
-  void canNameManyHosts(int hosts) throws Exception {
+  void manyHosts_areAllListed(int hosts) throws Exception {
     List<String> names = IntStream.range(0, hosts).mapToObj(i -> "host-" + i + ".test").toList();
 
-    X509Certificate made = read(make(1, names).certificate());
+    X509Certificate generated = read(generate(1, names).certificate());
 
-    assertThat(made.getSubjectAlternativeNames().stream().map(name -> name.get(1)).toList())
+    assertThat(generated.getSubjectAlternativeNames().stream().map(name -> name.get(1)).toList())
         .isEqualTo(names);
   }
 
-  private TlsConfig.KeyPair make(int years, List<String> hosts) throws IOException {
+  private TlsConfig.KeyPair generate(int years, List<String> hosts) throws IOException {
     TlsConfig.KeyPair files =
         new TlsConfig.KeyPair(directory.resolve("tls/cert.pem"), directory.resolve("tls/key.pem"));
     SelfSignedCertificate.generateIfMissing(files, new TlsConfig.SelfSigned(years, hosts));

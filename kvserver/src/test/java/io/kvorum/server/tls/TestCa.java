@@ -66,7 +66,7 @@ public final class TestCa {
   ///
   /// @param hosts the names and addresses for which it is valid
   public TlsConfig.KeyPair issue(String commonName, String... hosts) throws Exception {
-    return write(commonName, certificateOf(commonName, hosts));
+    return write(commonName, issueInMemory(commonName, hosts));
   }
 
   /// Issues a certificate with the key type and the extensions of `template`.
@@ -83,7 +83,7 @@ public final class TestCa {
   }
 
   /// Issues a certificate without writing it.
-  public X509Bundle certificateOf(String commonName, String... hosts) throws Exception {
+  public X509Bundle issueInMemory(String commonName, String... hosts) throws Exception {
     KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
     keys.initialize(new ECGenParameterSpec(engine.curve));
     CertificateBuilder builder =
@@ -111,17 +111,17 @@ public final class TestCa {
   }
 
   /// Returns a client context that presents a certificate and trusts this CA.
-  public SSLContext contextOf(String commonName) throws Exception {
-    return contextOf(certificateOf(commonName));
+  public SSLContext clientContext(String commonName) throws Exception {
+    return clientContext(issueInMemory(commonName));
   }
 
-  /// Like [#contextOf(String)], with a certificate that is valid until `expiry`.
-  SSLContext contextOf(String commonName, Instant expiry) throws Exception {
-    return contextOf(
+  /// Like [#clientContext(String)], with a certificate that is valid until `expiry`.
+  SSLContext clientContext(String commonName, Instant expiry) throws Exception {
+    return clientContext(
         new CertificateBuilder().subject("CN=" + commonName).notAfter(expiry).buildIssuedBy(root));
   }
 
-  private SSLContext contextOf(X509Bundle presented) throws Exception {
+  private SSLContext clientContext(X509Bundle presented) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
         presented.toKeyManagerFactory().getKeyManagers(),
@@ -132,7 +132,7 @@ public final class TestCa {
 
   /// Writes a CRL that revokes the given certificates.
   @SuppressWarnings("JavaUtilDate") // the builder takes no other type
-  void revoke(Path list, X509Bundle... revoked) throws Exception {
+  void revoke(Path crlFile, X509Bundle... revoked) throws Exception {
     X509v2CRLBuilder entries = new X509v2CRLBuilder(new X500Name("CN=test authority"), new Date());
     for (X509Bundle one : revoked) {
       entries.addCRLEntry(
@@ -140,12 +140,12 @@ public final class TestCa {
     }
     ContentSigner signer =
         new JcaContentSignerBuilder("SHA256withECDSA").build(root.getKeyPair().getPrivate());
-    Files.write(list, entries.build(signer).getEncoded());
+    Files.write(crlFile, entries.build(signer).getEncoded());
   }
 
   /// Returns a member configuration that presents the certificate and requires one issued by this
   /// CA.
-  public TlsConfig configOf(TlsConfig.KeyPair presented, boolean checksAddresses) {
+  public TlsConfig tlsConfig(TlsConfig.KeyPair presented, boolean verifyAddresses) {
     return new TlsConfig(
         Optional.of(presented),
         Optional.of(presented),
@@ -156,7 +156,7 @@ public final class TestCa {
             Optional.empty(),
             List.of(),
             List.of(),
-            checksAddresses),
+            verifyAddresses),
         new TlsConfig.Protocols(List.of("TLSv1.2", "TLSv1.3"), List.of()));
   }
 }

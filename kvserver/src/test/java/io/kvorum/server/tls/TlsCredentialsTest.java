@@ -23,13 +23,13 @@ class TlsCredentialsTest {
   @TempDir Path directory;
 
   @Test
-  void keyOnP256_read_usesBoringSsl() throws Exception {
-    assertThat(acceptingWith(Engine.BORING_SSL)).isInstanceOf(ReferenceCountedOpenSslContext.class);
+  void p256Key_loaded_usesBoringSsl() throws Exception {
+    assertThat(serverContext(Engine.BORING_SSL)).isInstanceOf(ReferenceCountedOpenSslContext.class);
   }
 
   @Test
-  void keyOnP521_read_usesTheJdk() throws Exception {
-    assertThat(acceptingWith(Engine.JDK)).isInstanceOf(JdkSslContext.class);
+  void p521Key_loaded_usesJdkProvider() throws Exception {
+    assertThat(serverContext(Engine.JDK)).isInstanceOf(JdkSslContext.class);
   }
 
   @ParameterizedTest
@@ -39,7 +39,7 @@ class TlsCredentialsTest {
     "rsa2048, TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
     "ecp256, TLS_AES_128_GCM_SHA256"
   })
-  void noCipherSuiteFitsTheKey_start_failsUnlessTls13IsEnabled(Algorithm key, String suite)
+  void noCipherSuiteMatchesKey_start_failsUnlessTls13IsEnabled(Algorithm key, String suite)
       throws Exception {
     start(key, suite, "TLSv1.2", "TLSv1.3");
 
@@ -55,14 +55,14 @@ class TlsCredentialsTest {
     "ed25519, TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
     "rsa2048, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
   })
-  void cipherSuiteFitsTheKey_startWithoutTls13_succeeds(Algorithm key, String suite) {
+  void cipherSuiteMatchesKey_startWithoutTls13_succeeds(Algorithm key, String suite) {
     assertThatCode(() -> start(key, suite, "TLSv1.2")).doesNotThrowAnyException();
   }
 
   private void start(Algorithm key, String suite, String... versions) throws Exception {
     TestCa ca = new TestCa(directory);
     TlsConfig usual =
-        ca.configOf(ca.issue("server", new CertificateBuilder().algorithm(key)), false);
+        ca.tlsConfig(ca.issue("server", new CertificateBuilder().algorithm(key)), false);
     TlsConfig config =
         new TlsConfig(
             usual.serverCertificate(),
@@ -70,13 +70,14 @@ class TlsCredentialsTest {
             usual.selfSigned(),
             usual.trust(),
             new TlsConfig.Protocols(List.of(versions), List.of(suite)));
-    Tls.start(Tls.Side.CLIENT, config).close();
+    Tls.start(Tls.EndpointType.CLIENT, config).close();
   }
 
-  private SslContext acceptingWith(Engine engine) throws Exception {
-    TestCa authority = new TestCa(directory, engine);
-    TlsConfig config = authority.configOf(authority.issue("server"), false);
-    return TlsCredentials.of(TlsCredentials.read(config), config, Tls.Side.CLIENT.protocols())
+  private SslContext serverContext(Engine engine) throws Exception {
+    TestCa ca = new TestCa(directory, engine);
+    TlsConfig config = ca.tlsConfig(ca.issue("server"), false);
+    return TlsCredentials.of(
+            TlsCredentials.read(config), config, Tls.EndpointType.CLIENT.protocols())
         .serverContext();
   }
 }

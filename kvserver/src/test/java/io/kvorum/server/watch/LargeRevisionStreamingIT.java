@@ -1,6 +1,6 @@
 package io.kvorum.server.watch;
 
-import static io.kvorum.server.watch.WatchTestClient.EVERYTHING;
+import static io.kvorum.server.watch.WatchTestClient.UNBOUNDED;
 import static io.kvorum.server.watch.WatchTestClient.key;
 import static io.kvorum.server.watch.WatchTestClient.range;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +28,7 @@ class LargeRevisionStreamingIT {
   private static final int KEYS = 20_000;
   private static final int FRAGMENT_BYTES = 2 << 20;
   private static final String VALUE = "v".repeat(200);
-  private static final WatchEventWriter.SlowConsumerPolicy SHORT =
+  private static final WatchEventWriter.SlowConsumerPolicy SHORT_TIMEOUT_POLICY =
       new WatchEventWriter.SlowConsumerPolicy(Duration.ofSeconds(1), 1 << 30);
 
   @TempDir private Path directory;
@@ -70,28 +70,28 @@ class LargeRevisionStreamingIT {
     return member.write(txn -> txn.deleteRange(KeyRange.of(bytes("k"), bytes("l")), false));
   }
 
-  private WatchTestClient watching(WatchCreateRequest.Builder create, int willRead)
+  private WatchTestClient openWatch(WatchCreateRequest.Builder create, int initialDemand)
       throws InterruptedException {
-    WatchTestClient client = new WatchTestClient(channel, willRead);
+    WatchTestClient client = new WatchTestClient(channel, initialDemand);
     client.create(create);
     assertThat(client.next().getCreated()).isTrue();
     return client;
   }
 
-  private static void assertAllDeleted(List<Event> events, long revision, boolean withPrevious) {
+  private static void assertAllDeleted(List<Event> events, long revision, boolean withPrevKv) {
     assertThat(events).hasSize(KEYS);
     for (int key = 0; key < KEYS; key++) {
       Event event = events.get(key);
       assertThat(event.getType()).isEqualTo(Event.EventType.DELETE);
       assertThat(event.getKv().getKey()).isEqualTo(bytes(name(key)));
       assertThat(event.getKv().getModRevision()).isEqualTo(revision);
-      assertThat(event.hasPrevKv()).isEqualTo(withPrevious);
+      assertThat(event.hasPrevKv()).isEqualTo(withPrevKv);
     }
   }
 
   @Test
-  void allKeysDeleted_watchersOfOneStream_eachGetsOneResponseWithItsOptions() throws Exception {
-    WatchTestClient client = watching(range("k", "l"), EVERYTHING);
+  void allKeysDeleted_watchersOnOneStream_eachGetsOneResponsePerItsOptions() throws Exception {
+    WatchTestClient client = openWatch(range("k", "l"), UNBOUNDED);
     client.create(range("k", "l").setPrevKv(true));
     client.create(key(name(7)));
     client.next();
@@ -119,7 +119,7 @@ class LargeRevisionStreamingIT {
   @Test
   void allKeysDeleted_fragmentsAllowed_arriveInFragmentsBelowTheLimit() throws Exception {
     WatchTestClient client =
-        watching(range("k", "l").setPrevKv(true).setFragment(true), EVERYTHING);
+        openWatch(range("k", "l").setPrevKv(true).setFragment(true), UNBOUNDED);
 
     long revision = deleteAll();
 
@@ -137,13 +137,13 @@ class LargeRevisionStreamingIT {
 
   @Test
   void requestsDuringLargeRevision_sent_areServedAfterIt() throws Exception {
-    WatchTestClient client = watching(range("k", "l").setPrevKv(true), 1);
+    WatchTestClient client = openWatch(range("k", "l").setPrevKv(true), 1);
     deleteAll();
     member.awaitSentEvents(KEYS);
     client.create(key("other"));
     client.cancel(0);
 
-    client.read(EVERYTHING);
+    client.request(UNBOUNDED);
 
     assertThat(client.next().getEventsCount()).isEqualTo(KEYS);
     assertThat(client.next().getCreated()).isTrue();
@@ -151,14 +151,14 @@ class LargeRevisionStreamingIT {
   }
 
   @Test
-  void largeRevisionBeingSent_historyCompacted_arrivesCompletely() throws Exception {
-    WatchTestClient client = watching(range("k", "l").setPrevKv(true), 1);
+  void largeRevisionBeingSent_historyCompacted_isFullyDelivered() throws Exception {
+    WatchTestClient client = openWatch(range("k", "l").setPrevKv(true), 1);
     long revision = deleteAll();
     member.awaitSentEvents(KEYS);
     member.put("other", "");
     member.compact(revision + 1);
 
-    client.read(EVERYTHING);
+    client.request(UNBOUNDED);
 
     assertAllDeleted(client.next().getEventsList(), revision, true);
     member.awaitNoOpenReads();
@@ -167,28 +167,28 @@ class LargeRevisionStreamingIT {
   @Test
   void slowConsumer_timeoutElapses_isResetAndCanResume() throws Exception {
     close();
-    open(SHORT);
-    WatchTestClient stuck = watching(range("k", "l").setPrevKv(true), 1);
-    WatchTestClient other = watching(key("other"), EVERYTHING);
+    open(SHORT_TIMEOUT_POLICY);
+    WatchTestClient stalled = openWatch(range("k", "l").setPrevKv(true), 1);
+    WatchTestClient other = openWatch(key("other"), UNBOUNDED);
 
     long revision = deleteAll();
     member.awaitSentEvents(KEYS);
     member.awaitNoOpenReads();
-    stuck.read(EVERYTHING);
+    stalled.request(UNBOUNDED);
     member.put("other", "");
 
-    assertThat(stuck.closed().getCode()).isEqualTo(Status.Code.INTERNAL);
+    assertThat(stalled.awaitClose().getCode()).isEqualTo(Status.Code.INTERNAL);
     assertThat(other.next().getEventsCount()).isEqualTo(1);
     close();
     open(WatchEventWriter.SlowConsumerPolicy.DEFAULT);
     WatchTestClient resumed =
-        watching(range("k", "l").setPrevKv(true).setStartRevision(revision), EVERYTHING);
+        openWatch(range("k", "l").setPrevKv(true).setStartRevision(revision), UNBOUNDED);
     assertAllDeleted(resumed.next().getEventsList(), revision, true);
   }
 
   @Test
-  void largeRevisionBeingSent_clientDisconnects_noReadStaysOpen() throws Exception {
-    WatchTestClient client = watching(range("k", "l").setPrevKv(true), 1);
+  void largeRevisionBeingSent_clientDisconnects_leaksNoReads() throws Exception {
+    WatchTestClient client = openWatch(range("k", "l").setPrevKv(true), 1);
     deleteAll();
     member.awaitSentEvents(KEYS);
 

@@ -46,7 +46,7 @@ class ProgressNotifySchedulerTest {
   }
 
   @Test
-  void started_intervalsElapse_ticksOnTheLoopWithItsOwnJitter() {
+  void started_intervalsElapse_ticksOnEventLoopWithJitter() {
     ProgressNotifyScheduler timers =
         new ProgressNotifyScheduler(timer, () -> 0.5, Duration.ofMinutes(10));
     timers.start(loop, () -> ticks.add("tick"));

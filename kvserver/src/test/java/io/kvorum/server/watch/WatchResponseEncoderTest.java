@@ -20,23 +20,24 @@ import org.junit.jupiter.api.Test;
 /// Tests event framing (spec/api.md §3.3 "Fragment").
 class WatchResponseEncoderTest {
   private static final int LIMIT = 1_000;
-  private static final WatchMessage.Recipient PLAIN = new WatchMessage.Recipient(5, false, false);
+  private static final WatchMessage.Recipient UNFRAGMENTED =
+      new WatchMessage.Recipient(5, false, false);
   private static final WatchMessage.Recipient FRAGMENTED =
       new WatchMessage.Recipient(5, true, true);
 
-  private final WatchResponseEncoder answers =
+  private final WatchResponseEncoder encoder =
       new WatchResponseEncoder(new ResponseHeaders(11, new MemberId(12), () -> 3), LIMIT);
 
   private static WatchEvent event(int valueBytes, int previousBytes) {
-    KeyValue pair = keyValue(valueBytes);
+    KeyValue kv = keyValue(valueBytes);
     Event.Builder previous = Event.newBuilder();
     if (previousBytes > 0) {
       previous.setPrevKv(keyValue(previousBytes));
     }
     return new WatchEvent(
-        pair.getKey(),
+        kv.getKey(),
         Change.Kind.PUT,
-        Event.newBuilder().setKv(pair).build().toByteString(),
+        Event.newBuilder().setKv(kv).build().toByteString(),
         previous.build().toByteString());
   }
 
@@ -50,7 +51,7 @@ class WatchResponseEncoderTest {
   private List<WatchResponse> responses(WatchMessage.Recipient to, List<WatchEvent> events)
       throws IOException {
     List<WatchResponse> responses = new ArrayList<>();
-    for (WatchFrame frame : answers.frames(new WatchMessage.Events(to, 42, events))) {
+    for (WatchFrame frame : encoder.frames(new WatchMessage.Events(to, 42, events))) {
       assertThat(frame.available()).isEqualTo((int) frame.sizeBytes());
       byte[] bytes = frame.readAllBytes();
       assertThat(bytes).hasSize((int) frame.sizeBytes());
@@ -62,8 +63,8 @@ class WatchResponseEncoderTest {
   }
 
   @Test
-  void events_framed_areTheCanonicalEncodingOfTheResponse() throws IOException {
-    List<WatchResponse> responses = responses(PLAIN, List.of(event(300, 300), event(0, 0)));
+  void events_framed_matchCanonicalEncoding() throws IOException {
+    List<WatchResponse> responses = responses(UNFRAGMENTED, List.of(event(300, 300), event(0, 0)));
 
     assertThat(responses).hasSize(1);
     assertThat(responses.getFirst().getHeader().getRevision()).isEqualTo(42);
@@ -81,7 +82,7 @@ class WatchResponseEncoderTest {
   }
 
   @Test
-  void responseBelowTheLimit_fragmentsAllowed_staysWhole() throws IOException {
+  void responseBelowLimit_fragmentsAllowed_isNotSplit() throws IOException {
     List<WatchResponse> responses = responses(FRAGMENTED, List.of(event(400, 0), event(400, 0)));
 
     assertThat(responses).hasSize(1);
@@ -89,12 +90,12 @@ class WatchResponseEncoderTest {
   }
 
   @Test
-  void oneEventAboveTheLimit_fragmentsAllowed_staysWhole() throws IOException {
+  void singleEventAboveLimit_fragmentsAllowed_isNotSplit() throws IOException {
     assertThat(responses(FRAGMENTED, List.of(event(2_000, 0)))).hasSize(1);
   }
 
   @Test
-  void eventsAtTheLimit_fragmentsAllowed_splitSoThatEachIsBelowUnlessAlone() throws IOException {
+  void eventsNearLimit_fragmentsAllowed_onlySingleEventFragmentsExceedLimit() throws IOException {
     List<WatchResponse> responses =
         responses(
             FRAGMENTED,
@@ -108,10 +109,10 @@ class WatchResponseEncoderTest {
 
   @Test
   void exactlyTheLimit_fragmentsAllowed_isSplit() throws IOException {
-    int wholeSize =
+    int totalSize =
         responses(FRAGMENTED, List.of(event(400, 0), event(400, 0))).getFirst().getSerializedSize();
     // The flag `fragment` adds two bytes, and larger events have longer length fields.
-    int missing = LIMIT - 2 - wholeSize;
+    int missing = LIMIT - 2 - totalSize;
 
     assertThat(responses(FRAGMENTED, List.of(event(400, 0), event(400 + missing, 0)))).hasSize(2);
     assertThat(responses(FRAGMENTED, List.of(event(400, 0), event(399 + missing, 0)))).hasSize(1);
@@ -122,7 +123,8 @@ class WatchResponseEncoderTest {
     WatchEvent large = event(1 << 20, 0);
 
     List<WatchFrame> frames =
-        answers.frames(new WatchMessage.Events(PLAIN, 42, Collections.nCopies(2_048, large)));
+        encoder.frames(
+            new WatchMessage.Events(UNFRAGMENTED, 42, Collections.nCopies(2_048, large)));
 
     assertThat(frames.getFirst().sizeBytes()).isGreaterThan(WatchFrame.MAX_BYTES);
   }

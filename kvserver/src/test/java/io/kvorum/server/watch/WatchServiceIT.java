@@ -1,6 +1,6 @@
 package io.kvorum.server.watch;
 
-import static io.kvorum.server.watch.WatchTestClient.EVERYTHING;
+import static io.kvorum.server.watch.WatchTestClient.UNBOUNDED;
 import static io.kvorum.server.watch.WatchTestClient.key;
 import static io.kvorum.server.watch.WatchTestClient.range;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -50,10 +50,10 @@ class WatchServiceIT {
   }
 
   private WatchTestClient stream() {
-    return new WatchTestClient(channel, EVERYTHING);
+    return new WatchTestClient(channel, UNBOUNDED);
   }
 
-  private WatchTestClient watching(WatchCreateRequest.Builder create) throws InterruptedException {
+  private WatchTestClient openWatch(WatchCreateRequest.Builder create) throws InterruptedException {
     WatchTestClient client = stream();
     client.create(create);
     assertThat(client.next().getCreated()).isTrue();
@@ -85,7 +85,7 @@ class WatchServiceIT {
 
   // Cases 1, 25: the responses equal the encoded messages of the API.
   @Test
-  void freshStore_putAndDelete_arriveWithExactlyTheirFields() throws InterruptedException {
+  void freshStore_putAndDelete_eventsHaveExpectedFields() throws InterruptedException {
     WatchTestClient client = stream();
     client.create(key("k"));
     assertThat(client.next())
@@ -113,12 +113,12 @@ class WatchServiceIT {
   /// No reauthorization is triggered here; the event alone closes the stream.
   @Test
   void permissionRevoked_eventWithheld_closesTheStream() throws Exception {
-    WatchTestClient client = watching(key("k"));
+    WatchTestClient client = openWatch(key("k"));
 
     member.apply(new AuthRecords()::store); // enables auth; the client is anonymous
     member.put("k", "secret");
 
-    Status end = client.closed();
+    Status end = client.awaitClose();
     assertThat(end.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(end.getDescription()).isEqualTo("etcdserver: user name is empty");
   }
@@ -151,7 +151,7 @@ class WatchServiceIT {
     client.create(key("k").setStartRevision(-1));
     client.create(range("k", "k"));
     client.create(key("k").setWatchId(3));
-    client.sendNothing();
+    client.sendEmptyRequest();
     client.create(key("k"));
 
     List<WatchResponse> responses = new ArrayList<>();
@@ -178,7 +178,7 @@ class WatchServiceIT {
   // Case 21.
   @Test
   void emptyKeyAndOpenEnd_watched_seesEverything() throws InterruptedException {
-    WatchTestClient client = watching(range("", "\0"));
+    WatchTestClient client = openWatch(range("", "\0"));
 
     member.put("\0", "v");
     member.put("\uffff", "v");
@@ -189,15 +189,15 @@ class WatchServiceIT {
 
   // Case 24.
   @Test
-  void transaction_watchedLiveAndFromHistory_isOneResponseInItsOrder() throws InterruptedException {
-    WatchTestClient live = watching(range("k", "l"));
+  void transaction_watchedLiveAndFromHistory_isOneOrderedResponse() throws InterruptedException {
+    WatchTestClient live = openWatch(range("k", "l"));
     member.write(
         txn -> {
           txn.put(ByteString.copyFromUtf8("k2"), ByteString.EMPTY, 0);
           txn.put(ByteString.copyFromUtf8("k1"), ByteString.EMPTY, 0);
           txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8("k2")), false);
         });
-    WatchTestClient late = watching(range("k", "l").setStartRevision(2));
+    WatchTestClient late = openWatch(range("k", "l").setStartRevision(2));
 
     assertThat(live.next().getEventsList())
         .hasSize(3)
@@ -210,7 +210,7 @@ class WatchServiceIT {
   @Test
   void knownAndUnknownFilter_eventsOccur_onlyTheKnownOneApplies() throws InterruptedException {
     WatchTestClient client =
-        watching(key("k").addFilters(WatchCreateRequest.FilterType.NOPUT).addFiltersValue(17));
+        openWatch(key("k").addFilters(WatchCreateRequest.FilterType.NOPUT).addFiltersValue(17));
 
     member.put("k", "v");
     member.delete("k");
@@ -258,11 +258,11 @@ class WatchServiceIT {
 
   // Case 29.
   @Test
-  void quietWatcher_intervalElapses_getsProgressWithItsId(@TempDir Path other)
+  void idleWatcher_intervalElapses_getsProgressWithItsId(@TempDir Path other)
       throws InterruptedException, IOException {
     try (WatchTestMember eager = new WatchTestMember(other, Duration.ofMillis(20))) {
       ManagedChannel connection = eager.connect();
-      WatchTestClient client = new WatchTestClient(connection, EVERYTHING);
+      WatchTestClient client = new WatchTestClient(connection, UNBOUNDED);
       client.create(key("k"));
       client.create(key("k").setProgressNotify(true));
       client.next();
@@ -280,7 +280,7 @@ class WatchServiceIT {
 
   @Test
   void clientHalfCloses_keyWritten_eventStillArrives() throws InterruptedException {
-    WatchTestClient client = watching(key("k"));
+    WatchTestClient client = openWatch(key("k"));
     client.halfClose();
 
     member.put("k", "v");
@@ -290,7 +290,7 @@ class WatchServiceIT {
 
   // Case 32. The event loop handles the cancellation before the next call on the same connection.
   @Test
-  void clientDisconnects_nextStreamOpens_oldWatchersAreGone() throws InterruptedException {
+  void clientDisconnects_nextStreamOpens_oldWatchersAreRemoved() throws InterruptedException {
     WatchTestClient first = stream();
     for (int i = 0; i < 100; i++) {
       first.create(key("k").setStartRevision(i % 2));
@@ -298,7 +298,7 @@ class WatchServiceIT {
     first.next();
     first.disconnect();
 
-    watching(key("k"));
+    openWatch(key("k"));
 
     assertThat(member.hub().stats().streams()).isEqualTo(1);
     assertThat(member.hub().stats().watchers()).isEqualTo(1);
@@ -306,11 +306,11 @@ class WatchServiceIT {
 
   // Case 34.
   @Test
-  void largeCatchUp_withoutFragments_arrivesWhole() throws InterruptedException {
+  void largeCatchUp_withoutFragments_arrivesInOneResponse() throws InterruptedException {
     for (int i = 0; i < 3; i++) {
       member.put("k" + i, LARGE);
     }
-    WatchTestClient client = watching(range("k", "l").setStartRevision(2));
+    WatchTestClient client = openWatch(range("k", "l").setStartRevision(2));
 
     WatchResponse response = client.next();
 
@@ -351,10 +351,10 @@ class WatchServiceIT {
   @Test
   void slowConsumer_writesAndCompactionContinue_catchesUpOrIsCanceled()
       throws InterruptedException {
-    WatchTestClient reader = watching(range("k", "l"));
-    WatchTestClient stuck = new WatchTestClient(channel, 1);
-    stuck.create(range("k", "l"));
-    stuck.next();
+    WatchTestClient reader = openWatch(range("k", "l"));
+    WatchTestClient stalled = new WatchTestClient(channel, 1);
+    stalled.create(range("k", "l"));
+    stalled.next();
     WatchTestClient lost = new WatchTestClient(channel, 1);
     lost.create(range("k", "l"));
     lost.next();
@@ -364,19 +364,19 @@ class WatchServiceIT {
       member.put("k" + i % 10, value);
       assertThat(member.hub().ringBytes()).isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().bytes());
     }
-    countedFrom(reader, 2, writes);
+    assertConsecutiveEvents(reader, 2, writes);
     assertThat(member.hub().stats().slowWatchers()).isEqualTo(2);
     assertThat(member.hub().stats().pendingEvents()).isLessThanOrEqualTo(2_000);
 
-    stuck.read(EVERYTHING);
-    countedFrom(stuck, 2, writes);
+    stalled.request(UNBOUNDED);
+    assertConsecutiveEvents(stalled, 2, writes);
 
     member.compact(writes);
-    lost.read(EVERYTHING);
+    lost.request(UNBOUNDED);
     long next = 2;
     WatchResponse response = lost.next();
     while (!response.getCanceled()) {
-      next = inOrder(response, next);
+      next = assertConsecutiveRevisions(response, next);
       response = lost.next();
     }
     assertThat(response.getCompactRevision()).isEqualTo(writes);
@@ -384,16 +384,16 @@ class WatchServiceIT {
     assertThat(member.hub().stats().slowWatchers()).isZero();
   }
 
-  private static void countedFrom(WatchTestClient client, long first, int count)
+  private static void assertConsecutiveEvents(WatchTestClient client, long first, int count)
       throws InterruptedException {
     long next = first;
     while (next < first + count) {
-      next = inOrder(client.next(), next);
+      next = assertConsecutiveRevisions(client.next(), next);
     }
   }
 
   /// Checks that the events have consecutive revisions, and returns the revision after them.
-  private static long inOrder(WatchResponse response, long first) {
+  private static long assertConsecutiveRevisions(WatchResponse response, long first) {
     long next = first;
     for (Event event : response.getEventsList()) {
       assertThat(event.getKv().getModRevision()).isEqualTo(next);
@@ -406,36 +406,36 @@ class WatchServiceIT {
   void tenThousandWatchersAndManyStreams_keysWritten_eachGetsItsEventsOnce()
       throws InterruptedException {
     int watchers = 10_000;
-    WatchTestClient crowded = stream();
+    WatchTestClient busy = stream();
     for (int i = 0; i < watchers; i++) {
-      crowded.create(i % 2 == 0 ? key("k" + i % 100) : range("k", "l").setPrevKv(true));
+      busy.create(i % 2 == 0 ? key("k" + i % 100) : range("k", "l").setPrevKv(true));
     }
     for (int i = 0; i < watchers; i++) {
-      assertThat(crowded.next().getWatchId()).isEqualTo(i);
+      assertThat(busy.next().getWatchId()).isEqualTo(i);
     }
     List<WatchTestClient> others = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
-      others.add(watching(key("k2")));
+      others.add(openWatch(key("k2")));
     }
 
     for (int i = 0; i < 10; i++) {
       member.put("k" + i, "v");
     }
 
-    Map<Long, Integer> told = new HashMap<>();
+    Map<Long, Integer> received = new HashMap<>();
     int expected = 10 * watchers / 2 + 5 * 100;
     for (int events = 0; events < expected; ) {
-      WatchResponse response = crowded.next();
-      told.merge(response.getWatchId(), response.getEventsCount(), Integer::sum);
+      WatchResponse response = busy.next();
+      received.merge(response.getWatchId(), response.getEventsCount(), Integer::sum);
       events += response.getEventsCount();
     }
     for (WatchTestClient other : others) {
       assertThat(other.next().getEvents(0).getKv().getModRevision()).isEqualTo(4);
     }
-    assertThat(told).hasSize(watchers / 2 + 5 * 100);
-    assertThat(told.get(1L)).isEqualTo(10);
-    assertThat(told.get(2L)).isEqualTo(1);
-    assertThat(crowded.hasMore()).isFalse();
+    assertThat(received).hasSize(watchers / 2 + 5 * 100);
+    assertThat(received.get(1L)).isEqualTo(10);
+    assertThat(received.get(2L)).isEqualTo(1);
+    assertThat(busy.hasMore()).isFalse();
     assertThat(member.hub().stats().watchers()).isEqualTo(watchers + 500);
   }
 }

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
 
 /// A watch stream with manual flow control.
 final class WatchTestClient {
-  static final int EVERYTHING = Integer.MAX_VALUE;
+  static final int UNBOUNDED = Integer.MAX_VALUE;
   private static final long TIMEOUT_SECONDS = 60;
 
   private final ClientCall<WatchRequest, WatchResponse> call;
@@ -42,12 +42,12 @@ final class WatchTestClient {
           }
         },
         new Metadata());
-    read(initialDemand);
+    request(initialDemand);
   }
 
-  void read(int more) {
-    if (more > 0) {
-      call.request(more);
+  void request(int count) {
+    if (count > 0) {
+      call.request(count);
     }
   }
 
@@ -77,7 +77,7 @@ final class WatchTestClient {
             .build());
   }
 
-  void sendNothing() {
+  void sendEmptyRequest() {
     call.sendMessage(WatchRequest.getDefaultInstance());
   }
 
@@ -89,7 +89,7 @@ final class WatchTestClient {
     call.cancel("test", null);
   }
 
-  Status closed() throws InterruptedException, ExecutionException, TimeoutException {
+  Status awaitClose() throws InterruptedException, ExecutionException, TimeoutException {
     return closed.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 

@@ -95,7 +95,7 @@ final class WatchTestMember implements AutoCloseable {
                 new SimpleTokenProvider(TIMEOUT, System::nanoTime),
                 false,
                 new ReadIndexBarrier(
-                    (loop, _, callback) -> loop.execute(callback::ready),
+                    (loop, _, callback) -> loop.execute(callback::onReadReady),
                     new FixedServingState(true, false),
                     loops)));
     port =

@@ -112,18 +112,18 @@ public final class BlockCountTracker implements KeyCounter {
   /// Returns the key at `position` in a block, which must contain exactly `total` keys.
   private byte[] medianKey(byte[] fence, byte @Nullable [] end, int position, int total) {
     byte[] median = FIRST_FENCE;
-    int found = 0;
+    int scanned = 0;
     try (RowCursor rows = batch.scan(ColumnFamily.LATEST, fence, end)) {
       while (rows.isValid()) {
-        if (found == position) {
+        if (scanned == position) {
           median = rows.key();
         }
-        found++;
+        scanned++;
         rows.next();
       }
     }
     Invariant.check(
-        found == total, "block count mismatch: expected %d keys, found %d", total, found);
+        scanned == total, "block count mismatch: expected %d keys, found %d", total, scanned);
     return median;
   }
 

@@ -55,14 +55,14 @@ public final class BulkRowWriter implements WritableView, AutoCloseable {
       history.put(key, value);
       return;
     }
-    keyFilter.set(bitOf(key));
+    keyFilter.set(filterBit(key));
     if (!buffers.getFirst().hasCapacity(key, value)) {
       flushBuffer();
     }
     buffers.getFirst().put(columnFamily, key, value);
   }
 
-  private static int bitOf(byte[] key) {
+  private static int filterBit(byte[] key) {
     return (Arrays.hashCode(key) * HASH_MULTIPLIER) >>> (Integer.SIZE - FILTER_HASH_BITS);
   }
 
@@ -83,7 +83,7 @@ public final class BulkRowWriter implements WritableView, AutoCloseable {
       history.finish(); // rare: a revision modified this key twice
       return db.get(columnFamily, key);
     }
-    if (!keyFilter.get(bitOf(key))) {
+    if (!keyFilter.get(filterBit(key))) {
       return null;
     }
     for (RowBuffer buffer : buffers) {
@@ -115,17 +115,17 @@ public final class BulkRowWriter implements WritableView, AutoCloseable {
   /// Recycles the oldest buffer if the budget does not allow another. Large rows can grow a buffer
   /// to several times its normal size.
   private RowBuffer acquireBuffer() {
-    RowBuffer empty = null;
+    RowBuffer recycled = null;
     long bytes = buffers.stream().mapToLong(RowBuffer::capacity).sum();
     while (bytes > memoryBytes - bufferBytes && buffers.size() > 1) {
-      empty = buffers.removeLast();
-      bytes -= empty.capacity();
+      recycled = buffers.removeLast();
+      bytes -= recycled.capacity();
     }
-    if (empty == null) {
+    if (recycled == null) {
       return new RowBuffer(bufferBytes);
     }
-    empty.clear();
-    return empty;
+    recycled.clear();
+    return recycled;
   }
 
   /// Makes all rows so far durable. More rows can be added afterward.

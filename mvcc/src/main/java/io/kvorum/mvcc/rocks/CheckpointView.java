@@ -56,7 +56,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
       view = new CheckpointView(config, db, handles);
     } catch (RocksDBException e) {
       config.close();
-      throw StateDb.unusable(directory, e);
+      throw StateDb.toOpenException(directory, e);
     } catch (RuntimeException e) {
       config.close();
       throw e;
@@ -66,7 +66,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
       return view;
     } catch (IOException e) {
       view.close();
-      throw StateDb.unreadable(directory, e);
+      throw StateDb.toUnreadableException(directory, e);
     }
   }
 

@@ -32,8 +32,8 @@ public final class FixedBlockCounter implements KeyCounter {
   }
 
   private int blockOf(byte[] key) {
-    int found = Arrays.binarySearch(fences, key, Arrays::compareUnsigned);
-    return found >= 0 ? found : -found - 2;
+    int index = Arrays.binarySearch(fences, key, Arrays::compareUnsigned);
+    return index >= 0 ? index : -index - 2;
   }
 
   /// Writes the count rows, from which [BlockCountTracker] takes over.

@@ -40,11 +40,11 @@ final class PendingRows {
   }
 
   private byte[] elementAt(byte[] @Nullable [] rows, int row) {
-    byte[] found = rows[row < gap ? row : row + gapEnd - gap];
-    if (found == null) {
+    byte[] element = rows[row < gap ? row : row + gapEnd - gap];
+    if (element == null) {
       throw new IndexOutOfBoundsException(row);
     }
-    return found;
+    return element;
   }
 
   /// Returns the first row at or after `key`, or [#size()] if there is none.

@@ -91,7 +91,7 @@ public final class StateDb implements AutoCloseable {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
       checkNoOrphanedSstFiles(directory);
     } catch (IOException e) {
-      throw unreadable(directory, e);
+      throw toUnreadableException(directory, e);
     }
     NativeMemory memory = new NativeMemory(options.nativeBudgetBytes());
     return open(directory, new RocksDbConfig(memory), new FailureLatch());
@@ -130,7 +130,7 @@ public final class StateDb implements AutoCloseable {
       db = RocksDB.open(config.options(), directory.toString(), config.families(), handles);
     } catch (RocksDBException e) {
       config.close();
-      throw unusable(directory, e);
+      throw toOpenException(directory, e);
     } catch (RuntimeException e) {
       config.close();
       throw e;
@@ -151,15 +151,15 @@ public final class StateDb implements AutoCloseable {
     if (!Files.exists(directory.resolve(CURRENT))) {
       return;
     }
-    List<String> known = new ArrayList<>();
-    known.add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8));
+    List<String> knownFamilies = new ArrayList<>();
+    knownFamilies.add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8));
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
-      known.add(columnFamily.dbName());
+      knownFamilies.add(columnFamily.dbName());
     }
     try (Options options = new Options()) {
       for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
         String family = new String(name, StandardCharsets.UTF_8);
-        if (!known.contains(family)) {
+        if (!knownFamilies.contains(family)) {
           throw new StoreOpenException(
               Reason.NEWER_FORMAT, directory + " contains unknown column family " + family);
         }
@@ -189,11 +189,11 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  static StoreOpenException unreadable(Path directory, IOException e) {
+  static StoreOpenException toUnreadableException(Path directory, IOException e) {
     return new StoreOpenException(Reason.UNREADABLE, "cannot use " + directory + ": " + e, e);
   }
 
-  static StoreOpenException unusable(Path directory, RocksDBException e) {
+  static StoreOpenException toOpenException(Path directory, RocksDBException e) {
     String message = String.valueOf(e.getMessage());
     Reason reason = Reason.UNREADABLE;
     if (message.contains("LOCK")) {
@@ -433,7 +433,7 @@ public final class StateDb implements AutoCloseable {
     } catch (RocksDBException e) {
       throw StorageException.of("checkpoint", e);
     } catch (IOException e) {
-      throw unreadable(directory, e);
+      throw toUnreadableException(directory, e);
     }
   }
 

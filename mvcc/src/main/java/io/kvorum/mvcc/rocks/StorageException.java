@@ -17,9 +17,9 @@ public final class StorageException extends RuntimeException {
     /// The process or system open file limit was reached.
     TOO_MANY_OPEN_FILES,
     /// The stored data is corrupt.
-    DAMAGED,
+    CORRUPTION,
     /// Any other device, file system or RocksDB error.
-    DEVICE
+    IO_ERROR
   }
 
   private final Kind kind;
@@ -41,7 +41,7 @@ public final class StorageException extends RuntimeException {
   /// Creates an exception for malformed stored data.
   @FormatMethod
   public static StorageException corruption(@FormatString String format, Object... arguments) {
-    return new StorageException(Kind.DAMAGED, String.format(Locale.ROOT, format, arguments));
+    return new StorageException(Kind.CORRUPTION, String.format(Locale.ROOT, format, arguments));
   }
 
   static StorageException of(String action, RocksDBException cause) {
@@ -72,16 +72,16 @@ public final class StorageException extends RuntimeException {
         return kindOfStatus(rocks.getStatus());
       }
     }
-    return Kind.DEVICE;
+    return Kind.IO_ERROR;
   }
 
   private static Kind kindOfStatus(@Nullable Status status) {
     if (status == null) {
-      return Kind.DEVICE;
+      return Kind.IO_ERROR;
     }
     if (status.getSubCode() == Status.SubCode.NoSpace) {
       return Kind.DISK_FULL;
     }
-    return status.getCode() == Status.Code.Corruption ? Kind.DAMAGED : Kind.DEVICE;
+    return status.getCode() == Status.Code.Corruption ? Kind.CORRUPTION : Kind.IO_ERROR;
   }
 }

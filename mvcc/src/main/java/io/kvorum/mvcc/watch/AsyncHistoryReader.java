@@ -171,7 +171,7 @@ final class AsyncHistoryReader {
       Consumer<OpenResult> callback,
       Runnable onClosed) {
     PrevKvMode prevKvMode =
-        match.watcher().recipient().withPrevious() ? PrevKvMode.INCLUDE : PrevKvMode.OMIT;
+        match.watcher().recipient().withPrevKv() ? PrevKvMode.INCLUDE : PrevKvMode.OMIT;
     workers.execute(
         () -> {
           switch (historySource.open(match.revision(), prevKvMode)) {
@@ -183,8 +183,8 @@ final class AsyncHistoryReader {
                       chunkBytes,
                       workers,
                       loop,
-                      closedEvents -> {
-                        open.remove(closedEvents);
+                      closedReader -> {
+                        open.remove(closedReader);
                         onClosed.run();
                       });
               open.add(events);

@@ -189,12 +189,12 @@ final class CatchUpScheduler {
       step(group);
       group.stream().updateStats();
     }
-    List<WatcherGroup> others = List.copyOf(waiting);
+    List<WatcherGroup> waiters = List.copyOf(waiting);
     waiting.clear();
-    for (WatcherGroup other : others) {
-      if (other.state() == State.WAITING_TO_READ) {
-        other.state(State.IDLE);
-        schedule(other);
+    for (WatcherGroup waiter : waiters) {
+      if (waiter.state() == State.WAITING_TO_READ) {
+        waiter.state(State.IDLE);
+        schedule(waiter);
       }
     }
   }

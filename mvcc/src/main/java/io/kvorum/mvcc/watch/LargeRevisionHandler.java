@@ -168,9 +168,9 @@ final class LargeRevisionHandler {
 
   private void onDeliveryComplete() {
     activeDeliveries--;
-    List<WatcherGroup> others = List.copyOf(awaitingSlot);
+    List<WatcherGroup> waiters = List.copyOf(awaitingSlot);
     awaitingSlot.clear();
-    others.forEach(catchUpScheduler::schedule);
+    waiters.forEach(catchUpScheduler::schedule);
   }
 
   private void resume(WatcherGroup group) {

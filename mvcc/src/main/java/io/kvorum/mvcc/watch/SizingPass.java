@@ -52,7 +52,7 @@ final class SizingPass {
   void add(Watcher watcher) {
     index.add(watcher);
     accumulators.put(watcher, new Accumulator(watcher));
-    if (watcher.recipient().withPrevious()) {
+    if (watcher.recipient().withPrevKv()) {
       prevKvMode = PrevKvMode.INCLUDE;
     }
   }
@@ -94,7 +94,7 @@ final class SizingPass {
     void add(WatchEvent event) {
       long bytes = event.heapBytes();
       events++;
-      serializedSize += event.elementSize(watcher.recipient().withPrevious());
+      serializedSize += event.elementSize(watcher.recipient().withPrevKv());
       heapBytes += bytes;
       if (isBuffering) {
         buffer.add(event);

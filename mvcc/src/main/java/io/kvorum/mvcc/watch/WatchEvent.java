@@ -44,13 +44,13 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
   }
 
   /// Returns the encoded size, optionally including the previous key-value.
-  public int size(boolean withPrevious) {
-    return body.size() + (withPrevious ? previous.size() : 0);
+  public int size(boolean withPrevKv) {
+    return body.size() + (withPrevKv ? previous.size() : 0);
   }
 
   /// Returns the encoded size within a response, including the tag and length prefix.
-  public int elementSize(boolean withPrevious) {
-    int size = size(withPrevious);
+  public int elementSize(boolean withPrevKv) {
+    int size = size(withPrevKv);
     return ELEMENT_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(size) + size;
   }
 

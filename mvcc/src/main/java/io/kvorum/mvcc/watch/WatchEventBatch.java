@@ -35,10 +35,10 @@ final class WatchEventBatch {
 
   /// Returns the serialized size of the events in a response.
   long eventBytes() {
-    boolean withPrevious = watcher.recipient().withPrevious();
+    boolean withPrevKv = watcher.recipient().withPrevKv();
     long bytes = 0;
     for (WatchEvent event : events) {
-      bytes += event.elementSize(withPrevious);
+      bytes += event.elementSize(withPrevKv);
     }
     return bytes;
   }

@@ -13,7 +13,7 @@ public sealed interface WatchMessage {
   record Rejected(Reason reason, long revision) implements WatchMessage {
     /// Rejection reasons, in the order they are checked.
     public enum Reason {
-      NEGATIVE_START,
+      NEGATIVE_START_REVISION,
       EMPTY_RANGE,
       DUPLICATE_ID
     }
@@ -39,9 +39,9 @@ public sealed interface WatchMessage {
 
   /// The target watcher and its delivery options.
   ///
-  /// @param withPrevious whether events include the previous key-value
-  /// @param fragments whether a large response can be fragmented
-  record Recipient(long watchId, boolean withPrevious, boolean fragments) {}
+  /// @param withPrevKv whether events include the previous key-value
+  /// @param allowFragments whether a large response can be fragmented
+  record Recipient(long watchId, boolean withPrevKv, boolean allowFragments) {}
 
   /// A progress notification: all of the watcher's events through `revision` have been sent.
   record Progress(long watchId, long revision) implements WatchMessage {}

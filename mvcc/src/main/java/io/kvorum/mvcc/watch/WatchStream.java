@@ -19,7 +19,7 @@ import java.util.function.Function;
 /// reordered ahead of an event.
 public final class WatchStream {
   /// Revision 1 is the empty store and has no events.
-  private static final long FIRST_CHANGED_REVISION = 2;
+  private static final long FIRST_EVENT_REVISION = 2;
 
   private static final int WATCHER_BYTES = 384;
 
@@ -60,7 +60,7 @@ public final class WatchStream {
               new Watcher(this, assignId(request), request, currentRevision + 1, currentRevision);
           case Start.At(long start) ->
               new Watcher(
-                  this, assignId(request), request, Math.max(start, FIRST_CHANGED_REVISION), start);
+                  this, assignId(request), request, Math.max(start, FIRST_EVENT_REVISION), start);
         };
     watchers.put(watcher.id(), watcher);
     rangeBytes += sizeOf(watcher.range());
@@ -75,7 +75,7 @@ public final class WatchStream {
 
   private Optional<Reason> validate(CreateWatchRequest request) {
     if (request.start() instanceof Start.At(long start) && start < 0) {
-      return Optional.of(Reason.NEGATIVE_START);
+      return Optional.of(Reason.NEGATIVE_START_REVISION);
     }
     if (request.range().isEmpty()) {
       return Optional.of(Reason.EMPTY_RANGE);

@@ -49,18 +49,18 @@ class VersionSorterTest {
   }
 
   @Test
-  void versionsInAnyOrder_manyTimesTheMemory_comeByRevision() throws Exception {
+  void unorderedVersions_farExceedingMemory_areSortedByRevision() throws Exception {
     List<Revision> revisions = new ArrayList<>();
     for (int main = 2; main < 127; main++) {
       for (int sub = 0; sub <= main % 3; sub++) {
         revisions.add(new Revision(main, sub));
       }
     }
-    List<Revision> mixed = new ArrayList<>(revisions);
-    Collections.shuffle(mixed, new Random(7));
+    List<Revision> shuffled = new ArrayList<>(revisions);
+    Collections.shuffle(shuffled, new Random(7));
 
     for (int memoryBytes : new int[] {64, 700, 5_000, 1 << 20}) { // less than a row, and all rows
-      List<Version> sorted = sorted(mixed, memoryBytes);
+      List<Version> sorted = sorted(shuffled, memoryBytes);
 
       assertThat(sorted).extracting(Version::revision).isEqualTo(revisions);
       assertThat(sorted)

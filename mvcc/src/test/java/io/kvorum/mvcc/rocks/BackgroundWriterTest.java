@@ -9,44 +9,44 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 class BackgroundWriterTest {
-  private final BackgroundWriter writes = new BackgroundWriter();
+  private final BackgroundWriter writer = new BackgroundWriter();
 
   @Test
   void begin_duringAnotherWrite_waitsForIt() {
     CountDownLatch written = new CountDownLatch(1);
-    writes.submit(
+    writer.submit(
         () -> {
           LockSupport.parkNanos(50_000_000);
           written.countDown();
           return 3;
         });
 
-    writes.submit(() -> written.getCount() == 0 ? 4 : 0);
+    writer.submit(() -> written.getCount() == 0 ? 4 : 0);
 
-    writes.await();
-    assertThat(writes.getAndResetBytes()).isEqualTo(7);
-    assertThat(writes.getAndResetBytes()).isZero();
+    writer.await();
+    assertThat(writer.getAndResetBytes()).isEqualTo(7);
+    assertThat(writer.getAndResetBytes()).isZero();
   }
 
   @Test
   void finish_afterAFailure_throwsItOnce() {
     StorageException failure = StorageException.corruption("no disk");
-    writes.submit(
+    writer.submit(
         () -> {
           throw failure;
         });
 
-    assertThatThrownBy(writes::await).isSameAs(failure);
-    assertThatCode(writes::await).doesNotThrowAnyException();
+    assertThatThrownBy(writer::await).isSameAs(failure);
+    assertThatCode(writer::await).doesNotThrowAnyException();
   }
 
   @Test
   void close_afterAFailure_returns() {
-    writes.submit(
+    writer.submit(
         () -> {
           throw StorageException.corruption("no disk");
         });
 
-    assertThatCode(writes::close).doesNotThrowAnyException();
+    assertThatCode(writer::close).doesNotThrowAnyException();
   }
 }

@@ -22,7 +22,7 @@ class BlockCountsTest {
   @TempDir private Path directory;
   private StateDb db;
   private StateBatch batch;
-  private BlockCountTracker ledger;
+  private BlockCountTracker tracker;
   private final TreeSet<String> model = new TreeSet<>();
 
   @BeforeEach
@@ -31,7 +31,7 @@ class BlockCountsTest {
         StateDb.open(
             directory, new StateDbOptions(64 << 20, Path.of(System.getProperty("java.io.tmpdir"))));
     batch = new StateBatch(db);
-    ledger = new BlockCountTracker(batch, TARGET);
+    tracker = new BlockCountTracker(batch, TARGET);
   }
 
   @AfterEach
@@ -41,13 +41,13 @@ class BlockCountsTest {
   }
 
   @Test
-  void keysComeAndGo_countedInRandomRanges_isExactAtEveryStep() {
+  void keysAddedAndRemoved_randomRangeCounts_areAlwaysExact() {
     SplittableRandom random = new SplittableRandom(17);
     for (int step = 0; step < 6000; step++) {
       // The key count alternately grows and shrinks so that blocks and chunks split and merge.
       boolean grow = random.nextInt(10) < ((step / 1500) % 2 == 0 ? 8 : 2);
       change(key(random), grow);
-      checkRange(random, ledger.current());
+      checkRange(random, tracker.current());
       if (step % 97 == 0) {
         commit();
       }
@@ -72,12 +72,12 @@ class BlockCountsTest {
   }
 
   @Test
-  void publishedCounts_keysChangeAfterwards_stayAsTheyWere() {
+  void publishedCounts_keysChangeLater_areUnaffected() {
     for (int i = 0; i < 500; i += 2) {
       change(text(i), true);
     }
     commit();
-    BlockCounts published = ledger.publish();
+    BlockCounts published = tracker.publish();
     try (SnapshotView view = db.newSnapshotView()) {
       for (int i = 1; i < 500; i += 2) {
         change(text(i), true);
@@ -87,7 +87,7 @@ class BlockCountsTest {
       assertThat(published.count(view, new byte[0], null)).isEqualTo(250);
       assertThat(published.count(view, bytes(text(100)), bytes(text(200)))).isEqualTo(50);
     }
-    assertThat(ledger.publish().count(batch, new byte[0], null)).isEqualTo(500);
+    assertThat(tracker.publish().count(batch, new byte[0], null)).isEqualTo(500);
   }
 
   @Test
@@ -104,14 +104,14 @@ class BlockCountsTest {
     }
     for (byte[] from : fences) {
       for (byte[] end : fences) {
-        check(ledger.current(), text(from), text(end));
+        check(tracker.current(), text(from), text(end));
       }
-      check(ledger.current(), text(from), null);
+      check(tracker.current(), text(from), null);
     }
   }
 
   @Test
-  void sameOperations_reloadedBetween_giveTheSameFences() {
+  void sameOperations_withReloads_yieldSameFences() {
     SplittableRandom first = new SplittableRandom(23);
     for (int i = 0; i < 3000; i++) {
       change(key(first), first.nextInt(5) < 3);
@@ -125,7 +125,7 @@ class BlockCountsTest {
       change(key(second), second.nextInt(5) < 3);
       if (i % 100 == 0) {
         commit();
-        ledger = new BlockCountTracker(batch, TARGET);
+        tracker = new BlockCountTracker(batch, TARGET);
       }
     }
     commit();
@@ -134,7 +134,7 @@ class BlockCountsTest {
   }
 
   @Test
-  void changesReverted_counts_areThoseLastPublished() {
+  void changesReverted_countsMatchLastPublished() {
     for (int i = 0; i < 100; i++) {
       change(text(i), true);
     }
@@ -144,30 +144,30 @@ class BlockCountsTest {
       change(text(i), false);
     }
     batch.rollback();
-    ledger.revert();
+    tracker.revert();
     model.clear();
     model.addAll(before);
 
-    check(ledger.current(), text(10), text(90));
+    check(tracker.current(), text(10), text(90));
     change(text(1), false);
-    check(ledger.current(), "", null);
+    check(tracker.current(), "", null);
   }
 
   private void change(String key, boolean create) {
     byte[] bytes = bytes(key);
     if (create && model.add(key)) {
       batch.put(ColumnFamily.LATEST, bytes, ANY);
-      ledger.onKeyCreated(bytes);
+      tracker.onKeyCreated(bytes);
     } else if (!create && model.remove(key)) {
       batch.remove(ColumnFamily.LATEST, bytes);
-      ledger.onKeyRemoved(bytes);
+      tracker.onKeyRemoved(bytes);
     }
   }
 
   private void commit() {
-    ledger.flush();
+    tracker.flush();
     batch.write(StateRecord.EMPTY);
-    ledger.publish();
+    tracker.publish();
   }
 
   private void wipe() {

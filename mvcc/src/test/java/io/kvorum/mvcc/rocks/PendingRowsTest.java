@@ -17,7 +17,7 @@ class PendingRowsTest {
   private PendingRows rows = new PendingRows();
 
   @Test
-  void rowsSetAndForgotten_anyOrder_areThoseOfASortedMap() {
+  void rowsSetAndRemoved_inAnyOrder_matchSortedMap() {
     for (int seed = 0; seed < RUNS; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       expected.clear();

@@ -25,7 +25,7 @@ class StateDbTest {
   @TempDir private Path temporary;
 
   @Test
-  void directoryOpenAlready_opened_isLocked() {
+  void directoryAlreadyOpen_opened_isLocked() {
     try (StateDb first = open("db")) {
       assertUnusable("db", Reason.LOCKED);
       assertThat(first.fileBytes()).isNotNegative();
@@ -33,7 +33,7 @@ class StateDbTest {
   }
 
   @Test
-  void stateOfANewerFormat_opened_isRejectedAndUntouched() throws RocksDBException {
+  void newerStateFormat_opened_isRejectedAndUntouched() throws RocksDBException {
     byte[] newer = StateRecord.EMPTY.encode();
     newer[0] = 2;
     writeState(newer);
@@ -50,7 +50,7 @@ class StateDbTest {
   }
 
   @Test
-  void unknownFamily_opened_isANewerFormat() throws RocksDBException {
+  void unknownColumnFamily_opened_isReportedAsNewerFormat() throws RocksDBException {
     open("db").close();
     try (DBOptions options = new DBOptions().setCreateMissingColumnFamilies(true);
         ColumnFamilyOptions familyOptions = new ColumnFamilyOptions()) {
@@ -82,7 +82,7 @@ class StateDbTest {
   }
 
   @Test
-  void nativeLibrary_loaded_leavesNothingBehind() throws IOException {
+  void nativeLibrary_loaded_leavesNoTempFiles() throws IOException {
     open("db").close();
 
     try (Stream<Path> left = Files.list(temporary.resolve("native"))) {
@@ -122,7 +122,7 @@ class StateDbTest {
 
   /// RocksDB rate-limits file deletion, so a process can exit with deletions pending.
   @Test
-  void filesThatWaitedForDeletion_databaseOpened_areDeleted() throws Exception {
+  void filesPendingDeletion_databaseOpened_areDeleted() throws Exception {
     open("db").close();
     Path waiting = temporary.resolve("db/000042.sst.trash");
     Files.write(waiting, new byte[1 << 20]);

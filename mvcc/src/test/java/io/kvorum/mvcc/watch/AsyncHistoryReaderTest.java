@@ -19,67 +19,67 @@ class AsyncHistoryReaderTest {
   private final BusyHistory history = new BusyHistory();
   private long nanos;
 
-  private final AsyncHistoryReader reads =
+  private final AsyncHistoryReader reader =
       new AsyncHistoryReader(
           history, new WatchLimits.Slice(SLICE, 1 << 20), Runnable::run, () -> nanos);
 
   @Test
-  void loopThatWasLate_nextSlice_waitsSixteenTimesAsLong() {
-    readWithTheLoopLateBy(Duration.ofMillis(1));
+  void delayedLoop_nextSlice_waitsSixteenTimesTheDelay() {
+    readWithLoopDelay(Duration.ofMillis(1));
 
-    assertThat(waitOfTheNextSlice().toMillis()).isBetween(16L, 18L);
+    assertThat(nextSliceDelay().toMillis()).isBetween(16L, 18L);
   }
 
   @Test
-  void loopThatWasVeryLate_nextSlice_waitsThirtyMilliseconds() {
-    readWithTheLoopLateBy(Duration.ofHours(1));
+  void severelyDelayedLoop_nextSlice_waitsThirtyMilliseconds() {
+    readWithLoopDelay(Duration.ofHours(1));
 
-    assertThat(waitOfTheNextSlice().toMillis()).isBetween(30L, 32L);
+    assertThat(nextSliceDelay().toMillis()).isBetween(30L, 32L);
   }
 
   @Test
-  void halfASliceWrittenConcurrently_nextSlice_waitsNoLonger() {
+  void halfSliceWrittenDuringWait_nextSlice_stopsWaiting() {
     history.writes = 50;
-    readWithTheLoopLateBy(Duration.ofHours(1));
+    readWithLoopDelay(Duration.ofHours(1));
 
-    assertThat(waitOfTheNextSlice().toMillis()).isBetween(10L, 12L);
+    assertThat(nextSliceDelay().toMillis()).isBetween(10L, 12L);
   }
 
   @Test
-  void halfASliceWrittenSinceTheLast_nextSlice_doesNotWait() {
-    readWithTheLoopLateBy(Duration.ofHours(1));
-    history.head += SLICE / 2;
+  void halfSliceWrittenSinceLastRead_nextSlice_doesNotWait() {
+    readWithLoopDelay(Duration.ofHours(1));
+    history.latestRevision += SLICE / 2;
 
-    assertThat(waitOfTheNextSlice().toMillis()).isLessThan(3);
+    assertThat(nextSliceDelay().toMillis()).isLessThan(3);
   }
 
   @Test
   void firstSlice_read_doesNotWait() {
-    assertThat(waitOfTheNextSlice().toMillis()).isLessThan(3);
+    assertThat(nextSliceDelay().toMillis()).isLessThan(3);
   }
 
-  private Duration waitOfTheNextSlice() {
+  private Duration nextSliceDelay() {
     long startNanos = nanos;
-    readWithTheLoopLateBy(Duration.ZERO);
+    readWithLoopDelay(Duration.ZERO);
     return Duration.ofNanos(nanos - startNanos);
   }
 
-  private void readWithTheLoopLateBy(Duration lateness) {
-    reads.read(2, 1, loop, _ -> {});
-    nanos += lateness.toNanos();
+  private void readWithLoopDelay(Duration loopDelay) {
+    reader.read(2, 1, loop, _ -> {});
+    nanos += loopDelay.toNanos();
     assertThat(loop.runOne()).isTrue();
   }
 
   /// A history that grows by `writes` revisions each time its current revision is read.
   private final class BusyHistory implements HistorySource {
     private int writes;
-    private long head = 10_000;
+    private long latestRevision = 10_000;
 
     @Override
     public long currentRevision() {
       nanos += TimeUnit.MILLISECONDS.toNanos(1);
-      head += writes;
-      return head;
+      latestRevision += writes;
+      return latestRevision;
     }
 
     @Override

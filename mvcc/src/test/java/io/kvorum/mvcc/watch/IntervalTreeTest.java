@@ -18,7 +18,7 @@ class IntervalTreeTest {
     return ByteString.copyFrom(new byte[] {(byte) (number * 5), (byte) (number % 3)});
   }
 
-  private static KeyRange anyRange(SplittableRandom random) {
+  private static KeyRange randomRange(SplittableRandom random) {
     int start = random.nextInt(50);
     Optional<ByteString> end =
         random.nextInt(10) == 0
@@ -27,20 +27,20 @@ class IntervalTreeTest {
     return new KeyRange(key(start), end);
   }
 
-  private static List<KeyRange> found(IntervalTree index, ByteString key) {
+  private static List<KeyRange> rangesContaining(IntervalTree index, ByteString key) {
     List<KeyRange> ranges = new ArrayList<>();
     index.find(key, group -> ranges.add(group.range()));
     return ranges;
   }
 
   @Test
-  void randomRanges_addedAndRemoved_areFoundAsInAList() {
+  void randomRanges_addedAndRemoved_matchLinearSearch() {
     SplittableRandom random = new SplittableRandom(11);
     IntervalTree index = new IntervalTree();
     Set<KeyRange> model = new LinkedHashSet<>();
     for (int step = 0; step < 1_000; step++) {
       if (model.isEmpty() || random.nextInt(5) > 1) {
-        KeyRange range = anyRange(random);
+        KeyRange range = randomRange(random);
         assertThat(index.getOrCreate(range)).isSameAs(index.getOrCreate(range));
         model.add(range);
       } else {
@@ -50,7 +50,7 @@ class IntervalTreeTest {
       }
 
       ByteString key = key(random.nextInt(51));
-      assertThat(found(index, key))
+      assertThat(rangesContaining(index, key))
           .containsExactlyInAnyOrderElementsOf(
               model.stream().filter(range -> range.contains(key)).toList());
       assertThat(index.size()).isEqualTo(model.size());

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.watch;
 
-import static io.kvorum.mvcc.watch.SingleLoop.fromNow;
-import static io.kvorum.mvcc.watch.SingleLoop.watch;
+import static io.kvorum.mvcc.watch.WatchHubFixture.fromNow;
+import static io.kvorum.mvcc.watch.WatchHubFixture.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.watch.SimulatedHistory.Op;
@@ -26,7 +26,7 @@ class LargeRevisionWatchTest {
           50_000,
           new WatchLimits.RunBudget(16, 16));
 
-  private final SingleLoop member = new SingleLoop(SMALL, 20);
+  private final WatchHubFixture member = new WatchHubFixture(SMALL, 20);
   private final List<RecordingSink> sinks = new ArrayList<>();
 
   private WatchStream stream(int capacity) {
@@ -37,7 +37,7 @@ class LargeRevisionWatchTest {
     return stream;
   }
 
-  private static CreateWatchRequest everything() {
+  private static CreateWatchRequest watchAllKeys() {
     return watch("k", "l", new CreateWatchRequest.Start.Now());
   }
 
@@ -54,8 +54,8 @@ class LargeRevisionWatchTest {
   }
 
   @Test
-  void watcherOfEverything_largeRevisionBetweenSmallOnes_getsItInOneMessageReadInChunks() {
-    stream(RecordingSink.UNBOUNDED).create(everything());
+  void allKeysWatcher_largeRevisionBetweenSmallOnes_getsOneMessageReadInChunks() {
+    stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
     member.put("k1");
     putAll();
     member.put("k2");
@@ -71,25 +71,25 @@ class LargeRevisionWatchTest {
   }
 
   @Test
-  void manyWatchersOfEverything_largeRevision_concurrentOpensAreLimited() {
+  void manyAllKeysWatchers_largeRevision_concurrentOpensAreLimited() {
     for (int i = 0; i < 20; i++) {
-      stream(RecordingSink.UNBOUNDED).create(everything());
+      stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
     }
     putAll();
 
     int maxOpen = 0;
     while (TaskQueue.runRound(member.loop, member.workers)) {
-      maxOpen = Math.max(maxOpen, member.history.opened());
+      maxOpen = Math.max(maxOpen, member.history.openCount());
     }
 
     assertThat(maxOpen).isEqualTo(MAX_CONCURRENT_OPENS);
-    assertThat(member.history.opened()).isZero();
+    assertThat(member.history.openCount()).isZero();
     assertThat(sinks)
         .allSatisfy(sink -> assertThat(events(sink).getFirst().events()).hasSize(KEYS));
   }
 
   @Test
-  void watcherOfEachKey_largeRevision_isReadAFewTimesForAll() {
+  void oneWatcherPerKey_largeRevision_readsAreShared() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
     for (int key = 0; key < KEYS; key++) {
       stream.create(fromNow("k%04d".formatted(key)));
@@ -100,19 +100,19 @@ class LargeRevisionWatchTest {
     member.settle();
 
     assertThat(events(sinks.getFirst())).hasSize(KEYS).allMatch(each -> each.events().size() == 1);
-    assertThat(member.history.opens()).isBetween(2, 20);
+    assertThat(member.history.totalOpens()).isBetween(2, 20);
   }
 
   @Test
   void streamNotReady_largeRevision_isNotOpened() {
     WatchStream stream = stream(1);
-    stream.create(everything());
+    stream.create(watchAllKeys());
     putAll();
     member.settle();
-    assertThat(member.history.opened()).isZero();
+    assertThat(member.history.openCount()).isZero();
     assertThat(member.hub.stats().slowWatchers()).isEqualTo(1);
 
-    sinks.getFirst().room(RecordingSink.UNBOUNDED);
+    sinks.getFirst().allow(RecordingSink.UNBOUNDED);
     stream.onReady();
     member.settle();
 
@@ -123,14 +123,14 @@ class LargeRevisionWatchTest {
   @Test
   void largeRevisionCompactedBeforeItIsSent_watcher_isCanceled() {
     WatchStream stream = stream(1);
-    stream.create(everything());
+    stream.create(watchAllKeys());
     putAll();
     member.put("k1");
     member.settle();
     member.compact(3);
     sinks.getFirst().take();
 
-    sinks.getFirst().room(RecordingSink.UNBOUNDED);
+    sinks.getFirst().allow(RecordingSink.UNBOUNDED);
     stream.onReady();
     member.settle();
 
@@ -140,7 +140,7 @@ class LargeRevisionWatchTest {
   @Test
   void progressAndCancelWhileEventsAreSent_areServedAfterThem() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
-    stream.create(everything());
+    stream.create(watchAllKeys());
     stream.create(fromNow("other"));
     sinks.getFirst().take();
     putAll();
@@ -162,11 +162,11 @@ class LargeRevisionWatchTest {
   @Test
   void watcherCanceledWhileItsEventsAreOpened_othersContinue() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
-    stream.create(everything());
-    stream.create(everything());
+    stream.create(watchAllKeys());
+    stream.create(watchAllKeys());
     sinks.getFirst().take();
     putAll();
-    while (member.history.opens() < 2) {
+    while (member.history.totalOpens() < 2) {
       assertThat(TaskQueue.runRound(member.loop, member.workers)).isTrue();
     }
 
@@ -175,13 +175,13 @@ class LargeRevisionWatchTest {
 
     List<Events> messages = events(sinks.getFirst());
     assertThat(messages.stream().map(message -> message.recipient().watchId())).containsExactly(1L);
-    assertThat(member.history.opened()).isZero();
+    assertThat(member.history.openCount()).isZero();
   }
 
   @Test
-  void clientGoneWhileEventsAreSent_nothingStaysOpen() {
+  void clientDisconnectsDuringSend_nothingLeaks() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
-    stream.create(everything());
+    stream.create(watchAllKeys());
     putAll();
     while (!sinks.getFirst().isSending()) {
       assertThat(TaskQueue.runRound(member.loop, member.workers)).isTrue();
@@ -191,13 +191,13 @@ class LargeRevisionWatchTest {
     stream.close();
     member.settle();
 
-    assertThat(member.history.opened()).isZero();
+    assertThat(member.history.openCount()).isZero();
     assertThat(member.hub.stats().streams()).isZero();
   }
 
   @Test
-  void memberStopsWhileEventsAreSent_nothingStaysOpen() {
-    stream(RecordingSink.UNBOUNDED).create(everything());
+  void memberStopsDuringSend_nothingLeaks() {
+    stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
     putAll();
     while (!sinks.getFirst().isSending()) {
       assertThat(TaskQueue.runRound(member.loop, member.workers)).isTrue();
@@ -206,6 +206,6 @@ class LargeRevisionWatchTest {
     member.hub.close();
     member.settle();
 
-    assertThat(member.history.opened()).isZero();
+    assertThat(member.history.openCount()).isZero();
   }
 }

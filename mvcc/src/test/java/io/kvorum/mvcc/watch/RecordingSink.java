@@ -13,16 +13,16 @@ final class RecordingSink implements WatchSink {
   static final int UNBOUNDED = Integer.MAX_VALUE;
 
   private final List<WatchMessage> messages = new ArrayList<>();
-  private final ArrayDeque<WatchMessage> heldBack = new ArrayDeque<>();
+  private final ArrayDeque<WatchMessage> deferred = new ArrayDeque<>();
   private Consumer<WatchMessage> observer = _ -> {};
-  private Runnable readyAgain = () -> {};
-  private int room;
-  private int largest;
+  private Runnable onReadyCallback = () -> {};
+  private int capacity;
+  private int maxChunkEvents;
   private WatchMessage.@Nullable ChunkedEvents sending; // null when idle
   private List<WatchEvent> sent = new ArrayList<>();
 
-  RecordingSink(int room) {
-    this.room = room;
+  RecordingSink(int capacity) {
+    this.capacity = capacity;
   }
 
   void observe(Consumer<WatchMessage> next) {
@@ -31,57 +31,57 @@ final class RecordingSink implements WatchSink {
 
   /// Makes this sink call [WatchStream#onReady()] after sending a large revision.
   void attach(WatchStream stream) {
-    readyAgain = stream::onReady;
+    onReadyCallback = stream::onReady;
   }
 
   @Override
   public boolean isReady() {
-    return sending == null && room > 0;
+    return sending == null && capacity > 0;
   }
 
   /// Accepts `more` messages from now on. The caller must notify the stream.
-  void room(int more) {
-    room = more;
+  void allow(int more) {
+    capacity = more;
   }
 
   @Override
   public void send(WatchMessage message) {
     if (sending != null) {
-      heldBack.add(message);
-    } else if (message instanceof WatchMessage.ChunkedEvents many) {
-      sending = many;
+      deferred.add(message);
+    } else if (message instanceof WatchMessage.ChunkedEvents chunked) {
+      sending = chunked;
       sent = new ArrayList<>();
-      many.events().next(events -> read(many, events));
+      chunked.events().next(events -> read(chunked, events));
     } else {
       if (message instanceof WatchMessage.Events || message instanceof WatchMessage.Progress) {
-        Assertions.assertThat(room).as("capacity for %s", message).isPositive();
+        Assertions.assertThat(capacity).as("capacity for %s", message).isPositive();
       }
       record(message);
     }
   }
 
-  private void read(WatchMessage.ChunkedEvents many, List<WatchEvent> events) {
+  private void read(WatchMessage.ChunkedEvents chunked, List<WatchEvent> events) {
     Assertions.assertThat(events).isNotEmpty();
-    largest = Math.max(largest, events.size());
+    maxChunkEvents = Math.max(maxChunkEvents, events.size());
     sent.addAll(events);
-    if (sent.size() < many.events().count()) {
-      many.events().next(more -> read(many, more));
+    if (sent.size() < chunked.events().count()) {
+      chunked.events().next(more -> read(chunked, more));
       return;
     }
-    many.events().close();
+    chunked.events().close();
     sending = null;
-    record(new WatchMessage.Events(many.recipient(), many.revision(), sent));
-    while (sending == null && !heldBack.isEmpty()) {
-      send(heldBack.remove());
+    record(new WatchMessage.Events(chunked.recipient(), chunked.revision(), sent));
+    while (sending == null && !deferred.isEmpty()) {
+      send(deferred.remove());
     }
     if (isReady()) {
-      readyAgain.run();
+      onReadyCallback.run();
     }
   }
 
   private void record(WatchMessage message) {
-    if (room > 0 && room != UNBOUNDED) {
-      room--;
+    if (capacity > 0 && capacity != UNBOUNDED) {
+      capacity--;
     }
     observer.accept(message);
     messages.add(message);
@@ -101,7 +101,7 @@ final class RecordingSink implements WatchSink {
 
   /// Returns the size of the largest chunk of a large revision, in events.
   int largestChunk() {
-    return largest;
+    return maxChunkEvents;
   }
 
   /// Returns the messages since the last call.

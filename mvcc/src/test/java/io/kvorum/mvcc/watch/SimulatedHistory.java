@@ -18,9 +18,9 @@ final class SimulatedHistory implements HistorySource {
   private final Map<String, KeyValue> live = new TreeMap<>();
   private final int maxChanges;
   private long compacted = -1;
-  private int reads;
-  private int opens;
-  private int opened;
+  private int readCount;
+  private int totalOpens;
+  private int openCount;
 
   SimulatedHistory() {
     this(Integer.MAX_VALUE);
@@ -89,8 +89,8 @@ final class SimulatedHistory implements HistorySource {
   }
 
   /// The number of slices that were read.
-  int reads() {
-    return reads;
+  int readCount() {
+    return readCount;
   }
 
   @Override
@@ -100,7 +100,7 @@ final class SimulatedHistory implements HistorySource {
 
   @Override
   public Slice read(long from, int maxEvents, long maxBytes) {
-    reads++;
+    readCount++;
     if (from < compacted) {
       return new Slice.Compacted(compacted);
     }
@@ -121,20 +121,21 @@ final class SimulatedHistory implements HistorySource {
     if (revision < compacted) {
       return new OpenResult.Compacted(compacted);
     }
-    opens++;
-    opened++;
+    totalOpens++;
+    openCount++;
     Iterator<Change> changes = at(revision).changes().iterator();
     return new OpenResult.Changes(
-        () -> changes.hasNext() ? Optional.of(changes.next()) : Optional.empty(), () -> opened--);
+        () -> changes.hasNext() ? Optional.of(changes.next()) : Optional.empty(),
+        () -> openCount--);
   }
 
   /// How often a large revision was opened.
-  int opens() {
-    return opens;
+  int totalOpens() {
+    return totalOpens;
   }
 
   /// The number of large revisions that are open now.
-  int opened() {
-    return opened;
+  int openCount() {
+    return openCount;
   }
 }

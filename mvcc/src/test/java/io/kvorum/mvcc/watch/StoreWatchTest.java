@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the hub against the real store. Unsynced watchers must get the same events as synced ones.
 class StoreWatchTest {
-  private static final CreateWatchRequest.Option PREVIOUS = CreateWatchRequest.Option.PREV_KV;
+  private static final CreateWatchRequest.Option PREV_KV = CreateWatchRequest.Option.PREV_KV;
 
   @TempDir private Path directory;
   private final TaskQueue loop = new TaskQueue();
@@ -71,7 +71,7 @@ class StoreWatchTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  private List<WatchEvent> settledEvents() {
+  private List<WatchEvent> drainEvents() {
     TaskQueue.runAll(loop, workers);
     return sink.take().stream()
         .filter(Events.class::isInstance)
@@ -80,9 +80,9 @@ class StoreWatchTest {
   }
 
   @Test
-  void randomTransactions_watchedLiveAndFromHistory_giveTheSameEvents() {
+  void randomTransactions_watchedLiveAndFromHistory_yieldSameEvents() {
     SplittableRandom random = new SplittableRandom(5);
-    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.Now(), PREVIOUS));
+    stream.create(WatchHubFixture.watch("k", "l", new CreateWatchRequest.Start.Now(), PREV_KV));
     for (int i = 0; i < 500; i++) {
       write(
           txn -> {
@@ -96,13 +96,13 @@ class StoreWatchTest {
             }
           });
     }
-    List<WatchEvent> live = settledEvents();
+    List<WatchEvent> live = drainEvents();
 
     // The second hub has an empty ring, so its watcher reads the store.
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
-    stream.create(SingleLoop.watch("k", "l", new CreateWatchRequest.Start.At(1), PREVIOUS));
-    List<WatchEvent> unsynced = settledEvents();
+    stream.create(WatchHubFixture.watch("k", "l", new CreateWatchRequest.Start.At(1), PREV_KV));
+    List<WatchEvent> unsynced = drainEvents();
 
     assertThat(live).hasSizeGreaterThan(500);
     assertThat(unsynced).isEqualTo(live);
@@ -117,9 +117,9 @@ class StoreWatchTest {
     write(txn -> txn.put(bytes("k"), bytes("3"), 0));
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
-    stream.create(SingleLoop.since(2, "k"));
+    stream.create(WatchHubFixture.fromRevision(2, "k"));
     compact(4);
-    stream.create(SingleLoop.since(4, "k", PREVIOUS));
+    stream.create(WatchHubFixture.fromRevision(4, "k", PREV_KV));
     TaskQueue.runAll(loop, workers);
 
     List<WatchMessage> messages = sink.take();

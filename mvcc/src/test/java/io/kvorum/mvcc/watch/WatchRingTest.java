@@ -23,7 +23,7 @@ class WatchRingTest {
   }
 
   @Test
-  void fullByBytes_nextAppended_dropsTheOldest() {
+  void byteLimitReached_append_evictsOldest() {
     WatchRing ring = new WatchRing(new WatchLimits.Ring(100, 16, 100), 7);
     ring.append(block(7, 40));
     ring.append(block(8, 40));
@@ -36,7 +36,7 @@ class WatchRingTest {
   }
 
   @Test
-  void fullByCount_nextAppended_dropsTheOldest() {
+  void countLimitReached_append_evictsOldest() {
     WatchRing ring = new WatchRing(new WatchLimits.Ring(1_000, 2, 1_000), 7);
     ring.append(block(7, 1));
     ring.append(block(8, 1));
@@ -49,7 +49,7 @@ class WatchRingTest {
   }
 
   @Test
-  void tooLargeBlock_appended_leavesAMarkerThatIsReadAlone() {
+  void oversizedBlock_appended_leavesMarkerThatIsReadAlone() {
     WatchRing ring = new WatchRing(new WatchLimits.Ring(1_000, 4, 100), 7);
     ring.append(block(7, 100));
     ring.append(block(8, 101));
@@ -61,7 +61,7 @@ class WatchRingTest {
   }
 
   @Test
-  void restarted_readBefore_findsNothing() {
+  void restarted_readOfEarlierRevision_findsNothing() {
     WatchRing ring = new WatchRing(new WatchLimits.Ring(100, 4, 100), 7);
     ring.append(block(7, 40));
 
@@ -84,7 +84,7 @@ class WatchRingTest {
   }
 
   @Test
-  void revisionLeftOut_appended_violatesAnInvariant() {
+  void revisionGap_appended_violatesInvariant() {
     WatchRing ring = new WatchRing(new WatchLimits.Ring(100, 4, 100), 7);
 
     assertThatThrownBy(() -> ring.append(block(8, 1)))

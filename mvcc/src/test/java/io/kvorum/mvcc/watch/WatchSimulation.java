@@ -60,7 +60,7 @@ final class WatchSimulation {
   }
 
   int historyReads() {
-    return history.reads();
+    return history.readCount();
   }
 
   void run(int steps) {
@@ -81,8 +81,8 @@ final class WatchSimulation {
       case 7 -> client(Client::cancelOne);
       case 8 -> client(client -> client.stream.requestProgress());
       case 9 -> client(client -> client.stream.tick());
-      case 10, 11 -> client(Client::takeMore);
-      case 12 -> compactOrRest();
+      case 10, 11 -> client(Client::requestMore);
+      case 12 -> maybeCompact();
       default -> {}
     }
     for (int tasks = random.nextInt(4); tasks > 0; tasks--) {
@@ -110,7 +110,7 @@ final class WatchSimulation {
     unpublished.clear();
   }
 
-  private void compactOrRest() {
+  private void maybeCompact() {
     if (random.nextInt(4) == 0) {
       long low = Math.max(history.compactedRevision() + 1, history.currentRevision() - 30);
       if (low <= history.currentRevision()) {
@@ -142,7 +142,7 @@ final class WatchSimulation {
   private void settle() {
     publish();
     for (Client client : clients) {
-      client.sink.room(RecordingSink.UNBOUNDED);
+      client.sink.allow(RecordingSink.UNBOUNDED);
       client.stream.onReady();
     }
     TaskQueue.runAll(loops.get(0), loops.get(1), workers);
@@ -154,9 +154,9 @@ final class WatchSimulation {
     assertThat(hub.stats().pendingEvents()).isZero();
     assertThat(hub.stats().streams()).isEqualTo(clients.size());
     assertThat(hub.stats().watchers())
-        .isEqualTo(clients.stream().mapToLong(c -> c.watchers.size() + c.ended.size()).sum());
+        .isEqualTo(clients.stream().mapToLong(c -> c.watchers.size() + c.terminated.size()).sum());
     assertThat(hub.pendingBytes()).isZero();
-    assertThat(history.opened()).isZero();
+    assertThat(history.openCount()).isZero();
     clients.forEach(Client::close);
     assertThat(hub.stats().streams()).isZero();
     assertThat(hub.stats().watchers()).isZero();
@@ -167,7 +167,7 @@ final class WatchSimulation {
     private final RecordingSink sink = new RecordingSink(random.nextInt(4));
     private final WatchStream stream;
     private final Map<Long, WatcherModel> watchers = new LinkedHashMap<>();
-    private final Map<Long, WatcherModel> ended = new LinkedHashMap<>();
+    private final Map<Long, WatcherModel> terminated = new LinkedHashMap<>();
     private final ArrayDeque<CreateWatchRequest> pendingCreates = new ArrayDeque<>();
     private boolean progressed;
     private boolean closed;
@@ -212,9 +212,9 @@ final class WatchSimulation {
       stream.cancel(random.nextInt(-2, 12));
     }
 
-    private void takeMore() {
+    private void requestMore() {
       boolean wasReady = sink.isReady();
-      sink.room(random.nextInt(1, 8));
+      sink.allow(random.nextInt(1, 8));
       if (!wasReady) {
         stream.onReady();
       }
@@ -231,39 +231,39 @@ final class WatchSimulation {
       switch (message) {
         case WatchMessage.Created(long id, long revision) -> {
           assertThat(watchers).doesNotContainKey(id);
-          assertThat(ended).doesNotContainKey(id);
+          assertThat(terminated).doesNotContainKey(id);
           watchers.put(id, new WatcherModel(history, pendingCreates.remove(), revision));
         }
         case WatchMessage.Rejected _ -> pendingCreates.remove();
         case WatchMessage.Denied _ -> throw new AssertionError("nobody denies anything here");
         case WatchMessage.Events told -> {
-          known(watchers.get(told.recipient().watchId())).onEvents(told);
+          requireWatcher(watchers.get(told.recipient().watchId())).onEvents(told);
           events += told.events().size();
         }
         case WatchMessage.ChunkedEvents _ -> throw new AssertionError("recorded as Events");
         case WatchMessage.Progress(long id, long revision) -> {
-          known(watchers.get(id)).onProgress(revision);
+          requireWatcher(watchers.get(id)).onProgress(revision);
           progressNotifications++;
         }
         case WatchMessage.StreamProgress(long revision) -> {
-          assertThat(ended).isEmpty();
+          assertThat(terminated).isEmpty();
           assertThat(watchers).isNotEmpty();
           watchers.values().forEach(watcher -> watcher.onProgress(revision));
           progressed = true;
           progressNotifications++;
         }
         case WatchMessage.Compacted(long id, long revision) -> {
-          WatcherModel watcher = known(watchers.remove(id));
+          WatcherModel watcher = requireWatcher(watchers.remove(id));
           watcher.onCompacted(revision);
-          ended.put(id, watcher);
+          terminated.put(id, watcher);
           compactedCancels++;
         }
         case WatchMessage.Canceled(long id, long _) ->
-            assertThat(watchers.remove(id) != null || ended.remove(id) != null).isTrue();
+            assertThat(watchers.remove(id) != null || terminated.remove(id) != null).isTrue();
       }
     }
 
-    private static WatcherModel known(@Nullable WatcherModel watcher) {
+    private static WatcherModel requireWatcher(@Nullable WatcherModel watcher) {
       if (watcher == null) {
         throw new AssertionError("a message for a watcher that does not exist");
       }
@@ -279,7 +279,7 @@ final class WatchSimulation {
       progressed = false;
       stream.requestProgress();
       boolean due =
-          ended.isEmpty()
+          terminated.isEmpty()
               && !watchers.isEmpty()
               && watchers.values().stream()
                   .allMatch(w -> w.allowsProgressAt(history.currentRevision()));

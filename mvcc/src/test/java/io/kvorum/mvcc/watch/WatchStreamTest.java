@@ -1,9 +1,9 @@
 package io.kvorum.mvcc.watch;
 
-import static io.kvorum.mvcc.watch.SingleLoop.fromNow;
-import static io.kvorum.mvcc.watch.SingleLoop.since;
-import static io.kvorum.mvcc.watch.SingleLoop.watch;
-import static io.kvorum.mvcc.watch.SingleLoop.withId;
+import static io.kvorum.mvcc.watch.WatchHubFixture.fromNow;
+import static io.kvorum.mvcc.watch.WatchHubFixture.fromRevision;
+import static io.kvorum.mvcc.watch.WatchHubFixture.watch;
+import static io.kvorum.mvcc.watch.WatchHubFixture.withId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the behavior of a single stream (spec/api.md §3.3). Case numbers refer to spec/api.md §8.
 class WatchStreamTest {
-  private final SingleLoop member = SingleLoop.standard();
+  private final WatchHubFixture member = WatchHubFixture.withDefaults();
   private final RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
   private WatchStream stream;
 
@@ -38,17 +38,17 @@ class WatchStreamTest {
     stream = member.hub.open(sink, member.loop);
   }
 
-  private List<WatchMessage> settled() {
+  private List<WatchMessage> drainMessages() {
     member.settle();
     return sink.take();
   }
 
-  private static String text(WatchEvent event) {
+  private static String describe(WatchEvent event) {
     return event.kind() + " " + event.key().toStringUtf8();
   }
 
-  private static List<String> texts(WatchMessage message) {
-    return ((Events) message).events().stream().map(WatchStreamTest::text).toList();
+  private static List<String> describeEvents(WatchMessage message) {
+    return ((Events) message).events().stream().map(WatchStreamTest::describe).toList();
   }
 
   // Case 1.
@@ -57,7 +57,7 @@ class WatchStreamTest {
     stream.create(fromNow("a"));
     member.put("a");
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
 
     assertThat(messages.getFirst()).isEqualTo(new Created(0, 1));
     assertThat(((Events) messages.get(1)).revision()).isEqualTo(2);
@@ -65,14 +65,14 @@ class WatchStreamTest {
 
   @Test
   void freshStore_watchedFromRevisionOne_hasNoEventsYet() {
-    stream.create(since(1, "a"));
+    stream.create(fromRevision(1, "a"));
     member.put("a");
 
-    assertThat(settled()).hasSize(2).first().isEqualTo(new Created(0, 1));
+    assertThat(drainMessages()).hasSize(2).first().isEqualTo(new Created(0, 1));
   }
 
   @Test
-  void serverChosenIds_watcherCanceled_areNeverUsedAgain() {
+  void serverAssignedIds_watcherCanceled_areNeverReused() {
     stream.create(fromNow("a"));
     stream.create(fromNow("a"));
     stream.cancel(1);
@@ -112,7 +112,7 @@ class WatchStreamTest {
     assertThat(sink.take())
         .containsExactly(
             new Created(3, 1),
-            new Rejected(Reason.NEGATIVE_START, 1),
+            new Rejected(Reason.NEGATIVE_START_REVISION, 1),
             new Rejected(Reason.EMPTY_RANGE, 1),
             new Rejected(Reason.DUPLICATE_ID, 1),
             new Rejected(Reason.EMPTY_RANGE, 1));
@@ -128,11 +128,11 @@ class WatchStreamTest {
   }
 
   @Test
-  void watchersOfARange_ended_getNoMoreEvents() {
+  void watchersOfRange_terminated_getNoMoreEvents() {
     stream.create(fromNow("a"));
     stream.create(fromNow("b"));
     member.put("a");
-    assertThat(settled()).hasSize(3);
+    assertThat(drainMessages()).hasSize(3);
 
     stream.terminate(
         range ->
@@ -142,26 +142,26 @@ class WatchStreamTest {
     member.put("a");
     member.put("b");
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
     assertThat(messages).hasSize(2).first().isEqualTo(new Denied(OptionalLong.of(0), "no more", 2));
-    assertThat(texts(messages.getLast())).containsExactly("PUT b");
+    assertThat(describeEvents(messages.getLast())).containsExactly("PUT b");
     assertThat(stream.rangeOf(0)).isEmpty();
     assertThat(stream.rangeOf(1)).contains(KeyRange.single(ByteString.copyFromUtf8("b")));
   }
 
   @Test
-  void oneWatcher_ended_getsNoMoreEvents() {
+  void oneWatcher_terminated_getsNoMoreEvents() {
     stream.create(fromNow("a"));
     stream.create(fromNow("a"));
-    assertThat(settled()).hasSize(2);
+    assertThat(drainMessages()).hasSize(2);
 
     stream.terminate(1, "no more");
     stream.terminate(1, "again");
     member.put("a");
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
     assertThat(messages).hasSize(2).first().isEqualTo(new Denied(OptionalLong.of(1), "no more", 1));
-    assertThat(texts(messages.getLast())).containsExactly("PUT a");
+    assertThat(describeEvents(messages.getLast())).containsExactly("PUT a");
   }
 
   // spec/mvcc.md §12 case 2: a watch that starts at the compacted revision gets all events from
@@ -174,13 +174,13 @@ class WatchStreamTest {
     member.compact(3);
     member.settle();
 
-    stream.create(since(3, "a"));
-    stream.create(since(2, "a"));
+    stream.create(fromRevision(3, "a"));
+    stream.create(fromRevision(2, "a"));
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
     assertThat(messages.subList(0, 3))
         .containsExactly(new Created(0, 4), new Created(1, 4), new Compacted(1, 3));
-    assertThat(texts(messages.get(3))).containsExactly("PUT a", "PUT a");
+    assertThat(describeEvents(messages.get(3))).containsExactly("PUT a", "PUT a");
   }
 
   @Test
@@ -189,7 +189,7 @@ class WatchStreamTest {
     member.put("a");
     member.compact(3);
     member.settle();
-    stream.create(withId(5, since(2, "a")));
+    stream.create(withId(5, fromRevision(2, "a")));
     stream.create(withId(5, fromNow("a")));
     stream.cancel(5);
     stream.create(withId(5, fromNow("a")));
@@ -216,7 +216,7 @@ class WatchStreamTest {
     member.put("a");
     stream.cancel(0);
 
-    assertThat(settled()).containsExactly(new Created(0, 1), new Canceled(0, 2));
+    assertThat(drainMessages()).containsExactly(new Created(0, 1), new Canceled(0, 2));
   }
 
   // Case 35: the watcher gets everything after the revision that was readable at its creation.
@@ -227,7 +227,7 @@ class WatchStreamTest {
     member.hub.publish(List.of(member.history.at(2)), 2, -1);
     member.put("a");
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
 
     assertThat(messages).hasSize(2).first().isEqualTo(new Created(0, 2));
     assertThat(((Events) messages.get(1)).revision()).isEqualTo(3);
@@ -236,14 +236,14 @@ class WatchStreamTest {
   // Case 36.
   @Test
   void startFarInTheFuture_storeJumpsAhead_watcherStaysAndGetsNothing() {
-    stream.create(since(Long.MAX_VALUE, "a"));
-    stream.create(since(4, "a"));
+    stream.create(fromRevision(Long.MAX_VALUE, "a"));
+    stream.create(fromRevision(4, "a"));
     member.history.write(List.of(Op.put("a", "2")));
     member.history.write(List.of(Op.put("a", "3")));
     member.history.write(List.of(Op.put("a", "4")));
     member.compact(4);
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
 
     assertThat(messages).hasSize(3);
     assertThat(((Events) messages.get(2)).recipient().watchId()).isEqualTo(1);
@@ -253,15 +253,16 @@ class WatchStreamTest {
 
   // Case 24: a watcher gets all events of a transaction in one response, live or from history.
   @Test
-  void transactionOfSeveralKeys_prefixWatched_arrivesWholeAndInOrder() {
+  void multiKeyTransaction_prefixWatched_arrivesInOneOrderedResponse() {
     stream.create(watch("a", "b", new Start.Now()));
     member.put("a2");
     member.publish(Op.put("a1", "1"), Op.put("b", "1"), Op.delete("a2"));
     stream.create(watch("a", "b", new Start.At(3)));
 
-    List<WatchMessage> messages = settled();
+    List<WatchMessage> messages = drainMessages();
 
-    assertThat(messages.stream().filter(Events.class::isInstance).map(WatchStreamTest::texts))
+    assertThat(
+            messages.stream().filter(Events.class::isInstance).map(WatchStreamTest::describeEvents))
         .containsExactly(
             List.of("PUT a2"), List.of("PUT a1", "DELETE a2"), List.of("PUT a1", "DELETE a2"));
   }
@@ -274,7 +275,8 @@ class WatchStreamTest {
     stream.create(watch("a", "c", new Start.Now(), Option.NO_PUT));
     member.put("a");
 
-    assertThat(settled().subList(3, 5).stream().map(message -> ((Events) message).recipient()))
+    assertThat(
+            drainMessages().subList(3, 5).stream().map(message -> ((Events) message).recipient()))
         .containsExactly(
             new WatchMessage.Recipient(0, true, true), new WatchMessage.Recipient(1, false, false));
   }
@@ -292,9 +294,9 @@ class WatchStreamTest {
 
     List<WatchMessage> messages = sink.take();
 
-    assertThat(texts(messages.get(3))).containsExactly("PUT a");
+    assertThat(describeEvents(messages.get(3))).containsExactly("PUT a");
     assertThat(((Events) messages.get(3)).recipient().watchId()).isEqualTo(1);
-    assertThat(texts(messages.get(4))).containsExactly("DELETE a");
+    assertThat(describeEvents(messages.get(4))).containsExactly("DELETE a");
     assertThat(messages.subList(5, messages.size())).containsExactly(new StreamProgress(3));
   }
 
@@ -303,7 +305,7 @@ class WatchStreamTest {
   void noWatchers_progressRequested_getsNoResponse() {
     stream.requestProgress();
 
-    assertThat(settled()).isEmpty();
+    assertThat(drainMessages()).isEmpty();
   }
 
   // Case 27.
@@ -312,11 +314,11 @@ class WatchStreamTest {
     member.put("a");
     member.put("b");
     member.settle();
-    stream.create(since(2, "a"));
+    stream.create(fromRevision(2, "a"));
     stream.requestProgress();
 
     assertThat(sink.take()).containsExactly(new Created(0, 3));
-    assertThat(settled()).hasSize(1).first().isInstanceOf(Events.class);
+    assertThat(drainMessages()).hasSize(1).first().isInstanceOf(Events.class);
     stream.requestProgress();
     assertThat(sink.take()).containsExactly(new StreamProgress(3));
   }
@@ -324,15 +326,15 @@ class WatchStreamTest {
   @Test
   void futureWatcher_progressRequested_isWithheldUntilTheStoreReachesIt() {
     stream.create(fromNow("a"));
-    stream.create(since(3, "a"));
+    stream.create(fromRevision(3, "a"));
     member.put("b");
     stream.requestProgress();
-    assertThat(settled()).containsExactly(new Created(0, 1), new Created(1, 1));
+    assertThat(drainMessages()).containsExactly(new Created(0, 1), new Created(1, 1));
 
     member.put("b");
     stream.requestProgress();
 
-    assertThat(settled()).containsExactly(new StreamProgress(3));
+    assertThat(drainMessages()).containsExactly(new StreamProgress(3));
   }
 
   @Test
@@ -342,7 +344,7 @@ class WatchStreamTest {
     member.compact(3);
     member.settle();
     stream.create(fromNow("a"));
-    stream.create(since(2, "a"));
+    stream.create(fromRevision(2, "a"));
     stream.requestProgress();
     assertThat(sink.take()).doesNotHaveAnyElementsOfTypes(StreamProgress.class);
 
@@ -388,9 +390,9 @@ class WatchStreamTest {
     member.put("a");
     member.compact(3);
     member.settle();
-    stream.create(since(3, "a", Option.PROGRESS_NOTIFY));
-    stream.create(since(9, "a", Option.PROGRESS_NOTIFY));
-    stream.create(since(2, "a", Option.PROGRESS_NOTIFY));
+    stream.create(fromRevision(3, "a", Option.PROGRESS_NOTIFY));
+    stream.create(fromRevision(9, "a", Option.PROGRESS_NOTIFY));
+    stream.create(fromRevision(2, "a", Option.PROGRESS_NOTIFY));
     sink.take();
 
     stream.tick();
@@ -407,7 +409,7 @@ class WatchStreamTest {
     member.publish(Op.delete("a"));
 
     List<WatchEvent> events =
-        settled().stream()
+        drainMessages().stream()
             .filter(Events.class::isInstance)
             .flatMap(message -> ((Events) message).events().stream())
             .toList();
@@ -421,7 +423,7 @@ class WatchStreamTest {
   @Test
   void closedStream_lateTasksRun_nothingIsSentAndNothingIsCounted() {
     member.put("a");
-    stream.create(since(2, "a"));
+    stream.create(fromRevision(2, "a"));
     stream.create(fromNow("a"));
     member.put("a");
     sink.take();
@@ -431,7 +433,7 @@ class WatchStreamTest {
     stream.onReady();
     stream.cancel(0);
 
-    assertThat(settled()).isEmpty();
+    assertThat(drainMessages()).isEmpty();
     assertThat(member.hub.stats().streams()).isZero();
     assertThat(member.hub.stats().watchers()).isZero();
     assertThat(member.hub.stats().slowWatchers()).isZero();

@@ -29,20 +29,20 @@ final class WatcherModel {
   void onEvents(WatchMessage.Events message) {
     List<WatchEvent> events = message.events();
     assertThat(events).isNotEmpty();
-    int told = 0;
-    while (told < events.size()) {
+    int received = 0;
+    while (received < events.size()) {
       assertThat(cursor)
           .as("revisions remaining for %s", message)
           .isLessThanOrEqualTo(history.currentRevision());
       for (WatchEvent expected : expectedAt(cursor)) {
-        assertThat(told).as("revision %s is not split", cursor).isLessThan(events.size());
-        assertThat(events.get(told)).isEqualTo(expected);
-        told++;
+        assertThat(received).as("revision %s is not split", cursor).isLessThan(events.size());
+        assertThat(events.get(received)).isEqualTo(expected);
+        received++;
       }
       cursor++;
     }
     assertThat(message.revision()).isGreaterThanOrEqualTo(cursor - 1);
-    assertThat(message.recipient().withPrevious())
+    assertThat(message.recipient().withPrevKv())
         .isEqualTo(create.options().contains(Option.PREV_KV));
   }
 
@@ -83,12 +83,12 @@ final class WatcherModel {
   private List<WatchEvent> expectedAt(long revision) {
     return history.at(revision).changes().stream()
         .filter(change -> create.range().contains(change.keyValue().key()))
-        .filter(change -> !create.options().contains(dropping(change.kind())))
+        .filter(change -> !create.options().contains(filterFor(change.kind())))
         .map(WatchEvent::of)
         .toList();
   }
 
-  private static Option dropping(Change.Kind kind) {
+  private static Option filterFor(Change.Kind kind) {
     return switch (kind) {
       case PUT -> Option.NO_PUT;
       case DELETE -> Option.NO_DELETE;

@@ -19,7 +19,7 @@ final class ActiveSegment implements Closeable {
   private long writtenBytes;
   private long nextSequence;
   private long syncedSequence;
-  private int chain;
+  private int chainChecksum;
 
   private ActiveSegment(
       LogFile file, SegmentHeader header, FrameBuffer buffer, LogScan.Position end) {
@@ -29,12 +29,12 @@ final class ActiveSegment implements Closeable {
     this.buffer = buffer;
     this.writtenBytes = end.offset();
     this.nextSequence = end.sequence();
-    this.chain = end.chain();
+    this.chainChecksum = end.chain();
     this.syncedSequence = end.sequence() - 1;
   }
 
   /// Starts a new segment in a zero-filled, synced file that still has a temporary name.
-  static ActiveSegment begin(LogFile preallocated, SegmentHeader header, FrameBuffer buffer) {
+  static ActiveSegment create(LogFile preallocated, SegmentHeader header, FrameBuffer buffer) {
     return new ActiveSegment(preallocated, header, buffer, LogScan.Position.startOf(header));
   }
 
@@ -50,7 +50,7 @@ final class ActiveSegment implements Closeable {
 
   /// The position of the next frame.
   LogScan.Position end() {
-    return new LogScan.Position(writtenBytes + buffer.bytes(), nextSequence, chain);
+    return new LogScan.Position(writtenBytes + buffer.bytes(), nextSequence, chainChecksum);
   }
 
   boolean hasRoomFor(long frameBytes) {
@@ -69,7 +69,9 @@ final class ActiveSegment implements Closeable {
   /// Completes the current frame and returns its location.
   EntryIndex.FrameLocation finishFrame() {
     long offset = writtenBytes + buffer.frameStart();
-    chain = buffer.finishFrame(new FrameContext(salt, offset, nextSequence, syncedSequence, chain));
+    chainChecksum =
+        buffer.finishFrame(
+            new FrameContext(salt, offset, nextSequence, syncedSequence, chainChecksum));
     nextSequence++;
     return new EntryIndex.FrameLocation(header.number(), Math.toIntExact(offset));
   }

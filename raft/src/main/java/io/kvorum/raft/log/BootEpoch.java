@@ -55,7 +55,7 @@ final class BootEpoch {
     UUID owner = new UUID(bytes.getLong(), bytes.getLong());
     if (!owner.equals(logId)) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.FOREIGN,
+          UnusableLogException.Reason.IDENTITY_MISMATCH,
           "the boot epoch file belongs to a different log: " + owner);
     }
     return bytes.getLong();

@@ -33,7 +33,7 @@ final class EntryReader {
         toIndexExclusive,
         view.lastIndex());
     if (fromIndex < view.firstIndex()) {
-      throw new DroppedEntriesException(fromIndex, view.firstIndex());
+      throw new LogCompactedException(fromIndex, view.firstIndex());
     }
     next = fromIndex;
     budgetBytes = maxBytes;
@@ -56,9 +56,9 @@ final class EntryReader {
         readSlot(reader, view.frame(slot).offset(), Math.min(end, view.endOf(slot)));
       }
     } catch (NoSuchFileException e) {
-      DroppedEntriesException dropped = new DroppedEntriesException(next, next + 1);
-      dropped.initCause(e);
-      throw dropped;
+      LogCompactedException compacted = new LogCompactedException(next, next + 1);
+      compacted.initCause(e);
+      throw compacted;
     }
   }
 

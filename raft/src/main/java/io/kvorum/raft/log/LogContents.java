@@ -59,29 +59,29 @@ final class LogContents {
 
   /// The index of the second-to-last configuration entry, or 0. That entry must be committed,
   /// because a leader proposes a change only after applying the previous one (raft-M8, raft-RC4).
-  long commitFloor() {
+  long impliedCommitIndex() {
     int count = configurationIndexes.size();
     return count < 2 ? 0 : configurationIndexes.get(count - 2);
   }
 
   /// The index of the last configuration entry up to `index`, or 0.
-  long configurationUpTo(long index) {
+  long lastConfigurationUpTo(long index) {
     return configurationIndexes.stream()
         .filter(entryIndex -> entryIndex <= index)
         .reduce(0L, Math::max);
   }
 
   @Nullable String apply(HardState next) {
-    if (next.ballot().term() < hardState.ballot().term()) {
+    if (next.termAndVote().term() < hardState.termAndVote().term()) {
       return "term regressed from %d to %d"
-          .formatted(hardState.ballot().term(), next.ballot().term());
+          .formatted(hardState.termAndVote().term(), next.termAndVote().term());
     }
     boolean changedVote =
-        next.ballot().term() == hardState.ballot().term()
-            && hardState.ballot().vote().isPresent()
-            && !hardState.ballot().vote().equals(next.ballot().vote());
+        next.termAndVote().term() == hardState.termAndVote().term()
+            && hardState.termAndVote().vote().isPresent()
+            && !hardState.termAndVote().vote().equals(next.termAndVote().vote());
     if (changedVote) {
-      return "the vote in term " + next.ballot().term() + " changed";
+      return "the vote in term " + next.termAndVote().term() + " changed";
     }
     if (next.commitIndex() < hardState.commitIndex()) {
       return "commit index regressed from %d to %d"
@@ -116,11 +116,11 @@ final class LogContents {
   }
 
   @Nullable String apply(SnapshotMarker next, MarkerMode mode) {
-    if (mode != modeOf(next) && !isBehind(next)) {
+    if (mode != modeOf(next) && !isBeforeLogStart(next)) {
       return "marker %s has mode %s, but the log contains (%s, %s]"
           .formatted(next.id(), mode, previous(), last());
     }
-    if (mode == MarkerMode.REPLACED) {
+    if (mode == MarkerMode.REPLACE) {
       terms = new LogTerms(next.id(), List.of());
       last = next.id();
       configurationIndexes.clear();
@@ -132,7 +132,7 @@ final class LogContents {
   /// Determines whether writing this marker keeps the existing entries (raft-S5). They are kept if
   /// the log contains the marker's entry.
   MarkerMode modeOf(SnapshotMarker next) {
-    return contains(next.id()) || isBehind(next) ? MarkerMode.KEPT : MarkerMode.REPLACED;
+    return contains(next.id()) || isBeforeLogStart(next) ? MarkerMode.RETAIN : MarkerMode.REPLACE;
   }
 
   private boolean contains(EntryId id) {
@@ -143,16 +143,16 @@ final class LogContents {
 
   /// Whether the marker refers to an entry whose term is no longer known, in which case it cannot
   /// conflict with the log.
-  private boolean isBehind(SnapshotMarker next) {
+  private boolean isBeforeLogStart(SnapshotMarker next) {
     return next.id().index() < previous().index()
         || (next.id().index() == previous().index() && previous().term() == 0);
   }
 
   /// Drops the entries up to `index`, or all of them if the log ends earlier.
-  void dropThrough(long index) {
+  void compactTo(long index) {
     long upTo = Math.min(index, last().index());
     if (upTo > previous().index()) {
-      terms.dropTo(upTo);
+      terms.compactTo(upTo);
       configurationIndexes.removeIf(entryIndex -> entryIndex <= upTo);
     }
   }

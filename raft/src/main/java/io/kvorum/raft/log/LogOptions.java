@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 ///   Kept small because they must be zero-filled before the member can serve requests
 /// @param reserveBytes the size of the ballast file, which is deleted to free space when the disk
 ///   is full (raft-W11)
-/// @param minimumFreeBytes the free space below which the log reports [LogSpace#LOW]
-/// @param sync whether batches are synced
+/// @param minFreeBytes the free space below which the log reports [LogSpace#LOW]
+/// @param syncMode whether batches are synced
 /// @param background runs work off the `log` thread, such as preallocating the next segment
 /// @param nanoClock used to time syncs
 /// @param listener notified of syncs
@@ -20,8 +20,8 @@ public record LogOptions(
     int segmentBytes,
     int firstSegmentBytes,
     int reserveBytes,
-    long minimumFreeBytes,
-    Sync sync,
+    long minFreeBytes,
+    SyncMode syncMode,
     Executor background,
     LongSupplier nanoClock,
     DiskListener listener) {
@@ -29,7 +29,7 @@ public record LogOptions(
   private static final int MIN_SEGMENT_BYTES = 4096;
 
   /// Whether batches are synced.
-  public enum Sync {
+  public enum SyncMode {
     /// Every batch is synced before it is reported as durable.
     ALWAYS,
     /// Batches are never synced (`--unsafe-no-fsync`). Any data can be lost on power failure.
@@ -69,7 +69,7 @@ public record LogOptions(
         MIB,
         4 * MIB,
         128L * MIB,
-        Sync.ALWAYS,
+        SyncMode.ALWAYS,
         task -> Thread.ofPlatform().name("log-files").daemon().start(task),
         nanoClock,
         ignored -> {});
@@ -80,36 +80,36 @@ public record LogOptions(
         bytes,
         Math.min(bytes, firstSegmentBytes),
         Math.min(bytes, reserveBytes),
-        minimumFreeBytes,
-        sync,
+        minFreeBytes,
+        syncMode,
         background,
         nanoClock,
         listener);
   }
 
-  public LogOptions withSync(Sync mode) {
+  public LogOptions withSync(SyncMode mode) {
     return with(mode, background, nanoClock, listener);
   }
 
   public LogOptions withBackground(Executor executor) {
-    return with(sync, executor, nanoClock, listener);
+    return with(syncMode, executor, nanoClock, listener);
   }
 
   public LogOptions withNanoClock(LongSupplier clock) {
-    return with(sync, background, clock, listener);
+    return with(syncMode, background, clock, listener);
   }
 
   public LogOptions withListener(DiskListener diskListener) {
-    return with(sync, background, nanoClock, diskListener);
+    return with(syncMode, background, nanoClock, diskListener);
   }
 
   private LogOptions with(
-      Sync mode, Executor executor, LongSupplier clock, DiskListener diskListener) {
+      SyncMode mode, Executor executor, LongSupplier clock, DiskListener diskListener) {
     return new LogOptions(
         segmentBytes,
         firstSegmentBytes,
         reserveBytes,
-        minimumFreeBytes,
+        minFreeBytes,
         mode,
         executor,
         clock,

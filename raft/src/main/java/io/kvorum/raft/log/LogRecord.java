@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 
 /// A decoded record within a frame (raft-W3).
 sealed interface LogRecord {
-  record State(HardState hardState) implements LogRecord {}
+  record HardStateRecord(HardState hardState) implements LogRecord {}
 
   /// A log entry.
   ///
@@ -18,14 +18,14 @@ sealed interface LogRecord {
   record Marker(SnapshotMarker marker, MarkerMode mode) implements LogRecord {}
 
   /// Marks a clean shutdown. Everything before this record was synced before it was written.
-  record CleanClose() implements LogRecord {}
+  record CleanShutdown() implements LogRecord {}
 
   /// How a snapshot marker affects the entries written before it (Raft §7, raft-S5).
   enum MarkerMode {
     /// The log contains the marker's id or starts after it; entries after the marker are kept.
-    KEPT(1),
+    RETAIN(1),
     /// The log conflicts with the snapshot or is too short: all entries are discarded.
-    REPLACED(2);
+    REPLACE(2);
 
     private final int code;
 

@@ -42,7 +42,7 @@ final class LogRecovery {
       Optional<SnapshotMarker> marker) {}
 
   Result run(LongSupplier store) throws IOException {
-    deleteLeftovers();
+    deleteStaleFiles();
     List<SegmentHeader> headers = readHeaders();
     LogScan scan = LogScan.scanAll(files, headers);
     dropEntryAfterUnknownTerm(scan.contents());
@@ -71,7 +71,7 @@ final class LogRecovery {
     return new Result(headers, scan, hardState, usableMarker(scan.contents(), storeAppliedIndex));
   }
 
-  private void deleteLeftovers() throws IOException {
+  private void deleteStaleFiles() throws IOException {
     for (String name : files.list()) {
       if (name.endsWith(LogFileNames.TEMP_SUFFIX)
           || (name.equals(LogFileNames.SPARE) && !isSpareUsable())) {
@@ -118,18 +118,18 @@ final class LogRecovery {
   private void requireIdentity(SegmentHeader header) throws UnusableLogException {
     if (!header.identity().equals(identity)) {
       throw new UnusableLogException(
-          Reason.FOREIGN,
+          Reason.IDENTITY_MISMATCH,
           "segment %s belongs to %s, expected %s"
               .formatted(LogFileNames.segment(header.number()), header.identity(), identity));
     }
   }
 
   private boolean needsRewrite(LogScan scan) {
-    return scan.hasTornTail() || (isUnsynced(scan) && !scan.isClosed());
+    return scan.hasTornTail() || (isUnsynced(scan) && !scan.isCleanShutdown());
   }
 
   private boolean isUnsynced(LogScan scan) {
-    return options.sync() == LogOptions.Sync.ALWAYS
+    return options.syncMode() == LogOptions.SyncMode.ALWAYS
         && scan.firstUnsynced().sequence() != scan.end().sequence();
   }
 
@@ -168,7 +168,7 @@ final class LogRecovery {
   private static void dropEntryAfterUnknownTerm(LogContents contents) {
     EntryId previous = contents.previous();
     if (previous.term() == 0 && previous.index() > 0) {
-      contents.dropThrough(contents.firstIndex());
+      contents.compactTo(contents.firstIndex());
     }
   }
 
@@ -179,7 +179,7 @@ final class LogRecovery {
     HardState stored = contents.hardState();
     EntryId last = contents.last();
     SnapshotMarker marker = contents.marker();
-    long commitIndex = Math.max(stored.commitIndex(), contents.commitFloor());
+    long commitIndex = Math.max(stored.commitIndex(), contents.impliedCommitIndex());
     commitIndex = Math.max(commitIndex, storeAppliedIndex);
     commitIndex = Math.max(commitIndex, marker == null ? 0 : marker.id().index());
     if (commitIndex > last.index()) {
@@ -188,10 +188,11 @@ final class LogRecovery {
           "entries up to %d are committed or applied, but the log ends at %s"
               .formatted(commitIndex, last));
     }
-    if (stored.ballot().term() < last.term()) {
+    if (stored.termAndVote().term() < last.term()) {
       throw UnusableLogException.corrupt(
           "hard state",
-          "term %d is lower than the term of entry %s".formatted(stored.ballot().term(), last));
+          "term %d is lower than the term of entry %s"
+              .formatted(stored.termAndVote().term(), last));
     }
     if (storeAppliedIndex < contents.firstIndex() - 1
         && !isBootstrapState(contents, storeAppliedIndex)) {
@@ -200,7 +201,7 @@ final class LogRecovery {
           "the state store has applied %d, but the log starts at %d"
               .formatted(storeAppliedIndex, contents.firstIndex()));
     }
-    return new HardState(stored.ballot(), commitIndex);
+    return new HardState(stored.termAndVote(), commitIndex);
   }
 
   /// The bootstrap marker represents an empty state, so it needs no snapshot (raft-M14).

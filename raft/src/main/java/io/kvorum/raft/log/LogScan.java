@@ -22,7 +22,7 @@ final class LogScan {
   private final Deque<Position> unsynced = new ArrayDeque<>();
   private Position end;
   private long syncedSequence;
-  private boolean isClosed;
+  private boolean isCleanShutdown;
   private boolean hasTornTail;
   private long tornTailEnd;
 
@@ -77,8 +77,8 @@ final class LogScan {
   }
 
   /// Whether the last frame marks a clean shutdown.
-  boolean isClosed() {
-    return isClosed;
+  boolean isCleanShutdown() {
+    return isCleanShutdown;
   }
 
   /// The start of the first frame that might not be durable, or [#end] if all are. After a clean
@@ -141,7 +141,7 @@ final class LogScan {
           reader, "found batch %d, expected batch %d".formatted(frame.sequence(), end.sequence()));
     }
     syncedSequence = Math.max(syncedSequence, frame.syncedSequence());
-    isClosed = false;
+    isCleanShutdown = false;
     replay(reader, frame);
     unsynced.addLast(end);
     while (!unsynced.isEmpty() && unsynced.getFirst().sequence() <= syncedSequence) {
@@ -165,9 +165,9 @@ final class LogScan {
     long first = 0;
     while (records.hasNext()) {
       LogRecord record = records.next();
-      String problem = replay(record);
-      if (problem != null) {
-        throw corrupt(reader, problem);
+      String error = replay(record);
+      if (error != null) {
+        throw corrupt(reader, error);
       }
       if (record instanceof LogRecord.EntryRecord(EntryId id, var kind, var payload)
           && first == 0) {
@@ -181,16 +181,16 @@ final class LogScan {
 
   private @Nullable String replay(LogRecord record) {
     return switch (record) {
-      case LogRecord.State(var state) -> contents.apply(state);
+      case LogRecord.HardStateRecord(var state) -> contents.apply(state);
       case LogRecord.EntryRecord(var id, var kind, var payload) -> contents.apply(id, kind);
       case LogRecord.Marker(var marker, var mode) -> {
-        if (mode == MarkerMode.REPLACED) {
+        if (mode == MarkerMode.REPLACE) {
           index.clear();
         }
         yield contents.apply(marker, mode);
       }
-      case LogRecord.CleanClose cleanClose -> {
-        isClosed = true;
+      case LogRecord.CleanShutdown cleanShutdown -> {
+        isCleanShutdown = true;
         yield null;
       }
     };

@@ -17,7 +17,7 @@ public interface LogStore extends AutoCloseable {
   /// Reads durable entries in `[fromIndex, toIndexExclusive)`, limited to `maxBytes` of payload but
   /// always at least one. Thread-safe. Performs disk I/O and can block for milliseconds.
   ///
-  /// @throws DroppedEntriesException if the start of the range has been compacted
+  /// @throws LogCompactedException if the start of the range has been compacted
   List<Entry> read(long fromIndex, long toIndexExclusive, long maxBytes) throws IOException;
 
   /// Drops entries up to `index`, in whole segments and no further than the latest durable snapshot

@@ -82,7 +82,7 @@ public final class LogWriter implements AutoCloseable {
 
   /// Whether the queue can accept another command, of any size. If not, the producer should wait
   /// for the next completion.
-  public boolean hasRoom() {
+  public boolean hasCapacity() {
     return queuedEntries.get() < maxEntries && queuedBytes.get() < maxBytes;
   }
 
@@ -90,7 +90,7 @@ public final class LogWriter implements AutoCloseable {
   ///
   /// @return false if the queue is full and the command was not enqueued
   public boolean offer(Persist command) {
-    if (!hasRoom()) {
+    if (!hasCapacity()) {
       return false;
     }
     queuedEntries.addAndGet(entries(command));

@@ -12,31 +12,33 @@ import java.util.Set;
 /// Creates files and directories with owner-only permissions, regardless of the umask (decision
 /// 41). The mode is set at creation, so there is no window in which another user could open them.
 public final class PrivateFiles {
-  private static final Set<PosixFilePermission> DIRECTORY =
+  private static final Set<PosixFilePermission> DIRECTORY_PERMISSIONS =
       PosixFilePermissions.fromString("rwx------");
-  private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
+  private static final Set<PosixFilePermission> FILE_PERMISSIONS =
+      PosixFilePermissions.fromString("rw-------");
 
   private PrivateFiles() {}
 
   /// Creates a directory and its missing parents with mode 700. Existing ones keep their mode.
   public static void createDirectories(Path directory) throws IOException {
-    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY));
+    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_PERMISSIONS));
   }
 
   /// Sets the mode of an existing directory to 700.
   public static void restrict(Path directory) throws IOException {
-    Files.setPosixFilePermissions(directory, DIRECTORY);
+    Files.setPosixFilePermissions(directory, DIRECTORY_PERMISSIONS);
   }
 
   /// Opens a file, with mode 600 if `options` cause it to be created.
   public static FileChannel open(Path file, OpenOption... options) throws IOException {
-    return FileChannel.open(file, Set.of(options), PosixFilePermissions.asFileAttribute(FILE));
+    return FileChannel.open(
+        file, Set.of(options), PosixFilePermissions.asFileAttribute(FILE_PERMISSIONS));
   }
 
-  /// Writes `text` to a new file with mode 600. An existing file is unlinked, not overwritten.
-  public static void writeString(Path file, String text) throws IOException {
+  /// Writes `content` to a new file with mode 600. An existing file is unlinked, not overwritten.
+  public static void writeString(Path file, String content) throws IOException {
     Files.deleteIfExists(file);
-    Files.createFile(file, PosixFilePermissions.asFileAttribute(FILE));
-    Files.writeString(file, text);
+    Files.createFile(file, PosixFilePermissions.asFileAttribute(FILE_PERMISSIONS));
+    Files.writeString(file, content);
   }
 }

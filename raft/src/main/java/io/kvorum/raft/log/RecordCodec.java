@@ -16,7 +16,7 @@ final class RecordCodec {
   static final int HARD_STATE = 1;
   static final int ENTRY = 2;
   static final int MARKER = 3;
-  static final int CLEAN_CLOSE = 4;
+  static final int CLEAN_SHUTDOWN = 4;
 
   static final int HARD_STATE_BYTES = 24;
   static final int ENTRY_ID_BYTES = 16;
@@ -24,9 +24,9 @@ final class RecordCodec {
   private RecordCodec() {}
 
   static void putHardState(ByteBuffer target, HardState state) {
-    putHeader(target, HARD_STATE, state.ballot().vote().isPresent() ? 1 : 0, HARD_STATE_BYTES);
-    target.putLong(state.ballot().term());
-    target.putLong(state.ballot().vote().map(MemberId::value).orElse(0L));
+    putHeader(target, HARD_STATE, state.termAndVote().vote().isPresent() ? 1 : 0, HARD_STATE_BYTES);
+    target.putLong(state.termAndVote().term());
+    target.putLong(state.termAndVote().vote().map(MemberId::value).orElse(0L));
     target.putLong(state.commitIndex());
   }
 
@@ -61,8 +61,8 @@ final class RecordCodec {
     return HEADER_BYTES + ENTRY_ID_BYTES + configurationBytes(marker.configuration());
   }
 
-  static void putCleanClose(ByteBuffer target) {
-    putHeader(target, CLEAN_CLOSE, 0, 0);
+  static void putCleanShutdown(ByteBuffer target) {
+    putHeader(target, CLEAN_SHUTDOWN, 0, 0);
   }
 
   private static int configurationBytes(Configuration configuration) {

@@ -1,10 +1,10 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.nio.BufferUnderflowException;
@@ -57,7 +57,7 @@ final class RecordReader {
       case RecordCodec.ENTRY -> entry(subtype, body);
       case RecordCodec.MARKER ->
           new LogRecord.Marker(new SnapshotMarker(id(body), configuration(body)), mode(subtype));
-      case RecordCodec.CLEAN_CLOSE -> new LogRecord.CleanClose();
+      case RecordCodec.CLEAN_SHUTDOWN -> new LogRecord.CleanShutdown();
       default -> throw unknown("record kind " + kind);
     };
   }
@@ -70,7 +70,8 @@ final class RecordReader {
       throw unknown("hard state subtype " + subtype);
     }
     Optional<MemberId> votedFor = subtype == 1 ? Optional.of(vote) : Optional.empty();
-    return new LogRecord.State(new HardState(new Ballot(term, votedFor), commitIndex));
+    return new LogRecord.HardStateRecord(
+        new HardState(new TermAndVote(term, votedFor), commitIndex));
   }
 
   private LogRecord entry(int subtype, ByteBuffer body) throws UnusableLogException {
@@ -85,8 +86,8 @@ final class RecordReader {
 
   private LogRecord.MarkerMode mode(int subtype) throws UnusableLogException {
     return switch (subtype) {
-      case 1 -> LogRecord.MarkerMode.KEPT;
-      case 2 -> LogRecord.MarkerMode.REPLACED;
+      case 1 -> LogRecord.MarkerMode.RETAIN;
+      case 2 -> LogRecord.MarkerMode.REPLACE;
       default -> throw unknown("marker mode " + subtype);
     };
   }

@@ -12,9 +12,9 @@ import java.util.Optional;
 /// @param marker the latest marker at or below the state store's applied index
 /// @param previous the id preceding the first readable entry
 /// @param last the last entry, or `previous` if the log is empty
-/// @param terms the terms of all entries after `previous`, in index order
-/// @param committedConfiguration the index of the latest configuration entry known to be committed,
-///   or 0 if the log has none
+/// @param termStarts the terms of all entries after `previous`, in index order
+/// @param committedConfigurationIndex the index of the latest configuration entry known to be
+///   committed, or 0 if the log has none
 /// @param bootEpoch how many times the log has been opened, including this time; already durable
 ///   (raft-RC7)
 public record RecoveredLog(
@@ -22,11 +22,11 @@ public record RecoveredLog(
     Optional<SnapshotMarker> marker,
     EntryId previous,
     EntryId last,
-    List<EntryId> terms,
-    long committedConfiguration,
+    List<EntryId> termStarts,
+    long committedConfigurationIndex,
     long bootEpoch) {
   public RecoveredLog {
-    terms = List.copyOf(terms);
+    termStarts = List.copyOf(termStarts);
   }
 
   public long firstIndex() {

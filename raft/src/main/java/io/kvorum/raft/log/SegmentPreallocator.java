@@ -69,20 +69,20 @@ final class SegmentPreallocator {
     tasks.checkHealthy();
   }
 
-  /// Returns a zero-filled file of at least `neededBytes`. The caller must rename it to a segment
+  /// Returns a zero-filled file of at least `requiredBytes`. The caller must rename it to a segment
   /// name before the next call. Since the log blocks on this, the rest of the spare is written in
   /// one go.
-  PreallocatedFile take(long neededBytes) throws IOException {
+  PreallocatedFile take(long requiredBytes) throws IOException {
     isWriterWaiting = true;
     growTo(options.segmentBytes());
     tasks.await();
     isWriterWaiting = false;
     requestedBytes = 0;
     if (!files.list().contains(LogFileNames.SPARE)) {
-      return fromReserve(neededBytes);
+      return allocateFromReserve(requiredBytes);
     }
-    if (neededBytes > options.segmentBytes()) {
-      return allocate(neededBytes); // keep the spare for later
+    if (requiredBytes > options.segmentBytes()) {
+      return allocate(requiredBytes); // keep the spare for later
     }
     return new PreallocatedFile(
         LogFileNames.SPARE, files.open(LogFileNames.SPARE), options.segmentBytes());
@@ -90,7 +90,7 @@ final class SegmentPreallocator {
 
   /// The current free space status. Thread-safe.
   LogSpace space() throws IOException {
-    boolean isLow = isReserveUsed || files.usableBytes() < options.minimumFreeBytes();
+    boolean isLow = isReserveUsed || files.usableBytes() < options.minFreeBytes();
     return isLow ? LogSpace.LOW : LogSpace.SUFFICIENT;
   }
 
@@ -145,7 +145,7 @@ final class SegmentPreallocator {
   }
 
   /// Deletes the ballast file and creates one last small segment in the freed space.
-  private PreallocatedFile fromReserve(long neededBytes) throws IOException {
+  private PreallocatedFile allocateFromReserve(long requiredBytes) throws IOException {
     if (files.list().contains(LogFileNames.BALLAST)) {
       LOG.atError().log("log disk is full, using reserved space");
       files.delete(LogFileNames.BALLAST);
@@ -153,11 +153,11 @@ final class SegmentPreallocator {
     }
     isReserveUsed = true;
     return allocate(
-        Math.max(neededBytes, Math.min(options.reserveBytes(), options.segmentBytes())));
+        Math.max(requiredBytes, Math.min(options.reserveBytes(), options.segmentBytes())));
   }
 
-  private PreallocatedFile allocate(long neededBytes) throws IOException {
-    int capacity = Math.toIntExact(FrameLayout.nextSector(neededBytes));
+  private PreallocatedFile allocate(long requiredBytes) throws IOException {
+    int capacity = Math.toIntExact(FrameLayout.nextSector(requiredBytes));
     return new PreallocatedFile(
         NEXT_TEMP_FILE, createZeroFilled(files, NEXT_TEMP_FILE, capacity), capacity);
   }

@@ -49,7 +49,7 @@ public final class SegmentedLog implements LogStore {
   private ActiveSegment active;
 
   /// Whether the last frame in the log is a clean-shutdown frame.
-  private boolean isMarkedClosed;
+  private boolean hasShutdownMarker;
 
   private @Nullable Throwable failureCause;
   private boolean isClosed;
@@ -66,7 +66,7 @@ public final class SegmentedLog implements LogStore {
     this.segments.addAll(result.headers());
     this.contents = scan.contents();
     this.index = scan.index();
-    this.isMarkedClosed = scan.isClosed();
+    this.hasShutdownMarker = scan.isCleanShutdown();
     SegmentHeader last = scan.lastHeader();
     LogFile file = files.open(LogFileNames.segment(last.number()));
     this.active = ActiveSegment.resume(file, last, buffer, scan.end());
@@ -107,7 +107,7 @@ public final class SegmentedLog implements LogStore {
               log.contents.previous(),
               log.contents.last(),
               log.contents.termStarts(),
-              log.contents.configurationUpTo(result.hardState().commitIndex()),
+              log.contents.lastConfigurationUpTo(result.hardState().commitIndex()),
               bootEpoch);
       return new OpenedLog(log, metadata);
     } catch (Throwable failure) {
@@ -143,7 +143,7 @@ public final class SegmentedLog implements LogStore {
     EntryIndex.View view = index.view();
     try {
       return new EntryReader(files, view).read(fromIndex, toIndexExclusive, maxBytes);
-    } catch (DroppedEntriesException e) {
+    } catch (LogCompactedException e) {
       if (e.getCause() instanceof NoSuchFileException missing
           && index.view().firstIndex() == view.firstIndex()) { // no concurrent drop
         throw UnusableLogException.corrupt(
@@ -195,18 +195,18 @@ public final class SegmentedLog implements LogStore {
         if (segment.isUnsynced()) {
           sync();
         }
-        if (!isMarkedClosed) {
-          putCleanClose(segment);
+        if (!hasShutdownMarker) {
+          putCleanShutdown(segment);
         }
       }
     }
   }
 
-  private void putCleanClose(ActiveSegment segment) throws IOException {
+  private void putCleanShutdown(ActiveSegment segment) throws IOException {
     if (!segment.hasRoomFor(FrameLayout.frameBytes(RecordCodec.HEADER_BYTES))) {
       return; // already synced; recovery only has to rewrite the last frame
     }
-    RecordCodec.putCleanClose(segment.startFrame(RecordCodec.HEADER_BYTES));
+    RecordCodec.putCleanShutdown(segment.startFrame(RecordCodec.HEADER_BYTES));
     segment.finishFrame();
     write(segment);
     sync();
@@ -272,7 +272,7 @@ public final class SegmentedLog implements LogStore {
     }
     state.ifPresent(latest -> RecordCodec.putHardState(records, latest));
     EntryIndex.FrameLocation location = active.finishFrame();
-    isMarkedClosed = false;
+    hasShutdownMarker = false;
     if (firstEntry > 0) {
       index.add(location, firstEntry, contents.last().index());
     }
@@ -282,7 +282,7 @@ public final class SegmentedLog implements LogStore {
     if (command.snapshot().isPresent()) {
       SnapshotMarker marker = command.snapshot().get();
       MarkerMode mode = contents.modeOf(marker);
-      if (mode == MarkerMode.REPLACED) {
+      if (mode == MarkerMode.REPLACE) {
         index.clear();
       }
       requireValid(contents.apply(marker, mode));
@@ -300,8 +300,8 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
-  private static void requireValid(@Nullable String problem) {
-    Invariant.check(problem == null, "invalid storage command: %s", problem);
+  private static void requireValid(@Nullable String error) {
+    Invariant.check(error == null, "invalid storage command: %s", error);
   }
 
   private void write(ActiveSegment segment) throws IOException {
@@ -313,7 +313,7 @@ public final class SegmentedLog implements LogStore {
   }
 
   private void sync() throws IOException {
-    if (options.sync() == LogOptions.Sync.NEVER) {
+    if (options.syncMode() == LogOptions.SyncMode.NEVER) {
       return;
     }
     long start = options.nanoClock().getAsLong();
@@ -326,14 +326,14 @@ public final class SegmentedLog implements LogStore {
   }
 
   /// Rolls over to a new segment, which starts with a synced preamble frame (decision 4, *Cut*).
-  private void rollSegment(long neededBytes) throws IOException {
+  private void rollSegment(long requiredBytes) throws IOException {
     write(active);
     if (active.isUnsynced()) {
       sync();
     }
-    long opening = FrameLayout.frameBytes(OpeningFrame.payloadBytes(contents));
+    long preambleBytes = FrameLayout.frameBytes(SegmentPreamble.payloadBytes(contents));
     SegmentPreallocator.PreallocatedFile preallocated =
-        preallocator.take(SegmentHeader.BYTES + opening + neededBytes);
+        preallocator.take(SegmentHeader.BYTES + preambleBytes + requiredBytes);
     LogScan.Position end = active.end();
     SegmentHeader header =
         new SegmentHeader(
@@ -345,8 +345,8 @@ public final class SegmentedLog implements LogStore {
             end.sequence(),
             new SegmentHeader.Boundary(Math.toIntExact(end.offset()), end.chain()));
     active.close();
-    active = ActiveSegment.begin(preallocated.file(), header, buffer);
-    OpeningFrame.put(active, contents);
+    active = ActiveSegment.create(preallocated.file(), header, buffer);
+    SegmentPreamble.put(active, contents);
     active.publish(files, preallocated.name());
     segments.addLast(header);
   }
@@ -364,7 +364,7 @@ public final class SegmentedLog implements LogStore {
   private void dropFirstSegment() {
     EntryId before = secondSegment().previous();
     long number = segments.removeFirst().number();
-    contents.dropThrough(before.index());
+    contents.compactTo(before.index());
     index.dropSegmentsBelow(number + 1);
     index.publish(contents.firstIndex(), contents.last().index());
     deletions.submit(

@@ -14,7 +14,7 @@ import java.util.List;
 /// only one small segment. A long one is cut at its first unsynced frame, and the new segment's
 /// header records that offset.
 final class TailRewriter {
-  private static final String TEMPORARY = "rewrite" + LogFileNames.TEMP_SUFFIX;
+  private static final String TEMP_FILE = "rewrite" + LogFileNames.TEMP_SUFFIX;
 
   private final LogFiles files;
   private final LogOptions options;
@@ -31,13 +31,13 @@ final class TailRewriter {
 
   void run() throws IOException {
     if (scan.end().offset() <= options.firstSegmentBytes()) {
-      replaceLast();
+      replaceLastSegment();
     } else {
-      continueAfterLast();
+      moveTailToNewSegment();
     }
   }
 
-  private void replaceLast() throws IOException {
+  private void replaceLastSegment() throws IOException {
     SegmentHeader oldHeader = scan.lastHeader();
     SegmentHeader newHeader =
         new SegmentHeader(
@@ -48,13 +48,13 @@ final class TailRewriter {
             oldHeader.firstSequence(),
             scan.end().sequence() - 1,
             oldHeader.start());
-    try (ActiveSegment segment = begin(newHeader)) {
+    try (ActiveSegment segment = createSegment(newHeader)) {
       copy(segment, Position.startOf(oldHeader));
-      segment.publish(files, TEMPORARY);
+      segment.publish(files, TEMP_FILE);
     }
   }
 
-  private void continueAfterLast() throws IOException {
+  private void moveTailToNewSegment() throws IOException {
     Position from = scan.firstUnsynced();
     LogContents before = LogScan.scanUpTo(files, headers, from.offset()).contents();
     SegmentHeader oldHeader = scan.lastHeader();
@@ -68,20 +68,20 @@ final class TailRewriter {
             from.sequence(),
             scan.end().sequence(), // one more, for the preamble frame
             new SegmentHeader.Boundary(cutOffset, from.chain()));
-    try (ActiveSegment segment = begin(newHeader)) {
-      OpeningFrame.put(segment, before);
+    try (ActiveSegment segment = createSegment(newHeader)) {
+      SegmentPreamble.put(segment, before);
       copy(segment, from);
-      segment.publish(files, TEMPORARY);
+      segment.publish(files, TEMP_FILE);
     }
-    try (LogFile shortened = files.open(LogFileNames.segment(oldHeader.number()))) {
-      shortened.truncate(cutOffset); // reclaims the unused space
+    try (LogFile oldSegment = files.open(LogFileNames.segment(oldHeader.number()))) {
+      oldSegment.truncate(cutOffset); // reclaims the unused space
     }
   }
 
-  private ActiveSegment begin(SegmentHeader newHeader) throws IOException {
+  private ActiveSegment createSegment(SegmentHeader newHeader) throws IOException {
     LogFile preallocated =
-        SegmentPreallocator.createZeroFilled(files, TEMPORARY, newHeader.capacity());
-    return ActiveSegment.begin(preallocated, newHeader, buffer);
+        SegmentPreallocator.createZeroFilled(files, TEMP_FILE, newHeader.capacity());
+    return ActiveSegment.create(preallocated, newHeader, buffer);
   }
 
   /// Copies the records of all frames from `from` to the end, one frame at a time.

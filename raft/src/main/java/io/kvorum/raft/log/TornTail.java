@@ -101,8 +101,8 @@ final class TornTail {
   /// write.
   private void failUnlessTorn(long end) throws IOException {
     long firstSectorEnd = Math.min(sectorEnd(offset), reader.fileBytes());
-    boolean wroteNoRecord = end <= offset + FrameLayout.HEADER_BYTES;
-    if (wroteNoRecord || isZero(offset, firstSectorEnd)) {
+    boolean hasNoRecords = end <= offset + FrameLayout.HEADER_BYTES;
+    if (hasNoRecords || isZero(offset, firstSectorEnd)) {
       return;
     }
     boolean isFileTruncated = reader.fileBytes() < reader.header().capacity();

@@ -36,9 +36,9 @@ public final class UnusableLogException extends IOException {
     /// The directory contains no log.
     MISSING,
     /// A log cannot be created because one already exists.
-    EXISTS,
+    ALREADY_EXISTS,
     /// The log belongs to another cluster, member or store.
-    FOREIGN,
+    IDENTITY_MISMATCH,
     /// The log was written by a newer version.
     NEWER_FORMAT,
     /// Previously durable data is corrupt or missing.

@@ -19,7 +19,7 @@ public final class ConfigChanger {
   public sealed interface Outcome {
     record Changed(Configuration configuration) implements Outcome {}
 
-    record Illegal(Reason reason) implements Outcome {}
+    record Invalid(Reason reason) implements Outcome {}
   }
 
   /// Why a change is invalid.
@@ -29,19 +29,19 @@ public final class ConfigChanger {
     /// There is no joint configuration to leave.
     NOT_JOINT,
     NO_VOTERS_LEFT,
-    MEMBER_NAMED_TWICE
+    DUPLICATE_MEMBER
   }
 
   public static Outcome apply(Configuration from, ConfigChange change) {
     return switch (change) {
-      case LeaveJoint() -> leave(from);
+      case LeaveJoint() -> leaveJoint(from);
       case Alter(var steps, var transition) -> {
         if (from.isJoint()) {
-          yield new Outcome.Illegal(Reason.ALREADY_JOINT);
+          yield new Outcome.Invalid(Reason.ALREADY_JOINT);
         }
         Set<MemberId> seen = new HashSet<>();
         if (!steps.stream().allMatch(step -> seen.add(step.member()))) {
-          yield new Outcome.Illegal(Reason.MEMBER_NAMED_TWICE);
+          yield new Outcome.Invalid(Reason.DUPLICATE_MEMBER);
         }
         yield alter(from, new Alter(steps, transition));
       }
@@ -61,15 +61,15 @@ public final class ConfigChanger {
       }
     }
     if (voters.isEmpty()) {
-      return new Outcome.Illegal(Reason.NO_VOTERS_LEFT);
+      return new Outcome.Invalid(Reason.NO_VOTERS_LEFT);
     }
     return new Outcome.Changed(
-        isDirect(from, voters, change.transition())
+        isSimpleChange(from, voters, change.transition())
             ? Configuration.of(voters, learners)
-            : joint(from, voters, learners, change.transition()));
+            : enterJoint(from, voters, learners, change.transition()));
   }
 
-  private static boolean isDirect(
+  private static boolean isSimpleChange(
       Configuration from, NavigableSet<MemberId> voters, Transition transition) {
     Set<MemberId> added = new TreeSet<>(voters);
     added.removeAll(from.voters());
@@ -80,7 +80,7 @@ public final class ConfigChanger {
 
   /// A demoted voter keeps its vote in the outgoing configuration and becomes a learner only when
   /// the joint configuration is left.
-  private static Configuration joint(
+  private static Configuration enterJoint(
       Configuration from,
       NavigableSet<MemberId> voters,
       NavigableSet<MemberId> learners,
@@ -92,9 +92,9 @@ public final class ConfigChanger {
         voters, from.voters(), learners, staged, transition != Transition.JOINT_EXPLICIT);
   }
 
-  private static Outcome leave(Configuration from) {
+  private static Outcome leaveJoint(Configuration from) {
     if (!from.isJoint()) {
-      return new Outcome.Illegal(Reason.NOT_JOINT);
+      return new Outcome.Invalid(Reason.NOT_JOINT);
     }
     NavigableSet<MemberId> learners = new TreeSet<>(from.learners());
     learners.addAll(from.learnersNext());

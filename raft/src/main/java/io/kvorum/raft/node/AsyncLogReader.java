@@ -2,7 +2,7 @@ package io.kvorum.raft.node;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Ready.LogRead;
-import io.kvorum.raft.log.DroppedEntriesException;
+import io.kvorum.raft.log.LogCompactedException;
 import io.kvorum.raft.log.LogStore;
 import java.io.IOException;
 import java.util.List;
@@ -53,10 +53,10 @@ final class AsyncLogReader implements AutoCloseable {
     }
     try {
       onRead.accept(read, log.read(read.fromIndex(), read.toIndex(), read.maxBytes()));
-    } catch (DroppedEntriesException e) {
+    } catch (LogCompactedException e) {
       onRead.accept(read, List.of());
-    } catch (IOException | RuntimeException broken) {
-      onFailure.accept(broken);
+    } catch (IOException | RuntimeException failure) {
+      onFailure.accept(failure);
     }
   }
 

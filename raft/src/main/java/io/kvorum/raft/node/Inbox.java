@@ -24,7 +24,7 @@ final class Inbox {
     @Nullable Node next;
     int entries;
     long bytes;
-    boolean asleep; // the consumer is parked and has not been woken yet
+    boolean isParked; // the consumer is parked and has not been woken yet
 
     Node(Input input) {
       this.input = input;
@@ -32,10 +32,10 @@ final class Inbox {
   }
 
   private static final Node EMPTY = new Node(new Input.Tick());
-  private static final Node SLEEPING = new Node(new Input.Tick());
+  private static final Node PARKED = new Node(new Input.Tick());
 
   static {
-    SLEEPING.asleep = true;
+    PARKED.isParked = true;
   }
 
   private final AtomicReference<Node> top = new AtomicReference<>(EMPTY);
@@ -54,22 +54,22 @@ final class Inbox {
   }
 
   /// When a new input wakes a parked consumer.
-  enum Wake {
-    NOW,
-    /// The caller will call [#wakeIfAsleep].
-    LATER
+  enum Wakeup {
+    IMMEDIATE,
+    /// The caller will call [#wakeIfParked].
+    DEFERRED
   }
 
   /// Adds an input, or returns false if the inbox is full. The last input can exceed the limits, so
   /// an empty inbox accepts an input of any size.
-  boolean offer(Input input, int payloadBytes, Wake wake) {
+  boolean offer(Input input, int payloadBytes, Wakeup wakeup) {
     Node node = new Node(input);
     while (true) {
       Node below = top.get();
       if (below.entries >= maxEntries || below.bytes >= maxBytes) {
         return false;
       }
-      if (push(node, below, 1, payloadBytes, wake)) {
+      if (push(node, below, 1, payloadBytes, wakeup)) {
         return true;
       }
     }
@@ -79,29 +79,29 @@ final class Inbox {
   /// per in-flight write or batch of entries.
   void put(Input input) {
     Node node = new Node(input);
-    while (!push(node, top.get(), 0, 0, Wake.NOW)) {
+    while (!push(node, top.get(), 0, 0, Wakeup.IMMEDIATE)) {
       Thread.onSpinWait();
     }
   }
 
-  private boolean push(Node node, Node below, int entries, int payloadBytes, Wake wake) {
+  private boolean push(Node node, Node below, int entries, int payloadBytes, Wakeup wakeup) {
     node.next = below;
     node.entries = below.entries + entries;
     node.bytes = below.bytes + payloadBytes;
-    node.asleep = below.asleep && wake == Wake.LATER;
+    node.isParked = below.isParked && wakeup == Wakeup.DEFERRED;
     if (!top.compareAndSet(below, node)) {
       return false;
     }
-    if (below.asleep && wake == Wake.NOW) {
+    if (below.isParked && wakeup == Wakeup.IMMEDIATE) {
       wake();
     }
     return true;
   }
 
-  /// Wakes the consumer if it is still parked after an input was added with [Wake#LATER].
-  void wakeIfAsleep() {
+  /// Wakes the consumer if it is still parked after an input was added with [Wakeup#DEFERRED].
+  void wakeIfParked() {
     Node head = top.get();
-    if (head != SLEEPING && head.asleep) {
+    if (head != PARKED && head.isParked) {
       wake();
     }
   }
@@ -123,7 +123,7 @@ final class Inbox {
   /// Parks until an input is added or `nanos` elapse; can return spuriously. Must be called by the
   /// consumer thread.
   void await(long nanos) {
-    if (top.compareAndSet(EMPTY, SLEEPING)) {
+    if (top.compareAndSet(EMPTY, PARKED)) {
       LockSupport.parkNanos(this, nanos);
     }
   }
@@ -131,7 +131,7 @@ final class Inbox {
   private static @Nullable Node reverse(Node head) {
     Node reversed = null;
     Node node = head;
-    while (node != null && node != EMPTY && node != SLEEPING) {
+    while (node != null && node != EMPTY && node != PARKED) {
       Node next = node.next;
       node.next = reversed;
       reversed = node;

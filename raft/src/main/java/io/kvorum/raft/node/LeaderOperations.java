@@ -21,7 +21,7 @@ public interface LeaderOperations {
   /// that the change was not appended to any log.
   ///
   /// @return false if the inbox is full, in which case the change was not proposed
-  boolean proposeChange(long token, ConfigChange change, ByteString payload);
+  boolean proposeConfigChange(long token, ConfigChange change, ByteString payload);
 
   /// Requests a leadership transfer to `target`. An invalid request results in a rejection for
   /// `token`. Otherwise the status reflects a successful transfer, and the transfer has failed if

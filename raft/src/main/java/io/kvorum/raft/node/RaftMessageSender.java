@@ -6,7 +6,7 @@ import io.kvorum.raft.Envelope;
 @FunctionalInterface
 public interface RaftMessageSender {
   /// Drops all messages; for a member without peers.
-  RaftMessageSender NONE = member -> false;
+  RaftMessageSender NONE = envelope -> false;
 
   /// Sends a message on a best-effort basis. Snapshot offers are never sent through this method.
   /// Messages can be reordered and, except for forwarded proposals, duplicated (raft-B2).

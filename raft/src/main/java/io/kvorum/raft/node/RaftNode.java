@@ -22,7 +22,7 @@ import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.node.Inbox.Wake;
+import io.kvorum.raft.node.Inbox.Wakeup;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import java.time.Duration;
 import java.util.Map;
@@ -76,7 +76,10 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     this.nanoClock = nanoClock;
     this.core =
         new RaftCore(
-            options.self(), options.core(), StartStateLoader.load(log, recovered, applied), random);
+            options.self(),
+            options.core(),
+            InitialStateLoader.load(log, recovered, applied),
+            random);
     this.inbox = new Inbox(options.inboxEntries(), options.inboxBytes());
     this.status = buildStatus(core.currentRole());
   }
@@ -99,18 +102,20 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   ///
   /// @return false if the inbox is full or closed, in which case the command was not proposed
   public boolean propose(long token, ByteString payload) {
-    return !isClosing && inbox.offer(new Input.Propose(token, payload), payload.size(), Wake.NOW);
+    return !isClosing
+        && inbox.offer(new Input.Propose(token, payload), payload.size(), Wakeup.IMMEDIATE);
   }
 
   /// Like [#propose], but does not wake the `raft` thread; the command is picked up after [#wake]
   /// or at the next tick. A wakeup costs the caller as much as the proposal itself.
   public boolean proposeWithoutWakeup(long token, ByteString payload) {
-    return !isClosing && inbox.offer(new Input.Propose(token, payload), payload.size(), Wake.LATER);
+    return !isClosing
+        && inbox.offer(new Input.Propose(token, payload), payload.size(), Wakeup.DEFERRED);
   }
 
   /// Wakes the `raft` thread to process the commands queued by [#proposeWithoutWakeup].
   public void wake() {
-    inbox.wakeIfAsleep();
+    inbox.wakeIfParked();
   }
 
   /// Requests the read index, which this member must apply before serving a linearizable read that
@@ -118,18 +123,22 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   ///
   /// @return false if the inbox is full or closed, in which case no result is delivered
   public boolean readIndex(long token) {
-    return !isClosing && inbox.offer(new Input.ReadIndex(token), 0, Wake.NOW);
+    return !isClosing && inbox.offer(new Input.ReadIndex(token), 0, Wakeup.IMMEDIATE);
   }
 
   @Override
-  public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
+  public boolean proposeConfigChange(long token, ConfigChange change, ByteString payload) {
     return !isClosing
-        && inbox.offer(new Input.ProposeChange(token, change, payload), payload.size(), Wake.NOW);
+        && inbox.offer(
+            new Input.ProposeConfigChange(token, change, payload),
+            payload.size(),
+            Wakeup.IMMEDIATE);
   }
 
   @Override
   public boolean transferLeadership(long token, MemberId target) {
-    return !isClosing && inbox.offer(new Input.TransferLeadership(token, target), 0, Wake.NOW);
+    return !isClosing
+        && inbox.offer(new Input.TransferLeadership(token, target), 0, Wakeup.IMMEDIATE);
   }
 
   /// Delivers a message from another member.
@@ -137,7 +146,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   /// @return false if the inbox is full and the message was dropped
   public boolean receive(Envelope envelope) {
     return !isClosing
-        && inbox.offer(new Input.Received(envelope), payloadBytes(envelope), Wake.NOW);
+        && inbox.offer(new Input.Received(envelope), payloadBytes(envelope), Wakeup.IMMEDIATE);
   }
 
   private static int payloadBytes(Envelope envelope) {
@@ -288,7 +297,9 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
       this.writer = LogWriter.start(log, UNBOUNDED_WRITES, this);
       this.reads =
           new AsyncLogReader(
-              log, (read, entries) -> inbox.put(new Input.LogReadDone(read, entries)), this::fail);
+              log,
+              (read, entries) -> inbox.put(new Input.LogReadCompleted(read, entries)),
+              this::fail);
     }
 
     void close() {
@@ -387,7 +398,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
         for (Ready.RejectedProposal rejected : ready.rejections()) {
           listener.onProposalRejected(rejected.token(), rejected.rejection());
         }
-        ready.dropLogTo().ifPresent(writer::dropPrefix);
+        ready.compactLogTo().ifPresent(writer::dropPrefix);
       }
     }
 

@@ -33,7 +33,7 @@ final class HandshakeCodec {
     SNAPSHOT,
     /// A single snapshot, sent by the accepting member, which could not dial and requested this
     /// reverse connection instead.
-    INVITED_SNAPSHOT
+    REVERSE_SNAPSHOT
   }
 
   static ByteBuf encodeRequest(PeerIdentity self, Purpose purpose, ByteBufAllocator allocator) {
@@ -42,14 +42,14 @@ final class HandshakeCodec {
             .setProtocolVersion(HandshakeValidator.MAX_VERSION)
             .setClusterId(self.clusterId())
             .setMemberId(self.member().value())
-            .setStoreUuid(bytesOf(self.storeUuid()))
+            .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
             .setBackupFingerprint(self.backupFingerprint().orElse(0))
             .setPurpose(
                 switch (purpose) {
                   case MESSAGES -> Handshake.Purpose.MESSAGES;
                   case SNAPSHOT -> Handshake.Purpose.SNAPSHOT;
-                  case INVITED_SNAPSHOT -> Handshake.Purpose.INVITED_SNAPSHOT;
+                  case REVERSE_SNAPSHOT -> Handshake.Purpose.INVITED_SNAPSHOT;
                 })
             .build(),
         allocator);
@@ -63,7 +63,7 @@ final class HandshakeCodec {
           switch (wire.getPurpose()) {
             case MESSAGES -> Optional.of(Purpose.MESSAGES);
             case SNAPSHOT -> Optional.of(Purpose.SNAPSHOT);
-            case INVITED_SNAPSHOT -> Optional.of(Purpose.INVITED_SNAPSHOT);
+            case INVITED_SNAPSHOT -> Optional.of(Purpose.REVERSE_SNAPSHOT);
             case UNRECOGNIZED -> Optional.empty();
           };
       return identity(
@@ -90,9 +90,9 @@ final class HandshakeCodec {
             .setProtocolVersion(HandshakeValidator.MAX_VERSION)
             .setClusterId(self.clusterId())
             .setMemberId(self.member().value())
-            .setStoreUuid(bytesOf(self.storeUuid()))
+            .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
-            .setVerdict(wireVerdict(verdict))
+            .setVerdict(toProto(verdict))
             .addAllVoters(
                 verdict == Verdict.REMOVED
                     ? voters.stream().map(MemberId::value).sorted().toList()
@@ -132,7 +132,7 @@ final class HandshakeCodec {
             fingerprint == 0 ? OptionalLong.empty() : OptionalLong.of(fingerprint)));
   }
 
-  private static ByteString bytesOf(UUID uuid) {
+  private static ByteString toBytes(UUID uuid) {
     return ByteString.copyFrom(
         ByteBuffer.allocate(UUID_BYTES)
             .putLong(uuid.getMostSignificantBits())
@@ -156,7 +156,7 @@ final class HandshakeCodec {
       return Optional.of(
           "the peer rejected this member: "
               + describe(reply.getVerdict())
-              + adviceFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
+              + remediationFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
     }
     return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
         ? Optional.of("unsupported protocol version " + reply.getProtocolVersion())
@@ -164,7 +164,7 @@ final class HandshakeCodec {
   }
 
   /// Returns the cause and remedy if the verdict rejects this member's data directory.
-  static Optional<String> adviceFor(HandshakeReply.Verdict verdict) {
+  static Optional<String> remediationFor(HandshakeReply.Verdict verdict) {
     String remedy =
         "; remove this member from the cluster and add it again with empty data and log"
             + " directories";
@@ -196,7 +196,7 @@ final class HandshakeCodec {
     return verdict.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  private static HandshakeReply.Verdict wireVerdict(Verdict verdict) {
+  private static HandshakeReply.Verdict toProto(Verdict verdict) {
     return switch (verdict) {
       case UNSUPPORTED_VERSION -> HandshakeReply.Verdict.UNSUPPORTED_VERSION;
       case WRONG_CLUSTER -> HandshakeReply.Verdict.WRONG_CLUSTER;

@@ -30,8 +30,8 @@ final class HandshakeValidator {
   }
 
   /// @param version the sender's maximum protocol version
-  /// @param known the stored record for the sender's member id, if any
-  Verdict validate(int version, PeerIdentity sender, Optional<KnownPeer> known) {
+  /// @param knownPeer the stored record for the sender's member id, if any
+  Verdict validate(int version, PeerIdentity sender, Optional<KnownPeer> knownPeer) {
     if (version < MIN_VERSION) {
       return Verdict.UNSUPPORTED_VERSION;
     }
@@ -49,10 +49,10 @@ final class HandshakeValidator {
     if (sender.member().equals(self.member())) {
       return Verdict.STORE_REPLACED; // a clone of this member, or a self-connection
     }
-    if (known.isPresent() && !known.get().storeUuid().equals(sender.storeUuid())) {
+    if (knownPeer.isPresent() && !knownPeer.get().storeUuid().equals(sender.storeUuid())) {
       return Verdict.STORE_REPLACED;
     }
-    if (known.isPresent() && sender.bootEpoch() < known.get().bootEpoch()) {
+    if (knownPeer.isPresent() && sender.bootEpoch() < knownPeer.get().bootEpoch()) {
       return Verdict.OUTDATED_BOOT;
     }
     return Verdict.ACCEPTED;

@@ -34,8 +34,8 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (message instanceof FrameDecoder.BadFrame bad) {
-      reject(bad.reason());
+    if (message instanceof FrameDecoder.BadFrame badFrame) {
+      reject(badFrame.reason());
     } else if (message instanceof byte[] frame) {
       switch (state) {
         case AWAITING_HANDSHAKE ->
@@ -112,9 +112,10 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     switch (handshakeRequest.purpose()) {
       case MESSAGES -> {
         decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
-        boolean isTwoWay = handshakeRequest.version() >= HandshakeValidator.BIDIRECTIONAL_VERSION;
+        boolean isBidirectional =
+            handshakeRequest.version() >= HandshakeValidator.BIDIRECTIONAL_VERSION;
         MessageConnection handler =
-            new MessageConnection(links, peer, channel, decoder, Optional.empty(), isTwoWay);
+            new MessageConnection(links, peer, channel, decoder, Optional.empty(), isBidirectional);
         channel.pipeline().replace(this, null, handler);
         links.onAccepted(handler);
       }
@@ -122,7 +123,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
         SnapshotChannel handler = newSnapshotChannel(peer);
         server.receiveSnapshot(peer, ignored -> handler).ifPresent(pendingConnection::reject);
       }
-      case INVITED_SNAPSHOT -> {
+      case REVERSE_SNAPSHOT -> {
         if (!server.sendSnapshot(peer, newSnapshotChannel(peer))) {
           pendingConnection.reject("no snapshot is pending for this connection");
         }

@@ -66,7 +66,7 @@ public final class KnownPeers {
   }
 
   /// Whether `member` is already known or can be added without exceeding the limit.
-  boolean hasRoomFor(MemberId member) {
+  boolean hasCapacityFor(MemberId member) {
     return members.containsKey(member) || members.size() < MAX_MEMBERS;
   }
 
@@ -99,7 +99,7 @@ public final class KnownPeers {
       putUuid(bytes, member.getValue().storeUuid());
       bytes.putLong(member.getValue().bootEpoch());
     }
-    bytes.putInt(crcBefore(bytes)).flip();
+    bytes.putInt(computeCrc(bytes)).flip();
     if (files.list().contains(TEMP_FILE)) {
       files.delete(TEMP_FILE);
     }
@@ -123,7 +123,7 @@ public final class KnownPeers {
       file.readFully(bytes, 0);
     }
     bytes.position(bytes.limit() - CRC_BYTES);
-    int expected = crcBefore(bytes);
+    int expected = computeCrc(bytes);
     if (bytes.getInt() != expected || bytes.rewind().getLong() != MAGIC) {
       throw corruption("checksum mismatch");
     }
@@ -152,7 +152,7 @@ public final class KnownPeers {
         "%s is corrupt: %s; remove this member and add it again".formatted(FILE, detail));
   }
 
-  private static int crcBefore(ByteBuffer bytes) {
+  private static int computeCrc(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.duplicate().flip());
     return (int) crc.getValue();

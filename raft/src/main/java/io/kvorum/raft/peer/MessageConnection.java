@@ -41,7 +41,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private final FrameDecoder decoder;
   private final MessageReassembler reassembler;
   private long receivedBytes;
-  private boolean hasReceived;
+  private boolean hasReceivedMessage;
   private @Nullable PeerLink sender; // null unless used for sending
   private Iterator<Envelope> fragments = Collections.emptyIterator(); // of the message being sent
   private boolean isClosed;
@@ -73,8 +73,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return dialedAddress;
   }
 
-  boolean isEncrypted() {
-    return PeerSockets.isEncrypted(channel);
+  boolean isTls() {
+    return PeerSockets.isTls(channel);
   }
 
   /// Whether this member can send on the connection.
@@ -83,8 +83,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   }
 
   /// Whether any message has been received from the peer.
-  boolean hasReceived() {
-    return hasReceived;
+  boolean hasReceivedMessage() {
+    return hasReceivedMessage;
   }
 
   /// The total declared size of the partially received frame and message.
@@ -169,30 +169,30 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     if (isClosed) {
       return;
     }
-    if (message instanceof FrameDecoder.BadFrame bad) {
-      reject(bad.reason());
+    if (message instanceof FrameDecoder.BadFrame badFrame) {
+      reject(badFrame.reason());
     } else if (message instanceof byte[] frame) {
       receivedBytes += FrameDecoder.LENGTH_BYTES + frame.length;
       if (dialedAddress.isEmpty() || isBidirectional) {
         markReceived();
         receive(WireCodec.decode(frame));
       } else {
-        ignore();
+        dropUnverified();
       }
     }
   }
 
   private void markReceived() {
-    if (!hasReceived) {
-      hasReceived = true;
+    if (!hasReceivedMessage) {
+      hasReceivedMessage = true;
       links.onFirstMessage(this);
     }
   }
 
   /// Drops a message from a peer whose identity was not accepted when it was dialed.
-  private void ignore() {
-    if (!hasReceived) {
-      hasReceived = true;
+  private void dropUnverified() {
+    if (!hasReceivedMessage) {
+      hasReceivedMessage = true;
       LOG.atWarn().addKeyValue("peer", peer).log("ignoring messages from unverified peer");
     }
     links.listener().onIncomingDropped(peer);
@@ -223,19 +223,19 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
           links.deliver(from, content);
         }
       }
-      case Decoded.Pinged(var from, var to, var number) -> {
+      case Decoded.PingMessage(var from, var to, var pingId) -> {
         if (hasValidRoute(from, to)) {
-          links.onPing(from, number);
+          links.onPing(from, pingId);
         }
       }
-      case Decoded.Ponged(var from, var to, var number) -> {
+      case Decoded.PongMessage(var from, var to, var pingId) -> {
         if (hasValidRoute(from, to)) {
-          links.onPong(from, number);
+          links.onPong(from, pingId);
         }
       }
-      case Decoded.Invited(var from, var to) -> {
+      case Decoded.SnapshotConnectionRequest(var from, var to) -> {
         if (hasValidRoute(from, to)) {
-          links.onSnapshotInvitation(from);
+          links.onSnapshotConnectionRequest(from);
         }
       }
       case Decoded.Fragment fragment -> reject("member %s sent a nested fragment".formatted(peer));

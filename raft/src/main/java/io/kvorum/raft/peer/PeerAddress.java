@@ -20,14 +20,14 @@ public record PeerAddress(SocketAddress socket, Security security) {
   /// Whether connections to the address use TLS.
   public enum Security {
     /// Plaintext: `http`, or `unix` for a Unix domain socket.
-    PLAIN,
+    PLAINTEXT,
     /// TLS: `https`, or `unixs` for a Unix domain socket.
-    ENCRYPTED
+    TLS
   }
 
   /// Returns a plaintext address.
-  public static PeerAddress plain(SocketAddress socket) {
-    return new PeerAddress(socket, Security.PLAIN);
+  public static PeerAddress plaintext(SocketAddress socket) {
+    return new PeerAddress(socket, Security.PLAINTEXT);
   }
 
   /// Parses a peer URL; empty if it is malformed or has an unsupported scheme.
@@ -38,10 +38,10 @@ public record PeerAddress(SocketAddress socket, Security security) {
     }
     try {
       return switch (url.substring(0, colon).toLowerCase(Locale.ROOT)) {
-        case "http" -> parseInet(url, Security.PLAIN);
-        case "https" -> parseInet(url, Security.ENCRYPTED);
-        case "unix" -> parseUnix(url.substring(colon + 3), Security.PLAIN);
-        case "unixs" -> parseUnix(url.substring(colon + 3), Security.ENCRYPTED);
+        case "http" -> parseInet(url, Security.PLAINTEXT);
+        case "https" -> parseInet(url, Security.TLS);
+        case "unix" -> parseUnix(url.substring(colon + 3), Security.PLAINTEXT);
+        case "unixs" -> parseUnix(url.substring(colon + 3), Security.TLS);
         default -> Optional.empty();
       };
     } catch (IllegalArgumentException e) {
@@ -74,7 +74,7 @@ public record PeerAddress(SocketAddress socket, Security security) {
   }
 
   /// Sorts addresses into dial order, TLS addresses first.
-  static List<PeerAddress> encryptedFirst(List<PeerAddress> addresses) {
+  static List<PeerAddress> sortTlsFirst(List<PeerAddress> addresses) {
     return addresses.stream()
         .sorted(Comparator.comparing(PeerAddress::security).reversed())
         .toList();
@@ -82,7 +82,7 @@ public record PeerAddress(SocketAddress socket, Security security) {
 
   /// Whether plaintext can be sent to a member with these addresses.
   static boolean allowsPlaintext(List<PeerAddress> addresses) {
-    return addresses.stream().anyMatch(address -> address.security() == Security.PLAIN);
+    return addresses.stream().anyMatch(address -> address.security() == Security.PLAINTEXT);
   }
 
   /// The hostname to verify the certificate against; `localhost` for a Unix domain socket.

@@ -73,9 +73,7 @@ final class PeerDialer {
         .dialedAddress()
         .map(addresses::contains)
         .orElseGet(
-            () ->
-                !isRejected
-                    && (connection.isEncrypted() || PeerAddress.allowsPlaintext(addresses)));
+            () -> !isRejected && (connection.isTls() || PeerAddress.allowsPlaintext(addresses)));
   }
 
   /// Resets the backoff and dials immediately, because the peer is known to be up.
@@ -191,13 +189,13 @@ final class PeerDialer {
         links
             .sockets()
             .connect(to, this::initChannel)
-            .addListener((ChannelFuture done) -> onConnectComplete(done.cause()));
+            .addListener((ChannelFuture future) -> onConnectComplete(future.cause()));
       }
     }
 
-    private void initChannel(Channel opened) {
-      channel = opened;
-      opened.pipeline().addLast(decoder, this);
+    private void initChannel(Channel newChannel) {
+      channel = newChannel;
+      newChannel.pipeline().addLast(decoder, this);
     }
 
     boolean isConnected() {
@@ -235,8 +233,8 @@ final class PeerDialer {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      if (message instanceof FrameDecoder.BadFrame bad) {
-        fail(bad.reason());
+      if (message instanceof FrameDecoder.BadFrame badFrame) {
+        fail(badFrame.reason());
       } else if (!hasReply && message instanceof byte[] frame) {
         hasReply = true;
         HandshakeCodec.decodeReply(frame)
@@ -249,10 +247,11 @@ final class PeerDialer {
       Optional<String> error = HandshakeCodec.validateReply(reply, links.self(), peer);
       if (error.isEmpty()) {
         cancelDeadline();
-        links.verifyIdentity(reply, isBidirectional -> succeed(replyChannel, isBidirectional));
+        links.verifyIdentity(
+            reply, isBidirectional -> onHandshakeAccepted(replyChannel, isBidirectional));
         return;
       }
-      if (HandshakeCodec.adviceFor(reply.getVerdict()).isPresent()) {
+      if (HandshakeCodec.remediationFor(reply.getVerdict()).isPresent()) {
         isRejected = true;
         links.listener().onRejected(peer, error.get());
       }
@@ -265,7 +264,7 @@ final class PeerDialer {
       }
     }
 
-    private void succeed(Channel accepted, boolean isBidirectional) {
+    private void onHandshakeAccepted(Channel accepted, boolean isBidirectional) {
       if (attempt != this) {
         return;
       }

@@ -77,19 +77,19 @@ final class PeerLink {
     return true;
   }
 
-  private void ping(long number) {
+  private void ping(long pingId) {
     // A dropped ping is harmless; another one follows.
-    send(WireCodec.encodePing(links.self().member(), peer, number));
+    send(WireCodec.encodePing(links.self().member(), peer, pingId));
   }
 
   /// Replies to a ping from the peer. Thread-safe.
-  void onPing(long number) {
-    send(WireCodec.encodePong(links.self().member(), peer, number)); // best effort
+  void onPing(long pingId) {
+    send(WireCodec.encodePong(links.self().member(), peer, pingId)); // best effort
   }
 
   /// Handles a pong from the peer. Thread-safe.
-  void onPong(long number) {
-    links.sockets().runOnLoop(() -> roundTripProber.onPong(number));
+  void onPong(long pingId) {
+    links.sockets().runOnLoop(() -> roundTripProber.onPong(pingId));
   }
 
   private void drop() {

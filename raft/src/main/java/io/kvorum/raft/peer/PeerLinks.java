@@ -99,8 +99,8 @@ public final class PeerLinks implements AutoCloseable {
   /// Asks a peer to open a snapshot connection to this member. Thread-safe.
   ///
   /// @return false if the peer is not connected
-  boolean invite(MemberId peer) {
-    return send(peer, WireCodec.encodeInvitation(self.member(), peer));
+  boolean requestSnapshotConnection(MemberId peer) {
+    return send(peer, WireCodec.encodeSnapshotConnectionRequest(self.member(), peer));
   }
 
   private boolean send(MemberId to, io.kvorum.raft.proto.Envelope message) {
@@ -130,7 +130,7 @@ public final class PeerLinks implements AutoCloseable {
         }
       }
       Map<MemberId, List<PeerAddress>> newAddresses = new TreeMap<>();
-      peers.forEach((peer, listed) -> newAddresses.put(peer, PeerAddress.encryptedFirst(listed)));
+      peers.forEach((peer, listed) -> newAddresses.put(peer, PeerAddress.sortTlsFirst(listed)));
       links = after;
       addresses = newAddresses;
       sockets.runOnLoop(() -> applyUpdate(before, after, newAddresses));
@@ -197,7 +197,7 @@ public final class PeerLinks implements AutoCloseable {
         (peer, link) -> {
           link.updateAddresses(newAddresses.getOrDefault(peer, List.of()));
           MessageConnection connection = incoming.get(peer);
-          if (!before.containsKey(peer) && connection != null && connection.hasReceived()) {
+          if (!before.containsKey(peer) && connection != null && connection.hasReceivedMessage()) {
             link.onInboundAvailable(connection);
           }
         });
@@ -282,23 +282,23 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /// Handles a ping from `from`.
-  void onPing(MemberId from, long number) {
+  void onPing(MemberId from, long pingId) {
     PeerLink link = links.get(from);
     if (link != null) {
-      link.onPing(number);
+      link.onPing(pingId);
     }
   }
 
   /// Handles a pong from `from`.
-  void onPong(MemberId from, long number) {
+  void onPong(MemberId from, long pingId) {
     PeerLink link = links.get(from);
     if (link != null) {
-      link.onPong(number);
+      link.onPong(pingId);
     }
   }
 
   /// Handles a request from `from` to open a connection so that it can send a snapshot.
-  void onSnapshotInvitation(MemberId from) {
+  void onSnapshotConnectionRequest(MemberId from) {
     requireServer().fetchSnapshot(from);
   }
 

@@ -14,14 +14,14 @@ public interface PeerListener {
   /// refused new connections. Reported once per failed connection.
   default void onPeerDown(MemberId peer) {}
 
-  /// `by` rejected this member because it was permanently removed from the cluster. `voters`
-  /// contains the current voters, or is empty if `by` did not report them. Reported on every
+  /// `peer` rejected this member because it was permanently removed from the cluster. `voters`
+  /// contains the current voters, or is empty if `peer` did not report them. Reported on every
   /// connection attempt.
-  default void onRemoved(MemberId by, Set<MemberId> voters) {}
+  default void onRemoved(MemberId peer, Set<MemberId> voters) {}
 
-  /// `by` rejected this member's data directory. `reason` describes the cause and remedy. Reported
-  /// on every connection attempt.
-  default void onRejected(MemberId by, String reason) {}
+  /// `peer` rejected this member's data directory. `reason` describes the cause and remedy.
+  /// Reported on every connection attempt.
+  default void onRejected(MemberId peer, String reason) {}
 
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must
   /// stop.

@@ -47,7 +47,7 @@ public final class PeerServer implements AutoCloseable {
   private final ExecutorService fileExecutor;
   private final PendingConnection.Limiter pendingLimiter;
   private final ChannelGroup channels;
-  private final List<SocketAddress> bound = new ArrayList<>();
+  private final List<SocketAddress> boundAddresses = new ArrayList<>();
   private int snapshotConnections;
 
   /// The state and callbacks that the member supplies to the server.
@@ -87,15 +87,15 @@ public final class PeerServer implements AutoCloseable {
           Set::of);
     }
 
-    /// Returns a copy that passes snapshot connections to `inbox`.
-    public Context withSnapshots(SnapshotConnectionHandler inbox) {
+    /// Returns a copy that passes snapshot connections to `handler`.
+    public Context withSnapshots(SnapshotConnectionHandler handler) {
       return new Context(
           knownPeers,
           isRemoved,
           consumer,
           serverMessages,
           httpEndpoints,
-          Optional.of(inbox),
+          Optional.of(handler),
           voters);
     }
 
@@ -136,14 +136,14 @@ public final class PeerServer implements AutoCloseable {
         throw new IOException("cannot listen on " + address.socket(), binding.cause());
       }
       server.channels.add(binding.channel());
-      server.bound.add(binding.channel().localAddress());
+      server.boundAddresses.add(binding.channel().localAddress());
     }
     return server;
   }
 
   /// The bound addresses, with their actual ports.
   public List<SocketAddress> addresses() {
-    return List.copyOf(bound);
+    return List.copyOf(boundAddresses);
   }
 
   /// Stops listening and closes all inbound connections. Messages already received are delivered
@@ -178,8 +178,8 @@ public final class PeerServer implements AutoCloseable {
 
   /// Whether the connection's certificate, if any, is valid for `peer`.
   boolean hasValidCertificate(MemberId peer, Channel channel) {
-    return !PeerSockets.isEncrypted(channel)
-        || links.sockets().encryption().verifyPeer(channel, links.addressesOf(peer));
+    return !PeerSockets.isTls(channel)
+        || links.sockets().tlsProvider().verifyPeer(channel, links.addressesOf(peer));
   }
 
   /// Validates a peer's identity and persists it if accepted. Thread-safe. The future completes on
@@ -202,7 +202,7 @@ public final class PeerServer implements AutoCloseable {
     try {
       HandshakeValidator validator = new HandshakeValidator(links.self(), context.isRemoved());
       Verdict verdict = validator.validate(version, peer, context.knownPeers().find(peer.member()));
-      if (verdict == Verdict.ACCEPTED && !context.knownPeers().hasRoomFor(peer.member())) {
+      if (verdict == Verdict.ACCEPTED && !context.knownPeers().hasCapacityFor(peer.member())) {
         result.completeExceptionally(new IOException("too many members have connected"));
         return;
       }
@@ -220,13 +220,13 @@ public final class PeerServer implements AutoCloseable {
   /// Sends a snapshot over a reverse connection that the peer opened on request. Returns false if
   /// no snapshot can be sent on it.
   boolean sendSnapshot(MemberId peer, SnapshotChannel connection) {
-    return (connection.isEncrypted() || PeerAddress.allowsPlaintext(links.addressesOf(peer)))
-        && snapshots.onInvitedConnection(peer, connection);
+    return (connection.isTls() || PeerAddress.allowsPlaintext(links.addressesOf(peer)))
+        && snapshots.onReverseConnection(peer, connection);
   }
 
   /// Dials a peer that has a snapshot for this member but cannot connect to it.
   void fetchSnapshot(MemberId peer) {
-    receiveSnapshot(peer, this::openInvited)
+    receiveSnapshot(peer, this::openReverseConnection)
         .ifPresent(
             reason ->
                 LOG.atWarn()
@@ -235,8 +235,8 @@ public final class PeerServer implements AutoCloseable {
                     .log("cannot receive a snapshot"));
   }
 
-  private SnapshotConnection openInvited(MemberId peer) throws IOException {
-    SnapshotDialer.DialResult dialResult = snapshots.open(peer, Purpose.INVITED_SNAPSHOT);
+  private SnapshotConnection openReverseConnection(MemberId peer) throws IOException {
+    SnapshotDialer.DialResult dialResult = snapshots.open(peer, Purpose.REVERSE_SNAPSHOT);
     try {
       PeerIdentity identity =
           HandshakeCodec.identityOf(dialResult.reply())
@@ -257,8 +257,8 @@ public final class PeerServer implements AutoCloseable {
   /// @param source opens the connection; can block
   /// @return the reason if a snapshot cannot be received now, otherwise empty
   Optional<String> receiveSnapshot(MemberId peer, SnapshotConnector source) {
-    Optional<SnapshotConnectionHandler> inbox = context.snapshots();
-    if (inbox.isEmpty()) {
+    Optional<SnapshotConnectionHandler> handler = context.snapshots();
+    if (handler.isEmpty()) {
       return Optional.of("this member does not accept snapshots");
     }
     if (snapshotConnections == links.sockets().limits().snapshotConnections()) {
@@ -271,7 +271,7 @@ public final class PeerServer implements AutoCloseable {
         .start(
             () -> {
               try (SnapshotConnection connection = source.open(peer)) {
-                inbox.get().serve(peer, connection);
+                handler.get().serve(peer, connection);
               } catch (IOException | OutOfMemoryError e) {
                 LOG.atWarn()
                     .addKeyValue("peer", peer)

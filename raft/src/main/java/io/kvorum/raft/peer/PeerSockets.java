@@ -49,13 +49,13 @@ final class PeerSockets {
 
   private final EventLoop loop;
   private final PeerLimits limits;
-  private final PeerEncryption encryption;
+  private final PeerTlsProvider tlsProvider;
   private final RejectionLog rejections = new RejectionLog();
 
-  PeerSockets(EventLoop loop, PeerLimits limits, PeerEncryption encryption) {
+  PeerSockets(EventLoop loop, PeerLimits limits, PeerTlsProvider tlsProvider) {
     this.loop = loop;
     this.limits = limits;
-    this.encryption = encryption;
+    this.tlsProvider = tlsProvider;
   }
 
   EventLoop loop() {
@@ -66,8 +66,8 @@ final class PeerSockets {
     return limits;
   }
 
-  PeerEncryption encryption() {
-    return encryption;
+  PeerTlsProvider tlsProvider() {
+    return tlsProvider;
   }
 
   /// Must be used only on the event loop.
@@ -85,7 +85,7 @@ final class PeerSockets {
   }
 
   /// A resolved address and the TLS initializer for connections to it.
-  record Destination(PeerAddress address, Consumer<Channel> encryption) {}
+  record Destination(PeerAddress address, Consumer<Channel> tlsInitializer) {}
 
   /// Resolves an address. Blocks on DNS, so it must not be called on an event loop.
   ///
@@ -94,8 +94,8 @@ final class PeerSockets {
     return new Destination(
         address.resolve(round),
         switch (address.security()) {
-          case PLAIN -> channel -> {};
-          case ENCRYPTED -> encryption.dial(address);
+          case PLAINTEXT -> channel -> {};
+          case TLS -> tlsProvider.newClientInitializer(address);
         });
   }
 
@@ -113,7 +113,7 @@ final class PeerSockets {
             .group(loop)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark())
-            .handler(initializer(to.address().security(), to.encryption(), handlers));
+            .handler(initializer(to.address().security(), to.tlsInitializer(), handlers));
     if (target instanceof UnixDomainSocketAddress file) {
       return bootstrap
           .channel(isEpoll() ? EpollDomainSocketChannel.class : NioDomainSocketChannel.class)
@@ -135,8 +135,8 @@ final class PeerSockets {
   ChannelFuture listen(PeerAddress address, Consumer<Channel> handlers) {
     Consumer<Channel> tlsInitializer =
         switch (address.security()) {
-          case PLAIN -> channel -> {};
-          case ENCRYPTED -> encryption::accept;
+          case PLAINTEXT -> channel -> {};
+          case TLS -> tlsProvider::initServerChannel;
         };
     ServerBootstrap bootstrap =
         new ServerBootstrap()
@@ -185,8 +185,8 @@ final class PeerSockets {
   }
 
   /// Whether the channel uses TLS.
-  static boolean isEncrypted(Channel channel) {
-    return channel.attr(SECURITY).get() == Security.ENCRYPTED;
+  static boolean isTls(Channel channel) {
+    return channel.attr(SECURITY).get() == Security.TLS;
   }
 
   /// Whether a failure affects only the connection, as with a network error or a failed buffer

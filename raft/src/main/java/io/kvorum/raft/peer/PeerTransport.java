@@ -29,7 +29,11 @@ public final class PeerTransport implements AutoCloseable {
     this.links = links;
     this.snapshots =
         new SnapshotDialer(
-            links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
+            links::self,
+            links.sockets(),
+            links::addressesOf,
+            links::requestSnapshotConnection,
+            links.listener());
   }
 
   /// Starts the event loop without opening any connections.
@@ -38,14 +42,14 @@ public final class PeerTransport implements AutoCloseable {
   public static PeerTransport start(
       PeerIdentity self,
       PeerLimits limits,
-      PeerEncryption encryption,
+      PeerTlsProvider tlsProvider,
       PeerListener listener,
       RandomGenerator random) {
     IoHandlerFactory handlers =
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     EventLoopGroup group =
         new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("peer", true), handlers);
-    PeerSockets sockets = new PeerSockets(group.next(), limits, encryption);
+    PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider);
     return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
   }
 

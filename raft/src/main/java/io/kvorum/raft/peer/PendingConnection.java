@@ -95,13 +95,13 @@ final class PendingConnection extends ChannelInboundHandlerAdapter {
     private void register(PendingConnection connection) {
       sources.put(connection, sourceOf(connection.channel));
       if (sources.size() > limit) {
-        PendingConnection evicted = oldestOfLargestSource();
+        PendingConnection evicted = selectForEviction();
         evicted.release();
         evicted.reject("too many pending handshakes");
       }
     }
 
-    private PendingConnection oldestOfLargestSource() {
+    private PendingConnection selectForEviction() {
       Map<ByteString, Integer> counts = new HashMap<>();
       sources.values().forEach(source -> counts.merge(source, 1, Integer::sum));
       Integer maxCount = Collections.max(counts.values());

@@ -16,17 +16,17 @@ final class RoundTripProber {
   private final LongConsumer sender;
   private final LongConsumer roundTrips;
   private @Nullable ScheduledFuture<?> next;
-  private long number;
+  private long pingId;
   private long sentNanos;
   private boolean isAwaitingPong;
 
-  /// @param firstNumber must not collide with ping ids from earlier boots, whose replies can still
+  /// @param firstPingId must not collide with ping ids from earlier boots, whose replies can still
   ///   arrive
   /// @param sender sends a ping with the given id
   /// @param roundTrips receives each round-trip time in nanoseconds
-  RoundTripProber(EventLoop loop, long firstNumber, LongConsumer sender, LongConsumer roundTrips) {
+  RoundTripProber(EventLoop loop, long firstPingId, LongConsumer sender, LongConsumer roundTrips) {
     this.loop = loop;
-    this.number = firstNumber;
+    this.pingId = firstPingId;
     this.sender = sender;
     this.roundTrips = roundTrips;
   }
@@ -46,15 +46,15 @@ final class RoundTripProber {
   }
 
   private void ping() {
-    number++;
+    pingId++;
     sentNanos = loop.ticker().nanoTime();
     isAwaitingPong = true;
-    sender.accept(number);
+    sender.accept(pingId);
   }
 
   /// Handles the reply to a ping.
-  void onPong(long pongNumber) {
-    if (isAwaitingPong && pongNumber == number) {
+  void onPong(long pongId) {
+    if (isAwaitingPong && pongId == pingId) {
       isAwaitingPong = false;
       roundTrips.accept(loop.ticker().nanoTime() - sentNanos);
     }

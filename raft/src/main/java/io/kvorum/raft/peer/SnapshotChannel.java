@@ -53,8 +53,8 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     channel.config().setAutoRead(false);
   }
 
-  boolean isEncrypted() {
-    return PeerSockets.isEncrypted(channel);
+  boolean isTls() {
+    return PeerSockets.isTls(channel);
   }
 
   @Override
@@ -91,10 +91,12 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     } finally {
       lock.unlock();
     }
-    channel.writeAndFlush(frame).addListener((ChannelFuture done) -> onWriteComplete(bytes, done));
+    channel
+        .writeAndFlush(frame)
+        .addListener((ChannelFuture future) -> onWriteComplete(bytes, future));
   }
 
-  private void onWriteComplete(int bytes, ChannelFuture done) {
+  private void onWriteComplete(int bytes, ChannelFuture future) {
     lock.lock();
     try {
       outgoingBytes -= bytes;
@@ -102,8 +104,8 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     } finally {
       lock.unlock();
     }
-    if (!done.isSuccess()) {
-      closeWithReason(String.valueOf(done.cause().getMessage()));
+    if (!future.isSuccess()) {
+      closeWithReason(String.valueOf(future.cause().getMessage()));
     }
   }
 
@@ -116,7 +118,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
 
   /// Waits for the next frame. Frames received before the connection closed can still be read.
   byte[] read(Duration timeout) throws IOException {
-    if (hasRoom()) {
+    if (canReadAhead()) {
       channel.read(); // FrameDecoder keeps reading until a frame is complete
     }
     lock.lock();
@@ -134,7 +136,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     }
   }
 
-  private boolean hasRoom() {
+  private boolean canReadAhead() {
     lock.lock();
     try {
       return frames.size() < READ_AHEAD_FRAMES;
@@ -168,8 +170,8 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       } finally {
         lock.unlock();
       }
-    } else if (message instanceof FrameDecoder.BadFrame bad) {
-      closeWithReason(bad.reason());
+    } else if (message instanceof FrameDecoder.BadFrame badFrame) {
+      closeWithReason(badFrame.reason());
     }
   }
 

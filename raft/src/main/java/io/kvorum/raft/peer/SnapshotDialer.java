@@ -27,26 +27,26 @@ final class SnapshotDialer implements SnapshotConnector {
   private final Supplier<PeerIdentity> self;
   private final PeerSockets sockets;
   private final Function<MemberId, List<PeerAddress>> addresses;
-  private final Predicate<MemberId> invitations;
+  private final Predicate<MemberId> dialBackRequester;
   private final PeerListener listener;
 
   /// Outstanding reverse connection requests, at most one per peer.
-  private final Map<MemberId, CompletableFuture<SnapshotConnection>> invited =
+  private final Map<MemberId, CompletableFuture<SnapshotConnection>> pendingReverseConnections =
       new ConcurrentHashMap<>();
 
   /// @param addresses returns a peer's current addresses; see [PeerLinks#addressesOf]
-  /// @param invitations asks a peer to dial back; see [PeerLinks#invite]
+  /// @param dialBackRequester asks a peer to dial back; see [PeerLinks#requestSnapshotConnection]
   /// @param listener notified of bytes sent and received
   SnapshotDialer(
       Supplier<PeerIdentity> self,
       PeerSockets sockets,
       Function<MemberId, List<PeerAddress>> addresses,
-      Predicate<MemberId> invitations,
+      Predicate<MemberId> dialBackRequester,
       PeerListener listener) {
     this.self = self;
     this.sockets = sockets;
     this.addresses = addresses;
-    this.invitations = invitations;
+    this.dialBackRequester = dialBackRequester;
     this.listener = listener;
   }
 
@@ -57,45 +57,46 @@ final class SnapshotDialer implements SnapshotConnector {
   public SnapshotConnection open(MemberId peer) throws IOException {
     try {
       return open(peer, Purpose.SNAPSHOT).channel();
-    } catch (IOException unreachable) {
-      return invite(peer, unreachable);
+    } catch (IOException dialFailure) {
+      return requestReverseConnection(peer, dialFailure);
     }
   }
 
-  private SnapshotConnection invite(MemberId peer, IOException unreachable) throws IOException {
+  private SnapshotConnection requestReverseConnection(MemberId peer, IOException dialFailure)
+      throws IOException {
     CompletableFuture<SnapshotConnection> connection = new CompletableFuture<>();
-    if (invited.putIfAbsent(peer, connection) != null) {
-      throw unreachable;
+    if (pendingReverseConnections.putIfAbsent(peer, connection) != null) {
+      throw dialFailure;
     }
     try {
-      if (!invitations.test(peer)) {
-        throw unreachable;
+      if (!dialBackRequester.test(peer)) {
+        throw dialFailure;
       }
       return connection.get(sockets.limits().handshakeTimeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      return cancelOrGet(connection, unreachable);
+      return cancelOrGet(connection, dialFailure);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return cancelOrGet(connection, unreachable);
+      return cancelOrGet(connection, dialFailure);
     } finally {
-      invited.remove(peer, connection);
+      pendingReverseConnections.remove(peer, connection);
     }
   }
 
   /// Abandons the wait, unless the connection won the race with the timeout.
   private static SnapshotConnection cancelOrGet(
-      CompletableFuture<SnapshotConnection> connection, IOException unreachable)
+      CompletableFuture<SnapshotConnection> connection, IOException dialFailure)
       throws IOException {
-    if (connection.completeExceptionally(unreachable)) {
-      throw unreachable;
+    if (connection.completeExceptionally(dialFailure)) {
+      throw dialFailure;
     }
     return connection.join();
   }
 
   /// Completes a reverse connection request with the connection that the peer opened. Returns false
   /// if none is pending.
-  boolean onInvitedConnection(MemberId peer, SnapshotConnection connection) {
-    CompletableFuture<SnapshotConnection> pending = invited.get(peer);
+  boolean onReverseConnection(MemberId peer, SnapshotConnection connection) {
+    CompletableFuture<SnapshotConnection> pending = pendingReverseConnections.get(peer);
     return pending != null && pending.complete(connection);
   }
 
@@ -128,11 +129,11 @@ final class SnapshotDialer implements SnapshotConnector {
       throw new IOException("cannot connect to " + address.socket(), connecting.cause());
     }
     Channel channel = connecting.channel();
-    SnapshotChannel opened = channel.pipeline().get(SnapshotChannel.class);
+    SnapshotChannel snapshotChannel = channel.pipeline().get(SnapshotChannel.class);
     try {
-      opened.write(HandshakeCodec.encodeRequest(self.get(), purpose, channel.alloc()));
+      snapshotChannel.write(HandshakeCodec.encodeRequest(self.get(), purpose, channel.alloc()));
       Optional<HandshakeReply> reply =
-          HandshakeCodec.decodeReply(opened.read(limits.handshakeTimeout()));
+          HandshakeCodec.decodeReply(snapshotChannel.read(limits.handshakeTimeout()));
       Optional<String> error =
           reply.isEmpty()
               ? Optional.of("invalid handshake reply")
@@ -141,12 +142,12 @@ final class SnapshotDialer implements SnapshotConnector {
         throw new IOException(address.socket() + ": " + error.get());
       }
       decoder.setMaxFrameBytes(limits.snapshotFrameBytes()); // must precede the next read
-      return new DialResult(opened, reply.orElseThrow());
+      return new DialResult(snapshotChannel, reply.orElseThrow());
     } catch (IOException | RuntimeException e) {
-      opened.close();
+      snapshotChannel.close();
       throw e;
     } catch (OutOfMemoryError e) {
-      opened.close();
+      snapshotChannel.close();
       throw new IOException("failed to allocate a buffer", e);
     }
   }

@@ -92,7 +92,7 @@ public final class WireCodec {
           wire.setReadIndexRequest(ReadIndexRequest.newBuilder().setToken(token));
       case RaftMessage.ReadIndexReply(var token, var index) ->
           wire.setReadIndexReply(ReadIndexReply.newBuilder().setToken(token).setIndex(index));
-      case RaftMessage.ReadIndexRefused(var token) ->
+      case RaftMessage.ReadIndexRejected(var token) ->
           wire.setReadIndexReply(
               ReadIndexReply.newBuilder()
                   .setToken(token)
@@ -102,7 +102,7 @@ public final class WireCodec {
               ProposalForward.newBuilder()
                   .addProposals(
                       ForwardedProposal.newBuilder().setToken(token).setPayload(payload)));
-      case RaftMessage.ForwardedProposalRefused(var token, var rejection) ->
+      case RaftMessage.ForwardedProposalRejected(var token, var rejection) ->
           wire.setProposalForwardReply(
               ProposalForwardReply.newBuilder()
                   .addRefused(
@@ -123,16 +123,16 @@ public final class WireCodec {
     return newEnvelope(from, to).setNote(payload).build();
   }
 
-  static io.kvorum.raft.proto.Envelope encodePing(MemberId from, MemberId to, long number) {
-    return newEnvelope(from, to).setPing(Ping.newBuilder().setNumber(number)).build();
+  static io.kvorum.raft.proto.Envelope encodePing(MemberId from, MemberId to, long pingId) {
+    return newEnvelope(from, to).setPing(Ping.newBuilder().setNumber(pingId)).build();
   }
 
-  static io.kvorum.raft.proto.Envelope encodePong(MemberId from, MemberId to, long number) {
-    return newEnvelope(from, to).setPong(Pong.newBuilder().setNumber(number)).build();
+  static io.kvorum.raft.proto.Envelope encodePong(MemberId from, MemberId to, long pingId) {
+    return newEnvelope(from, to).setPong(Pong.newBuilder().setNumber(pingId)).build();
   }
 
   /// Encodes a request for the peer to open a snapshot connection.
-  static io.kvorum.raft.proto.Envelope encodeInvitation(MemberId from, MemberId to) {
+  static io.kvorum.raft.proto.Envelope encodeSnapshotConnectionRequest(MemberId from, MemberId to) {
     return newEnvelope(from, to)
         .setSnapshotInvitation(SnapshotInvitation.getDefaultInstance())
         .build();
@@ -183,13 +183,13 @@ public final class WireCodec {
     record ServerMessage(MemberId from, MemberId to, ByteString content) implements Decoded {}
 
     /// A ping, which the recipient must reply to.
-    record Pinged(MemberId from, MemberId to, long number) implements Decoded {}
+    record PingMessage(MemberId from, MemberId to, long pingId) implements Decoded {}
 
     /// The reply to a ping.
-    record Ponged(MemberId from, MemberId to, long number) implements Decoded {}
+    record PongMessage(MemberId from, MemberId to, long pingId) implements Decoded {}
 
     /// A request to open a connection so that the sender can stream a snapshot.
-    record Invited(MemberId from, MemberId to) implements Decoded {}
+    record SnapshotConnectionRequest(MemberId from, MemberId to) implements Decoded {}
 
     /// A fragment of a message of `totalBytes`.
     record Fragment(int totalBytes, ByteString content) implements Decoded {}
@@ -228,10 +228,10 @@ public final class WireCodec {
     switch (reply) {
       case RaftMessage.AppendReply.Matched(var matchIndex) ->
           wire.setMatched(Matched.newBuilder().setMatchIndex(matchIndex));
-      case RaftMessage.AppendReply.Conflict(var rejectedIndex, var probeAt) ->
+      case RaftMessage.AppendReply.Conflict(var rejectedIndex, var hint) ->
           wire.setConflict(
-              Conflict.newBuilder().setRefusedIndex(rejectedIndex).setProbeAt(id(probeAt)));
-      case RaftMessage.AppendReply.Outdated() -> wire.setOutdated(Outdated.getDefaultInstance());
+              Conflict.newBuilder().setRefusedIndex(rejectedIndex).setProbeAt(id(hint)));
+      case RaftMessage.AppendReply.StaleTerm() -> wire.setOutdated(Outdated.getDefaultInstance());
     }
     return wire.build();
   }
@@ -267,10 +267,10 @@ public final class WireCodec {
     return switch (rejection) {
       case NO_LEADER, NOT_LEADER -> RefusedProposal.Reason.NOT_LEADER;
       case UNCOMMITTED_LIMIT -> RefusedProposal.Reason.UNCOMMITTED_LIMIT;
-      case CHANGE_PENDING -> RefusedProposal.Reason.CONFIGURATION_PENDING;
-      case CHANGE_ILLEGAL -> RefusedProposal.Reason.CONFIGURATION_ILLEGAL;
+      case CONF_CHANGE_PENDING -> RefusedProposal.Reason.CONFIGURATION_PENDING;
+      case INVALID_CONF_CHANGE -> RefusedProposal.Reason.CONFIGURATION_ILLEGAL;
       case TRANSFERRING -> RefusedProposal.Reason.TRANSFERRING;
-      case TRANSFER_TARGET, STOPPED -> RefusedProposal.Reason.UNSPECIFIED;
+      case INVALID_TRANSFER_TARGET, STOPPED -> RefusedProposal.Reason.UNSPECIFIED;
     };
   }
 

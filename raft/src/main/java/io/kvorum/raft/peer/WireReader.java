@@ -44,13 +44,13 @@ final class WireReader {
         return new Decoded.ServerMessage(from, to, serverMessage(wire.getNote()));
       }
       if (wire.hasPing()) {
-        return new Decoded.Pinged(from, to, wire.getPing().getNumber());
+        return new Decoded.PingMessage(from, to, wire.getPing().getNumber());
       }
       if (wire.hasPong()) {
-        return new Decoded.Ponged(from, to, wire.getPong().getNumber());
+        return new Decoded.PongMessage(from, to, wire.getPong().getNumber());
       }
       if (wire.hasSnapshotInvitation()) {
-        return new Decoded.Invited(from, to);
+        return new Decoded.SnapshotConnectionRequest(from, to);
       }
       if (wire.hasPart()) {
         return new Decoded.Fragment(wire.getPart().getTotalBytes(), wire.getPart().getContent());
@@ -183,7 +183,7 @@ final class WireReader {
           new RaftMessage.AppendReply.Conflict(
               requireNonNegative(wire.getConflict().getRefusedIndex()),
               id(wire.getConflict().getProbeAt()));
-      case OUTDATED -> new RaftMessage.AppendReply.Outdated();
+      case OUTDATED -> new RaftMessage.AppendReply.StaleTerm();
       case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
@@ -193,7 +193,7 @@ final class WireReader {
     return switch (wire.getOutcomeCase()) {
       case INDEX ->
           new RaftMessage.ReadIndexReply(wire.getToken(), requireNonNegative(wire.getIndex()));
-      case ABORTED -> new RaftMessage.ReadIndexRefused(wire.getToken());
+      case ABORTED -> new RaftMessage.ReadIndexRejected(wire.getToken());
       case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
@@ -215,7 +215,7 @@ final class WireReader {
     List<RaftMessage> messages = new ArrayList<>(wire.getRefusedCount());
     for (RefusedProposal rejected : wire.getRefusedList()) {
       messages.add(
-          new RaftMessage.ForwardedProposalRefused(
+          new RaftMessage.ForwardedProposalRejected(
               rejected.getToken(), rejection(rejected.getReason())));
     }
     return messages;
@@ -227,8 +227,8 @@ final class WireReader {
       case NOT_LEADER, UNSPECIFIED, UNRECOGNIZED -> ProposalRejection.NOT_LEADER;
       case TRANSFERRING -> ProposalRejection.TRANSFERRING;
       case UNCOMMITTED_LIMIT -> ProposalRejection.UNCOMMITTED_LIMIT;
-      case CONFIGURATION_PENDING -> ProposalRejection.CHANGE_PENDING;
-      case CONFIGURATION_ILLEGAL -> ProposalRejection.CHANGE_ILLEGAL;
+      case CONFIGURATION_PENDING -> ProposalRejection.CONF_CHANGE_PENDING;
+      case CONFIGURATION_ILLEGAL -> ProposalRejection.INVALID_CONF_CHANGE;
     };
   }
 
@@ -238,14 +238,14 @@ final class WireReader {
     NavigableSet<MemberId> outgoing = members(wire.getOutgoingVotersList());
     NavigableSet<MemberId> learners = members(wire.getLearnersList());
     NavigableSet<MemberId> learnersNext = members(wire.getNextLearnersList());
-    boolean legal =
+    boolean isValid =
         !voters.isEmpty()
             && Collections.disjoint(learners, voters)
             && Collections.disjoint(learners, outgoing)
             && outgoing.containsAll(learnersNext)
             && Collections.disjoint(learnersNext, voters)
             && (!outgoing.isEmpty() || !wire.getAutoLeave());
-    if (!legal) {
+    if (!isValid) {
       throw new MalformedMessageException("invalid configuration");
     }
     return new Configuration(voters, outgoing, learners, learnersNext, wire.getAutoLeave());

@@ -15,7 +15,7 @@
 /// This is the only package in the module that uses Netty and the generated peer messages. It
 /// depends on the core's value types, the file abstractions in `log`, and the messages in
 /// `snapshot`. Certificates are handled by the server, which implements
-/// [io.kvorum.raft.peer.PeerEncryption].
+/// [io.kvorum.raft.peer.PeerTlsProvider].
 ///
 /// ```
 /// outbound:  PeerLinks → PeerLink (one per peer) → PeerDialer ─┐

@@ -39,7 +39,7 @@ public sealed interface Quorum {
       return new Majority(List.copyOf(voters));
     }
 
-    private int size() {
+    private int quorumSize() {
       return voters.size() / 2 + 1;
     }
 
@@ -56,7 +56,7 @@ public sealed interface Quorum {
         values[i] = value.applyAsLong(voters.get(i));
       }
       Arrays.sort(values);
-      return values[values.length - size()];
+      return values[values.length - quorumSize()];
     }
 
     @Override
@@ -70,10 +70,10 @@ public sealed interface Quorum {
           case REJECTED -> {}
         }
       }
-      if (granted >= size()) {
+      if (granted >= quorumSize()) {
         return VoteOutcome.WON;
       }
-      return granted + missing >= size() ? VoteOutcome.OPEN : VoteOutcome.LOST;
+      return granted + missing >= quorumSize() ? VoteOutcome.PENDING : VoteOutcome.LOST;
     }
 
     @Override
@@ -84,7 +84,7 @@ public sealed interface Quorum {
           present++;
         }
       }
-      return present >= size();
+      return present >= quorumSize();
     }
   }
 
@@ -102,7 +102,7 @@ public sealed interface Quorum {
       if (first == VoteOutcome.LOST || second == VoteOutcome.LOST) {
         return VoteOutcome.LOST;
       }
-      return first == second ? first : VoteOutcome.OPEN;
+      return first == second ? first : VoteOutcome.PENDING;
     }
 
     @Override

@@ -4,5 +4,5 @@ package io.kvorum.raft.quorum;
 public enum VoteOutcome {
   WON,
   LOST,
-  OPEN
+  PENDING
 }

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class IncomingFiles {
   private final LogFiles directory;
   private final Begin begin;
-  private final Executor syncs;
+  private final Executor syncExecutor;
   private final BitSet complete = new BitSet();
-  private @Nullable OpenFile open;
-  private Optional<PendingSync> sync = Optional.empty();
+  private @Nullable OpenFile currentFile;
+  private Optional<PendingSync> pendingSync = Optional.empty();
 
   /// An in-progress fsync.
   private record PendingSync(int number, FutureTask<Void> task) {}
@@ -45,11 +45,11 @@ final class IncomingFiles {
   }
 
   /// @param directory must be empty
-  /// @param syncs runs the fsyncs, one file at a time
-  IncomingFiles(LogFiles directory, Begin begin, Executor syncs) {
+  /// @param syncExecutor runs the fsyncs, one file at a time
+  IncomingFiles(LogFiles directory, Begin begin, Executor syncExecutor) {
     this.directory = directory;
     this.begin = begin;
-    this.syncs = syncs;
+    this.syncExecutor = syncExecutor;
   }
 
   /// Whether `other` describes the same snapshot.
@@ -67,7 +67,7 @@ final class IncomingFiles {
 
   /// Whether all bytes have been received. The last file might not be durable yet.
   boolean hasAllBytes() {
-    return complete.cardinality() + (sync.isPresent() ? 1 : 0) == begin.files().size();
+    return complete.cardinality() + (pendingSync.isPresent() ? 1 : 0) == begin.files().size();
   }
 
   /// The total size of the incomplete files.
@@ -88,7 +88,7 @@ final class IncomingFiles {
           "unexpected chunk [%d, %d) for file %d at offset %d"
               .formatted(chunk.offset(), end, chunk.file(), target.written));
     }
-    if (!chunk.isIntact()) {
+    if (!chunk.hasValidChecksum()) {
       throw new IOException(
           "chunk at offset %d of file %d is corrupt".formatted(target.written, target.number));
     }
@@ -111,7 +111,7 @@ final class IncomingFiles {
       throw new IOException("checksum mismatch in file %d".formatted(end.file()));
     }
     awaitSync();
-    open = null;
+    currentFile = null;
     FutureTask<Void> task =
         new FutureTask<>(
             () -> {
@@ -120,18 +120,18 @@ final class IncomingFiles {
               }
               return null;
             });
-    sync = Optional.of(new PendingSync(target.number, task));
-    syncs.execute(task);
+    pendingSync = Optional.of(new PendingSync(target.number, task));
+    syncExecutor.execute(task);
   }
 
   /// Waits until every received file is durable, and therefore complete.
   ///
   /// @throws IOException on a disk error
   void awaitSync() throws IOException {
-    if (sync.isEmpty()) {
+    if (pendingSync.isEmpty()) {
       return;
     }
-    PendingSync last = sync.get();
+    PendingSync last = pendingSync.get();
     try {
       last.task().get();
       complete.set(last.number());
@@ -142,26 +142,26 @@ final class IncomingFiles {
       Thread.currentThread().interrupt();
       throw (IOException) new InterruptedIOException().initCause(e);
     } finally {
-      sync = Optional.empty();
+      pendingSync = Optional.empty();
     }
   }
 
   private OpenFile openFor(int file) throws IOException {
-    if (open == null) {
+    if (currentFile == null) {
       if (file < 0 || file >= begin.files().size() || isReceived(file)) {
         throw new IOException("unexpected file %d of %d".formatted(file, begin.files().size()));
       }
-      open = new OpenFile(file, directory.create(begin.files().get(file).name()));
+      currentFile = new OpenFile(file, directory.create(begin.files().get(file).name()));
     }
-    if (open.number != file) {
+    if (currentFile.number != file) {
       throw new IOException(
-          "file %d started before file %d was complete".formatted(file, open.number));
+          "file %d started before file %d was complete".formatted(file, currentFile.number));
     }
-    return open;
+    return currentFile;
   }
 
   private boolean isReceived(int file) {
-    return complete.get(file) || sync.filter(it -> it.number() == file).isPresent();
+    return complete.get(file) || pendingSync.filter(it -> it.number() == file).isPresent();
   }
 
   /// Deletes the partially received file after a disconnect.
@@ -169,9 +169,9 @@ final class IncomingFiles {
     try {
       awaitSync();
     } finally {
-      if (open != null) {
-        OpenFile partial = open;
-        open = null;
+      if (currentFile != null) {
+        OpenFile partial = currentFile;
+        currentFile = null;
         partial.file.close();
         directory.delete(begin.files().get(partial.number).name());
       }

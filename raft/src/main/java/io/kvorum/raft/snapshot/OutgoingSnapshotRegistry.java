@@ -49,17 +49,17 @@ public final class OutgoingSnapshotRegistry {
   /// reserves it until it is offered. Empty if no checkpoint can be created.
   Optional<OutgoingSnapshot> reserve(SnapshotRequest request) {
     sweep();
-    Optional<OutgoingSnapshot> found =
+    Optional<OutgoingSnapshot> selected =
         retained.stream()
             .filter(snapshot -> snapshot.satisfies(request))
             .reduce((first, newer) -> newer)
             .or(() -> createCheckpoint().filter(snapshot -> snapshot.satisfies(request)));
-    found.ifPresent(
+    selected.ifPresent(
         snapshot ->
             snapshot.reserveFor(
                 request.peer(), nanoClock.getAsLong() + limits.reservationTimeout().toNanos()));
     updatePinnedIndex();
-    return found;
+    return selected;
   }
 
   /// Returns the checkpoint reserved for `peer`, if it still exists.

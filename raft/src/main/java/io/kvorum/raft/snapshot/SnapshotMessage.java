@@ -65,7 +65,7 @@ public sealed interface SnapshotMessage {
       return new Chunk(file, offset, bytes, checksumOf(bytes));
     }
 
-    boolean isIntact() {
+    boolean hasValidChecksum() {
       return checksum == checksumOf(bytes);
     }
 

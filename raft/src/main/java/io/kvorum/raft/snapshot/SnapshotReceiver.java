@@ -39,7 +39,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   private final Predicate<Envelope> core;
   private final SnapshotTransferListener listener;
   private final LongSupplier nanoClock;
-  private final ExecutorService syncs =
+  private final ExecutorService syncExecutor =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("snapshot-sync-", 0).daemon(true).factory());
   private final Object lock = new Object();
@@ -219,7 +219,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     IncomingFiles files = incoming.filter(existing -> existing.matches(begin)).orElse(null);
     if (files == null) {
       incoming = Optional.empty();
-      files = new IncomingFiles(directory.newIncoming(), begin, syncs);
+      files = new IncomingFiles(directory.newIncoming(), begin, syncExecutor);
       if (files.missingBytes() > directory.usableBytes()) {
         throw new IOException(
             "not enough disk space for a snapshot of " + files.missingBytes() + " bytes");
@@ -244,7 +244,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
         }
       }
     }
-    syncs.close();
+    syncExecutor.close();
     if (wasInterrupted) {
       Thread.currentThread().interrupt();
     }

@@ -147,8 +147,8 @@ public final class SnapshotSender implements AutoCloseable {
   }
 
   private static LoggingEventBuilder log(
-      LoggingEventBuilder line, OutgoingSnapshot snapshot, Envelope offer) {
-    return line.addKeyValue("peer", offer.to()).addKeyValue("entry", snapshot.marker().id());
+      LoggingEventBuilder event, OutgoingSnapshot snapshot, Envelope offer) {
+    return event.addKeyValue("peer", offer.to()).addKeyValue("entry", snapshot.marker().id());
   }
 
   private void send(OutgoingSnapshot snapshot, Envelope offer) throws IOException {

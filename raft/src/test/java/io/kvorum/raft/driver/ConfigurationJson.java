@@ -60,7 +60,7 @@ final class ConfigurationJson {
 
   /// Encodes a change as an entry payload: `transition` and the steps, separated by spaces. An
   /// empty payload means leaving the joint configuration.
-  static String changeText(JsonNode request) {
+  static String encodeChange(JsonNode request) {
     StringBuilder text = new StringBuilder();
     for (JsonNode change : request.path("changes")) {
       text.append(text.isEmpty() ? "" : " ").append(change.asText());
@@ -68,28 +68,28 @@ final class ConfigurationJson {
     return text.isEmpty() ? "" : request.path("transition").asText("auto") + " " + text;
   }
 
-  static ConfigChange change(String text) {
+  static ConfigChange parseChange(String text) {
     if (text.isEmpty()) {
       return new ConfigChange.LeaveJoint();
     }
-    String[] words = text.split(" ", -1);
+    String[] tokens = text.split(" ", -1);
     List<Step> steps = new ArrayList<>();
-    for (String word : List.of(words).subList(1, words.length)) {
-      MemberId member = new MemberId(Long.parseLong(word.substring(1)));
+    for (String token : List.of(tokens).subList(1, tokens.length)) {
+      MemberId member = new MemberId(Long.parseLong(token.substring(1)));
       steps.add(
-          switch (word.charAt(0)) {
+          switch (token.charAt(0)) {
             case 'v' -> new Step.AddVoter(member);
             case 'l' -> new Step.AddLearner(member);
             case 'r' -> new Step.Remove(member);
-            default -> throw new IllegalArgumentException("no change of a member: " + word);
+            default -> throw new IllegalArgumentException("no change of a member: " + token);
           });
     }
     Transition transition =
-        switch (words[0]) {
+        switch (tokens[0]) {
           case "auto" -> Transition.AUTOMATIC;
           case "implicit" -> Transition.JOINT_AUTOMATIC;
           case "explicit" -> Transition.JOINT_EXPLICIT;
-          default -> throw new IllegalArgumentException("no transition: " + words[0]);
+          default -> throw new IllegalArgumentException("no transition: " + tokens[0]);
         };
     return new ConfigChange.Alter(steps, transition);
   }

@@ -13,13 +13,13 @@ import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.ForwardedProposal;
-import io.kvorum.raft.RaftMessage.ForwardedProposalRefused;
+import io.kvorum.raft.RaftMessage.ForwardedProposalRejected;
 import io.kvorum.raft.RaftMessage.ForwardedTransfer;
 import io.kvorum.raft.RaftMessage.Heartbeat;
 import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.PreVoteReply;
 import io.kvorum.raft.RaftMessage.PreVoteRequest;
-import io.kvorum.raft.RaftMessage.ReadIndexRefused;
+import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
@@ -66,7 +66,7 @@ record MessageJson(boolean commitInVotes) {
               .put("reject", true)
               .put("hint", probeAt.index())
               .put("hintTerm", probeAt.term());
-      case AppendReply.Outdated() -> target.put("type", "MsgAppResp").put("index", 0);
+      case AppendReply.StaleTerm() -> target.put("type", "MsgAppResp").put("index", 0);
       case PreVoteRequest(var last, var committed) -> {
         putId(target.put("type", "MsgPreVote"), last);
         putCommitted(target, committed);
@@ -77,14 +77,14 @@ record MessageJson(boolean commitInVotes) {
         target.put("transfer", cause == Cause.TRANSFER);
       }
       case PreVoteReply(var response, var committed) ->
-          putAnswer(target.put("type", "MsgPreVoteResp"), response, committed);
+          putResponse(target.put("type", "MsgPreVoteResp"), response, committed);
       case VoteReply(var response, var committed) ->
-          putAnswer(target.put("type", "MsgVoteResp"), response, committed);
+          putResponse(target.put("type", "MsgVoteResp"), response, committed);
       case ForwardedProposal(var token, var payload) -> {
         target.put("type", "MsgProp").put("token", token);
         target.putArray("entries").addObject().put("data", payload.toStringUtf8());
       }
-      case ForwardedProposalRefused(var token, var why) ->
+      case ForwardedProposalRejected(var token, var why) ->
           target
               .put("type", "MsgPropResp")
               .put("token", token)
@@ -95,7 +95,7 @@ record MessageJson(boolean commitInVotes) {
       case ReadIndexRequest(var token) -> target.put("type", "MsgReadIndex").put("token", token);
       case ReadIndexReply(var token, var index) ->
           target.put("type", "MsgReadIndexResp").put("token", token).put("index", index);
-      case ReadIndexRefused(var token) ->
+      case ReadIndexRejected(var token) ->
           target.put("type", "MsgReadIndexResp").put("token", token).put("reject", true);
     }
   }
@@ -104,7 +104,7 @@ record MessageJson(boolean commitInVotes) {
     return target.put("logTerm", id.term()).put("index", id.index());
   }
 
-  private void putAnswer(ObjectNode target, Response response, EntryId committed) {
+  private void putResponse(ObjectNode target, Response response, EntryId committed) {
     target.put("reject", response == Response.REJECTED);
     putCommitted(target, committed);
   }
@@ -153,18 +153,18 @@ record MessageJson(boolean commitInVotes) {
               id,
               committed(json),
               json.path("transfer").asBoolean() ? Cause.TRANSFER : Cause.TIMEOUT);
-      case "MsgPreVoteResp" -> new PreVoteReply(answer(isRejected), committed(json));
-      case "MsgVoteResp" -> new VoteReply(answer(isRejected), committed(json));
+      case "MsgPreVoteResp" -> new PreVoteReply(toResponse(isRejected), committed(json));
+      case "MsgVoteResp" -> new VoteReply(toResponse(isRejected), committed(json));
       case "MsgProp" ->
           new ForwardedProposal(
               token, ByteString.copyFromUtf8(json.path("entries").path(0).path("data").asText()));
       case "MsgPropResp" ->
-          new ForwardedProposalRefused(
+          new ForwardedProposalRejected(
               token, ProposalRejection.valueOf(json.path("refused").asText()));
       case "MsgTransferLeader" -> new ForwardedTransfer(new MemberId(json.path("target").asLong()));
       case "MsgReadIndex" -> new ReadIndexRequest(token);
       case "MsgReadIndexResp" ->
-          isRejected ? new ReadIndexRefused(token) : new ReadIndexReply(token, index);
+          isRejected ? new ReadIndexRejected(token) : new ReadIndexReply(token, index);
       default -> throw new IllegalArgumentException("unknown type of message: " + json);
     };
   }
@@ -175,7 +175,7 @@ record MessageJson(boolean commitInVotes) {
         : EntryId.NONE;
   }
 
-  private static Response answer(boolean isRejected) {
+  private static Response toResponse(boolean isRejected) {
     return isRejected ? Response.REJECTED : Response.GRANTED;
   }
 

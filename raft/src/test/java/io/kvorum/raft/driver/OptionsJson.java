@@ -30,6 +30,6 @@ final class OptionsJson {
             limits.pendingReads(),
             limits.outstandingWrites(),
             limits.writeBytes()),
-        new RaftOptions.Tail(0, 0));
+        new RaftOptions.Retention(0, 0));
   }
 }

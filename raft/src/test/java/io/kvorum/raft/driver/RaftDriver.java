@@ -21,7 +21,7 @@ import java.util.TreeMap;
 public final class RaftDriver {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final Map<Long, DrivenCore> cores = new TreeMap<>();
+  private final Map<Long, HostedCore> cores = new TreeMap<>();
 
   public static void main(String[] arguments) throws IOException {
     RaftDriver driver = new RaftDriver();
@@ -58,11 +58,11 @@ public final class RaftDriver {
     long id = request.path("id").asLong();
     String op = request.path("op").asText();
     if (op.equals("new")) {
-      cores.put(id, DrivenCore.create(request));
+      cores.put(id, HostedCore.create(request));
       reply.put("ok", true);
       return;
     }
-    DrivenCore core = cores.get(id);
+    HostedCore core = cores.get(id);
     if (core == null) {
       throw new IllegalArgumentException("no core " + id);
     }

@@ -76,7 +76,7 @@ class RaftDriverIT {
   }
 
   @Test
-  void asynchronousStorage_notDone_messagesWaitWithItsSequence() throws IOException {
+  void asyncStorage_writePending_messagesWaitForItsSequence() throws IOException {
     bootstrap("'preVote':false,'async':true");
 
     send("{'op':'campaign','id':2}");
@@ -94,7 +94,7 @@ class RaftDriverIT {
   }
 
   @Test
-  void timeoutForced_thatManyTicks_campaigns() throws IOException {
+  void forcedTimeout_elapses_campaigns() throws IOException {
     bootstrap("'preVote':true,'electionTicks':10");
 
     send("{'op':'timeout','id':3,'n':13}");

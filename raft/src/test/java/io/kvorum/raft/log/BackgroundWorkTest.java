@@ -23,40 +23,40 @@ class BackgroundWorkTest {
       OPTIONS.withBackground(task -> Thread.ofPlatform().daemon().start(task));
 
   private final FaultyFiles files = bootstrapped();
-  private volatile boolean isHeld;
-  private volatile Thread.State logWhenReleased = Thread.State.NEW;
+  private volatile boolean isBlocked;
+  private volatile Thread.State logThreadStateAtRelease = Thread.State.NEW;
 
   BackgroundWorkTest() throws IOException {}
 
   @Test
-  void spareGrows_logClosed_waitsForTheCurrentChunkOnly() throws IOException {
+  void preallocationInProgress_logClosed_waitsOnlyForCurrentChunk() throws IOException {
     SegmentedLog log = open(THREADED.withSegmentBytes(4 * MIB));
-    holdWhileTheLogRuns(Operation.WRITE, "spare.tmp");
+    blockUntilLogThreadWaits(Operation.WRITE, "spare.tmp");
     append(log, write(hardState(3, 1), entries(3, 2, 5, 900)));
-    awaitHeld();
+    awaitBlocked();
 
     log.close();
 
-    assertThat(logWhenReleased).isEqualTo(Thread.State.WAITING);
+    assertThat(logThreadStateAtRelease).isEqualTo(Thread.State.WAITING);
     assertThat(files.contents("spare.tmp")).hasSize(MIB);
     assertThat(allEntries(LogFixture.open(files))).hasSize(5);
   }
 
   @Test
-  void segmentsAreDeleted_logClosed_waitsForTheCurrentOneOnly() throws IOException {
+  void deletionInProgress_logClosed_waitsOnlyForCurrentSegment() throws IOException {
     SegmentedLog log = open(THREADED);
     for (int i = 0; i < 30; i++) {
       append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
     }
     append(log, mark(3, 25));
     List<Long> segments = LogRecovery.segmentNumbers(files);
-    holdWhileTheLogRuns(Operation.DELETE, LogFileNames.segment(1));
+    blockUntilLogThreadWaits(Operation.DELETE, LogFileNames.segment(1));
     log.dropPrefix(25);
-    awaitHeld();
+    awaitBlocked();
 
     log.close();
 
-    assertThat(logWhenReleased).isEqualTo(Thread.State.WAITING);
+    assertThat(logThreadStateAtRelease).isEqualTo(Thread.State.WAITING);
     assertThat(LogRecovery.segmentNumbers(files)).isEqualTo(segments.subList(1, segments.size()));
     assertThat(LogFixture.open(files, 25).recovered().lastIndex()).isEqualTo(31);
   }
@@ -66,24 +66,24 @@ class BackgroundWorkTest {
   }
 
   /// Blocks these operations until the calling thread, which owns the log, has to wait.
-  private void holdWhileTheLogRuns(Operation operation, String name) {
+  private void blockUntilLogThreadWaits(Operation operation, String name) {
     Thread log = Thread.currentThread();
     files.setHook(
         (current, currentName) -> {
           if (current == operation && currentName.equals(name)) {
-            isHeld = true;
+            isBlocked = true;
             while (log.getState() == Thread.State.RUNNABLE) {
               Thread.onSpinWait();
             }
-            logWhenReleased = log.getState();
+            logThreadStateAtRelease = log.getState();
           }
         });
   }
 
   /// Spins until an operation is blocked. It cannot sleep, because the operation resumes as soon as
   /// this thread waits.
-  private void awaitHeld() {
-    while (!isHeld) {
+  private void awaitBlocked() {
+    while (!isBlocked) {
       Thread.onSpinWait();
     }
   }

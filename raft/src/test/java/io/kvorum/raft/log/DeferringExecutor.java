@@ -8,8 +8,8 @@ import java.util.concurrent.Executor;
 /// A direct executor that can defer the tasks submitted by an action until the test runs them or
 /// closes the executor.
 final class DeferringExecutor implements Executor, AutoCloseable {
-  private final Deque<Runnable> held = new ArrayDeque<>();
-  private boolean isHolding;
+  private final Deque<Runnable> deferred = new ArrayDeque<>();
+  private boolean isDeferring;
 
   /// An action that submits background tasks.
   interface Action {
@@ -18,33 +18,33 @@ final class DeferringExecutor implements Executor, AutoCloseable {
 
   @Override
   public void execute(Runnable task) {
-    if (isHolding) {
-      held.add(task);
+    if (isDeferring) {
+      deferred.add(task);
     } else {
       task.run();
     }
   }
 
   void deferTasksOf(Action action) throws IOException {
-    isHolding = true;
+    isDeferring = true;
     try {
       action.run();
     } finally {
-      isHolding = false;
+      isDeferring = false;
     }
   }
 
   /// Runs the oldest deferred task, if any. Tasks that it submits are also deferred.
   void runNext() throws IOException {
-    if (!held.isEmpty()) {
-      deferTasksOf(held.remove()::run);
+    if (!deferred.isEmpty()) {
+      deferTasksOf(deferred.remove()::run);
     }
   }
 
   @Override
   public void close() {
-    while (!held.isEmpty()) {
-      held.remove().run();
+    while (!deferred.isEmpty()) {
+      deferred.remove().run();
     }
   }
 }

@@ -34,11 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// comments are the fault cases in spec/raft.md §3.5.
 class DiskFaultTest {
   private static final List<Entry> FIRST_TEN = entries(3, 2, 10, 100);
-  private static final int TRIES = 15;
+  private static final int ATTEMPTS = 15;
 
   @Test // 1
-  void batchWrittenButNotSynced_processKilled_thenPowerLost_isAsRecoveryReported()
-      throws IOException {
+  void unsyncedBatch_processKilledThenPowerLost_recoveredStateIsDurable() throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), FIRST_TEN));
@@ -49,33 +48,33 @@ class DiskFaultTest {
     FaultyFiles killed = files.afterKill();
     assertThat(allEntries(open(killed))).hasSize(14);
 
-    for (int seed = 0; seed < TRIES; seed++) {
+    for (int seed = 0; seed < ATTEMPTS; seed++) {
       assertThat(allEntries(open(killed.afterPowerLoss(new Random(seed))))).hasSize(14);
     }
   }
 
   @Test // 18, raft-W9
-  void fsyncFailsAndPageCacheKeepsTheData_restarted_theEndIsWrittenAgain() throws IOException {
+  void fsyncFailsButPageCacheKeepsData_restarted_tailIsRewritten() throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
-    files.loseForces();
+    files.ignoreSubsequentSyncs();
     append(log, write(hardState(3, 1), FIRST_TEN));
 
     FaultyFiles restarted = files.afterKill();
     assertThat(allEntries(open(restarted))).isEqualTo(FIRST_TEN);
 
-    for (int seed = 0; seed < TRIES; seed++) {
+    for (int seed = 0; seed < ATTEMPTS; seed++) {
       assertThat(allEntries(open(restarted.afterPowerLoss(new Random(seed))))).isEqualTo(FIRST_TEN);
     }
   }
 
   @Test // 5, 6, 7
   void segmentRoll_crashAtEachStep_keepsAcknowledgedEntries() throws IOException {
-    long steps = stepsOfFour();
+    long steps = countStepsForFourBatches();
     assertThat(steps).isGreaterThan(12);
     for (long step = 1; step <= steps; step++) {
-      for (int seed = 0; seed < TRIES; seed++) {
-        AlmostFull full = AlmostFull.make();
+      for (int seed = 0; seed < ATTEMPTS; seed++) {
+        NearlyFullLog full = NearlyFullLog.create();
         full.files.crashAtStep(step);
         int acknowledged = 7;
         try {
@@ -96,7 +95,7 @@ class DiskFaultTest {
 
   @Test // 7, 16
   void restart_deletesPartlyUsedSpare_keepsBlankSpare() throws IOException {
-    AlmostFull full = AlmostFull.make();
+    NearlyFullLog full = NearlyFullLog.create();
     FaultyFiles untouched = full.files.copy();
     failOn(full.files, Operation.RENAME);
     assertThatThrownBy(() -> append(full.log, write(entries(3, 9, 1, 900))))
@@ -114,7 +113,7 @@ class DiskFaultTest {
   @Test // 8
   void markerWritten_crashWhileSegmentsAreDropped_losesNothingAfterTheMarker() throws IOException {
     for (long step = 1; step <= 6; step++) {
-      for (int seed = 0; seed < TRIES; seed++) {
+      for (int seed = 0; seed < ATTEMPTS; seed++) {
         FaultyFiles files = bootstrapped();
         SegmentedLog log = open(files).log();
         for (int i = 0; i < 30; i++) {
@@ -162,7 +161,7 @@ class DiskFaultTest {
   }
 
   @Test // 10
-  void twoSnapshotsInOneAppend_recovered_theSecondCounts() throws IOException {
+  void twoSnapshotsInOneAppend_recovered_secondWins() throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), FIRST_TEN));
@@ -178,10 +177,10 @@ class DiskFaultTest {
   void fsyncFailsOnce_nextWouldSucceed_logStaysPoisoned() throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
-    int[] forces = {0};
+    int[] syncs = {0};
     files.setHook(
         (operation, _) -> {
-          if (operation == Operation.FORCE && forces[0]++ == 0) {
+          if (operation == Operation.FORCE && syncs[0]++ == 0) {
             throw new IOException("EIO");
           }
         });
@@ -194,13 +193,13 @@ class DiskFaultTest {
         .hasMessageContaining("unusable after an earlier failure");
     log.close();
 
-    assertThat(forces[0]).isEqualTo(1);
+    assertThat(syncs[0]).isEqualTo(1);
   }
 
   @Test // 19
-  void writesOfOneByte_logUsedAsUsual_looksTheSame() throws IOException {
+  void singleByteShortWrites_logIsUnaffected() throws IOException {
     FaultyFiles files = bootstrapped();
-    files.limitWrites(1);
+    files.limitWriteSize(1);
     try (SegmentedLog log = open(files).log()) {
       for (int i = 0; i < 12; i++) {
         append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
@@ -213,9 +212,9 @@ class DiskFaultTest {
   @Test // 20
   void noSpace_duringSegmentRoll_poisonsAndLosesNothing() throws IOException {
     Map<Operation, Integer> failures = new EnumMap<>(Operation.class);
-    long steps = stepsOfFour();
+    long steps = countStepsForFourBatches();
     for (int failing = 0; failing < steps; failing++) {
-      AlmostFull full = AlmostFull.make();
+      NearlyFullLog full = NearlyFullLog.create();
       FaultyFiles files = full.files;
       int[] left = {failing};
       files.setHook(
@@ -227,7 +226,7 @@ class DiskFaultTest {
           });
       assertThatThrownBy(
               () -> {
-                full.appendFour();
+                full.appendFourBatches();
                 append(full.log, write(entries(3, 13, 1, 10))); // surfaces a failed preallocation
               })
           .as("operation %d", failing)
@@ -242,8 +241,8 @@ class DiskFaultTest {
   }
 
   @Test // 20, raft-W11
-  void diskAlmostFull_segmentEnds_reserveTakesWhatMustBeWritten() throws IOException {
-    AlmostFull full = AlmostFull.make();
+  void diskAlmostFull_segmentFills_essentialWritesUseReserve() throws IOException {
+    NearlyFullLog full = NearlyFullLog.create();
     FaultyFiles files = full.files;
     SegmentedLog log = full.log;
     assertThat(log.space()).isEqualTo(LogSpace.SUFFICIENT);
@@ -266,7 +265,7 @@ class DiskFaultTest {
 
   @Test // 21
   void unreadableDisk_opened_failsWithoutChangingIt() throws IOException {
-    FaultyFiles files = AlmostFull.make().files.afterKill();
+    FaultyFiles files = NearlyFullLog.create().files.afterKill();
     List<String> names = files.list();
     failOn(files, Operation.READ);
 
@@ -279,7 +278,7 @@ class DiskFaultTest {
 
   @Test // 21
   void unreadableDisk_read_failsAndTheLogContinues() throws IOException {
-    AlmostFull full = AlmostFull.make();
+    NearlyFullLog full = NearlyFullLog.create();
     FaultyFiles files = full.files;
     SegmentedLog log = full.log;
     failOn(files, Operation.READ);
@@ -312,7 +311,7 @@ class DiskFaultTest {
   }
 
   @Test // 24
-  void anotherMemberClusterOrStore_opens_isRejected() throws IOException {
+  void wrongMemberClusterOrStoreId_opened_isRejected() throws IOException {
     FaultyFiles files = bootstrapped();
     List<LogIdentity> others =
         List.of(
@@ -321,7 +320,8 @@ class DiskFaultTest {
             new LogIdentity(IDENTITY.clusterId(), IDENTITY.memberId(), new java.util.UUID(17, 18)));
 
     for (LogIdentity other : others) {
-      assertRejected(() -> SegmentedLog.open(files, other, OPTIONS, () -> 1), Reason.FOREIGN);
+      assertRejected(
+          () -> SegmentedLog.open(files, other, OPTIONS, () -> 1), Reason.IDENTITY_MISMATCH);
     }
   }
 
@@ -359,7 +359,7 @@ class DiskFaultTest {
           SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
           return open(files);
         },
-        Reason.EXISTS);
+        Reason.ALREADY_EXISTS);
   }
 
   @Test // 28
@@ -401,29 +401,29 @@ class DiskFaultTest {
   }
 
   /// An open log with entries 2 to 8 whose only segment cannot fit another 900-byte batch.
-  private record AlmostFull(FaultyFiles files, SegmentedLog log) {
-    static AlmostFull make() throws IOException {
+  private record NearlyFullLog(FaultyFiles files, SegmentedLog log) {
+    static NearlyFullLog create() throws IOException {
       FaultyFiles files = bootstrapped();
       SegmentedLog log = open(files).log();
       for (int i = 0; i < 7; i++) {
         append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
       }
       assertThat(LogRecovery.segmentNumbers(files)).hasSize(1);
-      return new AlmostFull(files, log);
+      return new NearlyFullLog(files, log);
     }
 
     /// Appends four batches. The first rolls the segment and the last triggers preallocation.
-    void appendFour() throws IOException {
+    void appendFourBatches() throws IOException {
       for (int i = 0; i < 4; i++) {
         append(log, write(entries(3, 9 + i, 1, 900)));
       }
     }
   }
 
-  private static long stepsOfFour() throws IOException {
-    AlmostFull full = AlmostFull.make();
+  private static long countStepsForFourBatches() throws IOException {
+    NearlyFullLog full = NearlyFullLog.create();
     long before = full.files.steps();
-    full.appendFour();
+    full.appendFourBatches();
     assertThat(LogRecovery.segmentNumbers(full.files)).hasSize(2);
     return full.files.steps() - before;
   }

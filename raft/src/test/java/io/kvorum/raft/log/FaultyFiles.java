@@ -49,14 +49,14 @@ public final class FaultyFiles implements LogFiles {
 
   private final NavigableMap<String, Inode> names;
   private final NavigableMap<String, Inode> durableNames;
-  private final List<NameChange> nameChanges = new ArrayList<>();
+  private final List<DirectoryChange> directoryChanges = new ArrayList<>();
   private Hook hook = (_, _) -> {};
   private long steps;
   private long crashAtStep = Long.MAX_VALUE;
   private boolean crashed;
   private boolean isLocked;
   private int maxWriteBytes = Integer.MAX_VALUE;
-  private boolean losesForces;
+  private boolean ignoreSyncs;
   long usableBytes = Long.MAX_VALUE;
 
   public FaultyFiles() {
@@ -91,7 +91,7 @@ public final class FaultyFiles implements LogFiles {
 
   /// Limits the bytes per write. Writes of a sector or more then end on a sector boundary, like
   /// short writes to the page cache.
-  public void limitWrites(int bytes) {
+  public void limitWriteSize(int bytes) {
     maxWriteBytes = bytes;
   }
 
@@ -101,8 +101,8 @@ public final class FaultyFiles implements LogFiles {
   }
 
   /// Makes subsequent syncs report success without persisting anything.
-  public void loseForces() {
-    losesForces = true;
+  public void ignoreSubsequentSyncs() {
+    ignoreSyncs = true;
   }
 
   /// Returns the files after a process kill: all data is visible, but unsynced data is still not
@@ -110,7 +110,7 @@ public final class FaultyFiles implements LogFiles {
   public FaultyFiles afterKill() {
     crashed = true;
     FaultyFiles next = new FaultyFiles(names, durableNames);
-    next.nameChanges.addAll(nameChanges);
+    next.directoryChanges.addAll(directoryChanges);
     return next;
   }
 
@@ -123,7 +123,7 @@ public final class FaultyFiles implements LogFiles {
   /// One possible result of [#afterPowerLoss]. The original remains usable.
   FaultyFiles copyAfterPowerLoss(RandomGenerator random) {
     TreeMap<String, Inode> left = new TreeMap<>(durableNames);
-    for (NameChange change : nameChanges) {
+    for (DirectoryChange change : directoryChanges) {
       if (random.nextBoolean()) {
         change.applyTo(left);
       }
@@ -235,7 +235,7 @@ public final class FaultyFiles implements LogFiles {
     step(Operation.FORCE_DIRECTORY, "");
     durableNames.clear();
     durableNames.putAll(names);
-    nameChanges.clear();
+    directoryChanges.clear();
   }
 
   @Override
@@ -244,9 +244,9 @@ public final class FaultyFiles implements LogFiles {
     return usableBytes;
   }
 
-  private void change(NameChange change) {
+  private void change(DirectoryChange change) {
     change.applyTo(names);
-    nameChanges.add(change);
+    directoryChanges.add(change);
   }
 
   private void step(Operation operation, String name) throws IOException {
@@ -269,7 +269,7 @@ public final class FaultyFiles implements LogFiles {
     }
   }
 
-  private interface NameChange {
+  private interface DirectoryChange {
     void applyTo(NavigableMap<String, Inode> entries);
   }
 
@@ -286,7 +286,7 @@ public final class FaultyFiles implements LogFiles {
     public int write(ByteBuffer source, long position) throws IOException {
       synchronized (FaultyFiles.this) {
         boolean crashes = reachesCrash(Operation.WRITE, name);
-        int bytes = shortened(source.remaining(), position);
+        int bytes = shortWriteLength(source.remaining(), position);
         byte[] data = new byte[crashes ? bytes / 2 : bytes]; // a crash tears the write
         source.get(data);
         inode.write(data, (int) position);
@@ -297,9 +297,9 @@ public final class FaultyFiles implements LogFiles {
       }
     }
 
-    private int shortened(int wanted, long position) {
-      if (wanted <= maxWriteBytes || maxWriteBytes < SECTOR_BYTES) {
-        return Math.min(wanted, maxWriteBytes);
+    private int shortWriteLength(int requested, long position) {
+      if (requested <= maxWriteBytes || maxWriteBytes < SECTOR_BYTES) {
+        return Math.min(requested, maxWriteBytes);
       }
       return maxWriteBytes - (int) ((position + maxWriteBytes) % SECTOR_BYTES);
     }
@@ -322,7 +322,7 @@ public final class FaultyFiles implements LogFiles {
     public void forceData() throws IOException {
       synchronized (FaultyFiles.this) {
         step(Operation.FORCE, name);
-        if (!losesForces) {
+        if (!ignoreSyncs) {
           inode.forceData();
         }
       }
@@ -332,7 +332,7 @@ public final class FaultyFiles implements LogFiles {
     public void forceAll() throws IOException {
       synchronized (FaultyFiles.this) {
         step(Operation.FORCE, name);
-        if (!losesForces) {
+        if (!ignoreSyncs) {
           inode.forceAll();
         }
       }

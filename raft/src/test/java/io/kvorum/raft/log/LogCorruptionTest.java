@@ -27,22 +27,22 @@ import org.junit.jupiter.api.Test;
 /// Checks that the log truncates torn writes and refuses to open when corrupt (raft-W10). Numbers
 /// in comments are the fault cases in spec/raft.md §3.5.
 class LogCorruptionTest {
-  private static final String FIRST = LogFileNames.segment(1);
+  private static final String FIRST_SEGMENT = LogFileNames.segment(1);
   private static final int SECTOR = FaultyFiles.SECTOR_BYTES;
   private static final List<Entry> ACKNOWLEDGED = entries(3, 2, 3, 40);
 
   /// A batch that spans seven sectors, written after [#ACKNOWLEDGED].
-  private static final List<Entry> LAST = entries(3, 5, 3, 1000);
+  private static final List<Entry> LAST_BATCH = entries(3, 5, 3, 1000);
 
   @Test // 2
   void lastBatch_truncatedAtEveryByte_isAtomic() throws IOException {
-    FaultyFiles image = written(write(hardState(3, 1), LAST));
+    FaultyFiles image = logWith(write(hardState(3, 1), LAST_BATCH));
     int from = offset(image, -2);
     int to = offset(image, -1);
 
     for (int cut = from; cut <= to; cut++) {
       FaultyFiles files = image.copy();
-      Arrays.fill(files.contents(FIRST), cut, to, (byte) 0);
+      Arrays.fill(files.contents(FIRST_SEGMENT), cut, to, (byte) 0);
       assertThat(allEntries(open(files)))
           .as("truncated at %d of [%d, %d)", cut, from, to)
           .hasSize(cut == to ? 6 : 3)
@@ -52,7 +52,7 @@ class LogCorruptionTest {
 
   @Test // 4
   void lastBatch_anySubsetOfSectorsPersisted_isAtomic() throws IOException {
-    FaultyFiles image = written(write(hardState(3, 1), LAST));
+    FaultyFiles image = logWith(write(hardState(3, 1), LAST_BATCH));
     int firstSector = offset(image, -2) / SECTOR;
     int sectors = (offset(image, -1) - 1) / SECTOR - firstSector + 1;
     assertThat(sectors).isEqualTo(7);
@@ -61,7 +61,7 @@ class LogCorruptionTest {
       FaultyFiles files = image.copy();
       for (int i = 0; i < sectors; i++) {
         if ((kept & 1 << i) == 0) {
-          loseSector(files, firstSector + i, offset(image, -2));
+          zeroSector(files, firstSector + i, offset(image, -2));
         }
       }
       boolean whole = kept == (1 << sectors) - 1;
@@ -70,14 +70,14 @@ class LogCorruptionTest {
   }
 
   @Test // 3
-  void headerOfTheLastBatch_acrossTwoSectors_eitherHalfMissing_isTruncated() throws IOException {
+  void lastBatchHeader_spansTwoSectors_eitherMissing_isTruncated() throws IOException {
     for (int padding = 0; padding < 512; padding += 8) {
       List<Entry> filler = List.of(zeros(3, 5, padding + 1));
-      FaultyFiles image = written(write(filler), write(hardState(3, 5), entries(3, 6, 1, 700)));
+      FaultyFiles image = logWith(write(filler), write(hardState(3, 5), entries(3, 6, 1, 700)));
       int from = offset(image, -2);
       for (int sector = from / SECTOR; sector <= (offset(image, -1) - 1) / SECTOR; sector++) {
         FaultyFiles files = image.copy();
-        loseSector(files, sector, from);
+        zeroSector(files, sector, from);
         assertThat(allEntries(open(files))).as("batch at %d, lost %d", from, sector).hasSize(4);
       }
     }
@@ -85,56 +85,56 @@ class LogCorruptionTest {
 
   @Test // 11
   void lastBatch_anyBitFlipped_isRejected() throws IOException {
-    FaultyFiles image = written(write(hardState(3, 1), entries(3, 5, 1, 100)));
+    FaultyFiles image = logWith(write(hardState(3, 1), entries(3, 5, 1, 100)));
     int from = offset(image, -2);
     int to = offset(image, -1);
 
     for (int bit = 8 * from; bit < 8 * to; bit++) {
       FaultyFiles files = image.copy();
-      flip(files, FIRST, bit);
+      flipBit(files, FIRST_SEGMENT, bit);
       assertRejected(files, Reason.CORRUPT);
     }
   }
 
   @Test // 11: a zero-filled value must not be mistaken for an unwritten sector
   void lastBatchFullOfZeros_bitFlipped_isRejected() throws IOException {
-    FaultyFiles image = written(write(List.of(zeros(3, 5, 4000))));
+    FaultyFiles image = logWith(write(List.of(zeros(3, 5, 4000))));
     int from = offset(image, -2);
 
-    FaultyFiles damaged = image.copy();
-    flip(damaged, FIRST, 8 * (from + 40));
-    assertRejected(damaged, Reason.CORRUPT);
+    FaultyFiles corrupted = image.copy();
+    flipBit(corrupted, FIRST_SEGMENT, 8 * (from + 40));
+    assertRejected(corrupted, Reason.CORRUPT);
 
     FaultyFiles torn = image.copy();
-    loseSector(torn, from / SECTOR, from);
+    zeroSector(torn, from / SECTOR, from);
     assertThat(allEntries(open(torn))).isEqualTo(ACKNOWLEDGED);
   }
 
   @Test // 12
   void earlierBatch_anyBitFlipped_isRejected() throws IOException {
-    FaultyFiles image = written(write(entries(3, 5, 1, 50)), write(entries(3, 6, 1, 50)));
+    FaultyFiles image = logWith(write(entries(3, 5, 1, 50)), write(entries(3, 6, 1, 50)));
     int from = offset(image, -3);
     int to = offset(image, -2);
 
     for (int bit = 8 * from; bit < 8 * to; bit++) {
       FaultyFiles files = image.copy();
-      flip(files, FIRST, bit);
+      flipBit(files, FIRST_SEGMENT, bit);
       assertRejected(files, Reason.CORRUPT);
     }
   }
 
   @Test // 12
   void earlierBatch_sectorLost_isRejected() throws IOException {
-    FaultyFiles files = written(write(LAST), write(entries(3, 8, 1, 50)));
+    FaultyFiles files = logWith(write(LAST_BATCH), write(entries(3, 8, 1, 50)));
 
-    loseSector(files, offset(files, -3) / SECTOR + 2, 0);
+    zeroSector(files, offset(files, -3) / SECTOR + 2, 0);
 
     assertRejected(files, Reason.CORRUPT);
   }
 
   @Test // 12
   void olderSegment_lastBatchTorn_isRejected() throws IOException {
-    FaultyFiles files = overThreeSegments();
+    FaultyFiles files = threeSegmentLog();
     List<Integer> offsets = frameOffsets(files, 2);
 
     Arrays.fill(
@@ -148,18 +148,18 @@ class LogCorruptionTest {
 
   @Test // 13
   void header_anyBitFlipped_isRejected() throws IOException {
-    FaultyFiles image = overThreeSegments();
+    FaultyFiles image = threeSegmentLog();
 
     for (int bit = 0; bit < 8 * 100; bit++) {
       FaultyFiles files = image.copy();
-      flip(files, LogFileNames.segment(2), bit);
+      flipBit(files, LogFileNames.segment(2), bit);
       assertThatThrownBy(() -> open(files)).isInstanceOf(UnusableLogException.class);
     }
   }
 
   @Test // 14
   void middleSegment_missing_isRejected() throws IOException {
-    FaultyFiles files = overThreeSegments();
+    FaultyFiles files = threeSegmentLog();
 
     files.remove(LogFileNames.segment(2));
 
@@ -168,13 +168,13 @@ class LogCorruptionTest {
 
   @Test // 15
   void segments_swappedOrDuplicated_areRejected() throws IOException {
-    FaultyFiles swapped = overThreeSegments();
+    FaultyFiles swapped = threeSegmentLog();
     byte[] second = swapped.contents(LogFileNames.segment(2)).clone();
     swapped.put(LogFileNames.segment(2), swapped.contents(LogFileNames.segment(3)));
     swapped.put(LogFileNames.segment(3), second);
     assertRejected(swapped, Reason.CORRUPT);
 
-    FaultyFiles duplicated = overThreeSegments();
+    FaultyFiles duplicated = threeSegmentLog();
     int count = LogRecovery.segmentNumbers(duplicated).size();
     duplicated.put(
         LogFileNames.segment(count + 1), duplicated.contents(LogFileNames.segment(count)));
@@ -183,7 +183,7 @@ class LogCorruptionTest {
 
   @Test // 16: frames from another segment fail verification at any offset
   void staleBytes_afterEnd_areIgnored() throws IOException {
-    FaultyFiles image = overThreeSegments();
+    FaultyFiles image = threeSegmentLog();
     byte[] stale = image.contents(LogFileNames.segment(2));
     List<Integer> offsets = frameOffsets(image, 2);
     int last = LogRecovery.segmentNumbers(image).size();
@@ -209,7 +209,7 @@ class LogCorruptionTest {
   @Test // 27
   void segment_truncatedToZero_isRejected() throws IOException {
     for (long number = 1; number <= 3; number++) {
-      FaultyFiles files = overThreeSegments();
+      FaultyFiles files = threeSegmentLog();
       files.put(LogFileNames.segment(number), new byte[0]);
       assertRejected(files, Reason.CORRUPT);
     }
@@ -224,7 +224,7 @@ class LogCorruptionTest {
       }
       FaultyFiles reopened = files.copy();
       SegmentedLog log = open(reopened).log();
-      reopened.loseForces();
+      reopened.ignoreSubsequentSyncs();
       append(log, write(hardState(3, 2), entries(3, 3, 1, 100)));
 
       for (int seed = 0; seed < 8; seed++) {
@@ -242,26 +242,26 @@ class LogCorruptionTest {
     }
     int from = offset(files, -3);
 
-    loseSector(files, from / SECTOR + 2, from);
+    zeroSector(files, from / SECTOR + 2, from);
 
     assertRejected(files, Reason.CORRUPT);
   }
 
   @Test
-  void rejectedLog_afterwards_hasItsFilesUntouched() throws IOException {
-    FaultyFiles files = written(write(LAST), write(entries(3, 8, 1, 50)));
-    flip(files, FIRST, 8 * (offset(files, -3) + 50));
-    byte[] before = files.contents(FIRST).clone();
+  void rejectedLog_filesAreUntouched() throws IOException {
+    FaultyFiles files = logWith(write(LAST_BATCH), write(entries(3, 8, 1, 50)));
+    flipBit(files, FIRST_SEGMENT, 8 * (offset(files, -3) + 50));
+    byte[] before = files.contents(FIRST_SEGMENT).clone();
     List<String> names = files.list();
 
     assertRejected(files, Reason.CORRUPT);
 
-    assertThat(files.contents(FIRST)).isEqualTo(before);
+    assertThat(files.contents(FIRST_SEGMENT)).isEqualTo(before);
     assertThat(files.list()).isEqualTo(names);
   }
 
   @Test
-  void interruptedWrites_moreThanEight_leaveTheLatestEightCopies() throws IOException {
+  void moreThanEightTornWrites_latestEightCopiesAreRetained() throws IOException {
     FaultyFiles files = bootstrapped();
     for (int i = 0; i < 12; i++) {
       try (SegmentedLog log = open(files).log()) {
@@ -285,7 +285,7 @@ class LogCorruptionTest {
   }
 
   /// Returns an unclosed log with [#ACKNOWLEDGED] followed by one batch per command.
-  private static FaultyFiles written(Persist... commands) throws IOException {
+  private static FaultyFiles logWith(Persist... commands) throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), ACKNOWLEDGED));
@@ -295,7 +295,7 @@ class LogCorruptionTest {
     return files.copy();
   }
 
-  private static FaultyFiles overThreeSegments() throws IOException {
+  private static FaultyFiles threeSegmentLog() throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     for (int i = 0; LogRecovery.segmentNumbers(files).size() < 3 || i % 7 > 0; i++) {
@@ -318,12 +318,15 @@ class LogCorruptionTest {
   }
 
   /// Zeros the part of a sector from `from` on.
-  private static void loseSector(FaultyFiles files, int sector, int from) {
+  private static void zeroSector(FaultyFiles files, int sector, int from) {
     Arrays.fill(
-        files.contents(FIRST), Math.max(from, sector * SECTOR), (sector + 1) * SECTOR, (byte) 0);
+        files.contents(FIRST_SEGMENT),
+        Math.max(from, sector * SECTOR),
+        (sector + 1) * SECTOR,
+        (byte) 0);
   }
 
-  private static void flip(FaultyFiles files, String name, int bit) {
+  private static void flipBit(FaultyFiles files, String name, int bit) {
     files.contents(name)[bit / 8] ^= (byte) (1 << bit % 8);
   }
 
@@ -338,10 +341,10 @@ class LogCorruptionTest {
   }
 
   @Test
-  void emptyPayload_andOneByte_surviveLikeAnyOther() throws IOException {
+  void emptyAndSingleBytePayloads_areRecovered() throws IOException {
     List<Entry> odd = List.of(entry(3, 5, ""), entry(3, 6, "x"));
 
-    FaultyFiles files = written(write(odd));
+    FaultyFiles files = logWith(write(odd));
 
     assertThat(allEntries(open(files))).endsWith(odd.toArray(new Entry[0]));
   }

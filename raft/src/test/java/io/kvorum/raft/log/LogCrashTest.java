@@ -19,20 +19,20 @@ class LogCrashTest {
   @Test
   void randomCommands_crashAtEveryStep_recoverToAnAcknowledgedState() throws IOException {
     for (long seed = 1; seed <= 40; seed++) {
-      long steps = new Run(seed, Long.MAX_VALUE).play();
+      long steps = new Run(seed, Long.MAX_VALUE).runUntilCrash();
       for (long step = 1; step <= steps; step++) {
-        new Run(seed, step).playAndRecover();
+        new Run(seed, step).runAndRecover();
       }
     }
   }
 
   @Test
-  void randomCommands_crashUponCrash_recoverToAnAcknowledgedState() throws IOException {
+  void randomCommands_repeatedCrashes_recoverToAnAcknowledgedState() throws IOException {
     for (long seed = 1000; seed <= 1250; seed++) {
       RandomGenerator random = new Random(seed);
       Run run = new Run(seed, 1 + random.nextInt(60));
-      for (int life = 0; life < 8; life++) {
-        run.playAndRecover();
+      for (int incarnation = 0; incarnation < 8; incarnation++) {
+        run.runAndRecover();
         run.crashAfter(1 + random.nextInt(60));
       }
     }
@@ -52,7 +52,7 @@ class LogCrashTest {
     private long crashAtStep;
 
     /// The possible states after the next crash: the latest synced one, then each unsynced one.
-    private final List<ModelLog> possible = new ArrayList<>();
+    private final List<ModelLog> possibleStates = new ArrayList<>();
 
     Run(long seed, long crashAtStep) throws IOException {
       this.seed = seed;
@@ -60,7 +60,7 @@ class LogCrashTest {
       this.commands = new RandomCommands(random);
       this.files = LogFixture.bootstrapped();
       this.crashAtStep = crashAtStep;
-      possible.add(ModelLog.bootstrapped());
+      possibleStates.add(ModelLog.bootstrapped());
     }
 
     void crashAfter(long steps) {
@@ -68,7 +68,7 @@ class LogCrashTest {
     }
 
     /// Runs until the crash, or for a fixed number of groups. Returns how many steps were taken.
-    long play() throws IOException {
+    long runUntilCrash() throws IOException {
       long before = files.steps();
       files.crashAtStep(crashAtStep);
       try {
@@ -79,14 +79,14 @@ class LogCrashTest {
       return files.steps() - before;
     }
 
-    void playAndRecover() throws IOException {
-      play();
+    void runAndRecover() throws IOException {
+      runUntilCrash();
       files = random.nextInt(3) == 0 ? files.afterKill() : files.afterPowerLoss(random);
-      ModelLog reported = recovered();
+      ModelLog reported = recover();
       files = files.afterPowerLoss(random); // the recovered state must be durable
-      possible.clear();
-      possible.add(reported);
-      assertThat(recovered()).isEqualTo(reported);
+      possibleStates.clear();
+      possibleStates.add(reported);
+      assertThat(recover()).isEqualTo(reported);
       files = random.nextBoolean() ? files.afterKill() : files.afterPowerLoss(random);
     }
 
@@ -94,7 +94,7 @@ class LogCrashTest {
       try (SegmentedLog log = open().log();
           DeferringExecutor deletions = background) {
         for (int i = 0; i < GROUPS; i++) {
-          ModelLog state = possible.getLast();
+          ModelLog state = possibleStates.getLast();
           if (random.nextInt(5) == 0) {
             deletions.deferTasksOf(() -> log.dropPrefix(storeAppliedIndex()));
           }
@@ -103,18 +103,18 @@ class LogCrashTest {
           }
           List<Persist> group = commands.group(state);
           for (Persist command : group) {
-            state = state.after(command);
-            possible.add(state);
+            state = state.apply(command);
+            possibleStates.add(state);
           }
           log.append(group);
-          possible.subList(0, possible.size() - 1).clear();
+          possibleStates.subList(0, possibleStates.size() - 1).clear();
         }
       }
     }
 
     /// Recovers, sometimes with further crashes, and returns which of the possible states was
     /// found.
-    private ModelLog recovered() throws IOException {
+    private ModelLog recover() throws IOException {
       while (true) {
         files.crashAtStep(random.nextInt(3) == 0 ? 1 + random.nextInt(12) : Long.MAX_VALUE);
         try {
@@ -130,7 +130,7 @@ class LogCrashTest {
 
     private ModelLog matchingState(OpenedLog openedLog) throws IOException {
       List<String> differences = new ArrayList<>();
-      for (ModelLog candidate : possible) {
+      for (ModelLog candidate : possibleStates) {
         String difference = difference(candidate, openedLog);
         if (difference.isEmpty()) {
           return candidate;
@@ -143,7 +143,7 @@ class LogCrashTest {
     private String difference(ModelLog candidate, OpenedLog openedLog) throws IOException {
       RecoveredLog reported = openedLog.recovered();
       long commit = Math.max(candidate.hardState().commitIndex(), candidate.marker().id().index());
-      if (!reported.hardState().ballot().equals(candidate.hardState().ballot())
+      if (!reported.hardState().termAndVote().equals(candidate.hardState().termAndVote())
           || reported.hardState().commitIndex() != commit) {
         return "hard state %s for %s".formatted(reported.hardState(), candidate.hardState());
       }
@@ -166,13 +166,13 @@ class LogCrashTest {
 
     /// A lower bound on the state store's applied index.
     private long storeAppliedIndex() {
-      return possible.getFirst().marker().id().index();
+      return possibleStates.getFirst().marker().id().index();
     }
 
     /// Opens the log with a consistent state store, which contains a snapshot if and only if the
     /// log contains its marker.
     private OpenedLog open() throws IOException {
-      for (ModelLog candidate : possible) {
+      for (ModelLog candidate : possibleStates) {
         long appliedIndex = candidate.marker().id().index();
         try {
           return SegmentedLog.open(files, LogFixture.IDENTITY, options, () -> appliedIndex);

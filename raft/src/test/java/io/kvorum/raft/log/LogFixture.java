@@ -1,13 +1,13 @@
 package io.kvorum.raft.log;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -49,7 +49,7 @@ final class LogFixture {
   }
 
   static HardState hardState(long term, long commitIndex) {
-    return new HardState(new Ballot(term, Optional.of(MEMBER_7)), commitIndex);
+    return new HardState(new TermAndVote(term, Optional.of(MEMBER_7)), commitIndex);
   }
 
   static Persist write(HardState state, List<Entry> entries) {

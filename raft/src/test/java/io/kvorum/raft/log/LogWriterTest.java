@@ -27,20 +27,21 @@ import org.junit.jupiter.api.Test;
 
 class LogWriterTest {
   private final FaultyFiles files = bootstrapped();
-  private final Completions completions = new Completions();
+  private final CompletionRecorder completionRecorder = new CompletionRecorder();
 
   LogWriterTest() throws IOException {}
 
   @Test
   void commandsOffered_writerClosed_allAreDurableAndReported() throws IOException {
-    LogWriter writer = LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completions);
+    LogWriter writer =
+        LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completionRecorder);
     for (int i = 1; i <= 100; i++) {
       assertThat(writer.offer(command(i, entries(3, 1 + i, 1, 50)))).isTrue();
     }
 
     writer.close();
 
-    assertThat(completions.last()).isEqualTo(100);
+    assertThat(completionRecorder.last()).isEqualTo(100);
     assertThat(allEntries(open(files))).hasSize(100);
   }
 
@@ -50,7 +51,7 @@ class LogWriterTest {
     BlockingQueue<Long> syncs = new LinkedBlockingQueue<>();
     CountDownLatch blocked = new CountDownLatch(1);
     CountDownLatch released = new CountDownLatch(1);
-    AtomicInteger forces = new AtomicInteger();
+    AtomicInteger syncCount = new AtomicInteger();
     SegmentedLog log =
         SegmentedLog.open(
                 files,
@@ -60,13 +61,13 @@ class LogWriterTest {
             .log();
     files.setHook(
         (operation, _) -> {
-          if (operation == Operation.FORCE && forces.getAndIncrement() == 0) {
+          if (operation == Operation.FORCE && syncCount.getAndIncrement() == 0) {
             blocked.countDown();
             await(released);
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(30));
           }
         });
-    LogWriter writer = LogWriter.start(log, new LogWriter.Limits(10, 1 << 20), completions);
+    LogWriter writer = LogWriter.start(log, new LogWriter.Limits(10, 1 << 20), completionRecorder);
     assertThat(writer.offer(command(1, entries(3, 2, 1, 50)))).isTrue();
     await(blocked);
 
@@ -75,22 +76,23 @@ class LogWriterTest {
       accepted++;
     }
     assertThat(accepted).isEqualTo(10);
-    assertThat(writer.hasRoom()).isFalse();
-    assertThat(completions.persisted).isEmpty();
+    assertThat(writer.hasCapacity()).isFalse();
+    assertThat(completionRecorder.persisted).isEmpty();
     released.countDown();
 
-    assertThat(completions.next()).isEqualTo(1);
-    assertThat(completions.next()).isEqualTo(10);
-    assertThat(writer.hasRoom()).isTrue();
+    assertThat(completionRecorder.next()).isEqualTo(1);
+    assertThat(completionRecorder.next()).isEqualTo(10);
+    assertThat(writer.hasCapacity()).isTrue();
     writer.close();
     assertThat(syncs.peek()).isEqualTo(TimeUnit.SECONDS.toNanos(30));
-    assertThat(forces.get()).isEqualTo(3); // first command, the group, the clean close
+    assertThat(syncCount.get()).isEqualTo(3); // first command, the group, the clean close
   }
 
   @Test // 17, raft-W8
-  void writeFails_commandsWaiting_failureIsReportedOnceAndNothingAfterIt() throws Exception {
+  void writeFails_commandsQueued_failureIsReportedOnceAndLast() throws Exception {
     CountDownLatch offered = new CountDownLatch(1);
-    LogWriter writer = LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completions);
+    LogWriter writer =
+        LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completionRecorder);
     files.setHook(
         (operation, _) -> {
           if (operation == Operation.FORCE) {
@@ -105,19 +107,20 @@ class LogWriterTest {
 
     writer.close();
 
-    assertThat(completions.failures).hasSize(1);
-    assertThat(completions.persisted).isEmpty();
+    assertThat(completionRecorder.failures).hasSize(1);
+    assertThat(completionRecorder.persisted).isEmpty();
   }
 
   @Test
-  void onlyACommitIndex_persisted_survivesAPowerLoss() throws Exception {
-    LogWriter writer = LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completions);
+  void commitIndexOnlyUpdate_persisted_survivesPowerLoss() throws Exception {
+    LogWriter writer =
+        LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completionRecorder);
     assertThat(writer.offer(command(1, entries(3, 2, 5, 50)))).isTrue();
-    assertThat(completions.next()).isEqualTo(1);
+    assertThat(completionRecorder.next()).isEqualTo(1);
 
     Persist commit = new Persist(2, Optional.of(hardState(3, 4)), List.of(), Optional.empty());
     assertThat(writer.offer(commit)).isTrue();
-    assertThat(completions.next()).isEqualTo(2);
+    assertThat(completionRecorder.next()).isEqualTo(2);
 
     FaultyFiles left = files.copyAfterPowerLoss(new SplittableRandom(1));
     assertThat(open(left).recovered().hardState().commitIndex()).isEqualTo(4);
@@ -137,7 +140,7 @@ class LogWriterTest {
     }
   }
 
-  private static final class Completions implements LogWriter.Listener {
+  private static final class CompletionRecorder implements LogWriter.Listener {
     private final BlockingQueue<Long> persisted = new LinkedBlockingQueue<>();
     private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
 

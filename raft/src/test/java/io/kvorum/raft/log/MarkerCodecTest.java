@@ -23,7 +23,7 @@ class MarkerCodecTest {
   private final SplittableRandom random = new SplittableRandom(20_254);
 
   @Test
-  void randomConfigurations_writtenAndRead_areTheSame() throws IOException {
+  void randomConfigurations_roundTrip() throws IOException {
     int joints = 0;
     for (int run = 0; run < 5_000; run++) {
       Configuration configuration = randomConfiguration();
@@ -70,8 +70,8 @@ class MarkerCodecTest {
     return new Configuration(voters, outgoing, learners, learnersNext, autoLeave);
   }
 
-  private static void addIf(boolean isWanted, NavigableSet<MemberId> members, MemberId member) {
-    if (isWanted) {
+  private static void addIf(boolean condition, NavigableSet<MemberId> members, MemberId member) {
+    if (condition) {
       members.add(member);
     }
   }

@@ -18,16 +18,16 @@ record ModelLog(HardState hardState, SnapshotMarker marker, EntryId previous, Li
 
   static ModelLog bootstrapped() {
     return new ModelLog(
-        new HardState(new io.kvorum.raft.Ballot(1, java.util.Optional.empty()), 1),
+        new HardState(new io.kvorum.raft.TermAndVote(1, java.util.Optional.empty()), 1),
         LogFixture.BOOTSTRAP_MARKER,
         LogFixture.BOOTSTRAP_MARKER.id(),
         List.of());
   }
 
-  ModelLog after(Persist command) {
+  ModelLog apply(Persist command) {
     ModelLog next = this;
     if (command.snapshot().isPresent()) {
-      next = next.marked(command.snapshot().get());
+      next = next.withMarker(command.snapshot().get());
     }
     for (Entry entry : command.entries()) {
       next = next.with(entry);
@@ -59,12 +59,12 @@ record ModelLog(HardState hardState, SnapshotMarker marker, EntryId previous, Li
   }
 
   private ModelLog with(Entry entry) {
-    List<Entry> kept = new ArrayList<>(entries.subList(0, position(entry.index())));
-    kept.add(entry);
-    return new ModelLog(hardState, marker, previous, kept);
+    List<Entry> retained = new ArrayList<>(entries.subList(0, position(entry.index())));
+    retained.add(entry);
+    return new ModelLog(hardState, marker, previous, retained);
   }
 
-  private ModelLog marked(SnapshotMarker next) {
+  private ModelLog withMarker(SnapshotMarker next) {
     long index = next.id().index();
     boolean holds =
         index >= previous.index() && index <= lastIndex() && idAt(index).equals(next.id());

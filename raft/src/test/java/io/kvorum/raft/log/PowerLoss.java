@@ -18,19 +18,19 @@ public final class PowerLoss {
 
   /// Returns the end of the written data in the latest segment. If the log is idle after an
   /// acknowledgment, everything before it is synced.
-  public static SyncedEnd endOf(Path directory) throws IOException {
-    Path newest = segments(directory).getLast();
-    return new SyncedEnd(newest.getFileName().toString(), writtenBytes(newest));
+  public static SyncedPosition syncedPosition(Path directory) throws IOException {
+    Path latest = segments(directory).getLast();
+    return new SyncedPosition(latest.getFileName().toString(), writtenBytes(latest));
   }
 
   /// A log position known to be synced.
-  public record SyncedEnd(String segment, long offset) {}
+  public record SyncedPosition(String segment, long offset) {}
 
   /// Zeros everything after `end` and deletes later segments, as if none of it had reached the
   /// disk.
   ///
   /// @return how many bytes of the segment were lost
-  public static long loseAfter(Path directory, SyncedEnd end) throws IOException {
+  public static long discardAfter(Path directory, SyncedPosition end) throws IOException {
     for (Path segment : segments(directory)) {
       if (segment.getFileName().toString().compareTo(end.segment()) > 0) {
         Files.delete(segment);
@@ -44,7 +44,8 @@ public final class PowerLoss {
 
   /// Zeros one sector and keeps the others, as if writes had reached the disk out of order. Sector
   /// 0 is the one that contains the first byte after `end`.
-  public static void loseSectorAfter(Path directory, SyncedEnd end, int sector) throws IOException {
+  public static void zeroSectorAfter(Path directory, SyncedPosition end, int sector)
+      throws IOException {
     long start = (end.offset() / SECTOR_BYTES + sector) * SECTOR_BYTES;
     zero(directory.resolve(end.segment()), Math.max(start, end.offset()), start + SECTOR_BYTES);
   }

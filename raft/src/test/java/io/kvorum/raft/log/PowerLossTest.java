@@ -11,7 +11,7 @@ import static io.kvorum.raft.log.LogFixture.open;
 import static io.kvorum.raft.log.LogFixture.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.log.PowerLoss.SyncedEnd;
+import io.kvorum.raft.log.PowerLoss.SyncedPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,9 +24,9 @@ class PowerLossTest {
   @Test
   void bytesAfterSyncedEnd_lost_onlySyncedBatchRemains(@TempDir Path directory) throws IOException {
     Path image = directory.resolve("image");
-    SyncedEnd end = killedAfterTwoBatches(directory.resolve("running"), image);
+    SyncedPosition end = killedAfterTwoBatches(directory.resolve("running"), image);
 
-    assertThat(PowerLoss.loseAfter(image, end)).isGreaterThan(2000);
+    assertThat(PowerLoss.discardAfter(image, end)).isGreaterThan(2000);
 
     OpenedLog again = open(DirectoryFiles.at(image));
     assertThat(allEntries(again)).isEqualTo(entries(3, 2, 2, 100));
@@ -37,9 +37,9 @@ class PowerLossTest {
   void oneSectorOfLastBatch_lost_onlySyncedBatchRemains(@TempDir Path directory)
       throws IOException {
     Path image = directory.resolve("image");
-    SyncedEnd end = killedAfterTwoBatches(directory.resolve("running"), image);
+    SyncedPosition end = killedAfterTwoBatches(directory.resolve("running"), image);
 
-    PowerLoss.loseSectorAfter(image, end, 2);
+    PowerLoss.zeroSectorAfter(image, end, 2);
 
     OpenedLog again = open(DirectoryFiles.at(image));
     assertThat(allEntries(again)).isEqualTo(entries(3, 2, 2, 100));
@@ -48,12 +48,12 @@ class PowerLossTest {
 
   /// Copies the files of a running log, as a kill would leave them. Returns the end of its first
   /// batch.
-  private static SyncedEnd killedAfterTwoBatches(Path running, Path image) throws IOException {
+  private static SyncedPosition killedAfterTwoBatches(Path running, Path image) throws IOException {
     DirectoryFiles files = DirectoryFiles.at(running);
     SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(3, 1), entries(3, 2, 2, 100)));
-      SyncedEnd end = PowerLoss.endOf(running);
+      SyncedPosition end = PowerLoss.syncedPosition(running);
       append(log, write(entries(3, 4, 2, 1000)));
       Files.createDirectory(image);
       for (Path file : filesOf(running)) {

@@ -1,13 +1,13 @@
 package io.kvorum.raft.log;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class RandomCommands {
     for (int count = 1 + random.nextInt(3); count > 0; count--) {
       Persist command = command(state);
       group.add(command);
-      state = state.after(command);
+      state = state.apply(command);
     }
     return group;
   }
@@ -38,7 +38,7 @@ final class RandomCommands {
   private Persist command(ModelLog log) {
     return switch (random.nextInt(10)) {
       case 0 -> newTerm(log);
-      case 1, 2 -> onlyCommit(log);
+      case 1, 2 -> commitOnly(log);
       case 3 -> marker(log);
       case 4 -> random.nextInt(4) == 0 ? install(log) : append(log, log.lastIndex() + 1);
       case 5 -> append(log, truncationPoint(log));
@@ -47,20 +47,20 @@ final class RandomCommands {
   }
 
   private Persist newTerm(ModelLog log) {
-    Ballot ballot =
-        new Ballot(
-            log.hardState().ballot().term() + 1,
+    TermAndVote termAndVote =
+        new TermAndVote(
+            log.hardState().termAndVote().term() + 1,
             random.nextBoolean() ? Optional.of(LogFixture.MEMBER_9) : Optional.empty());
-    return persist(new HardState(ballot, log.hardState().commitIndex()), List.of());
+    return persist(new HardState(termAndVote, log.hardState().commitIndex()), List.of());
   }
 
-  private Persist onlyCommit(ModelLog log) {
-    return persist(new HardState(log.hardState().ballot(), commitIndex(log)), List.of());
+  private Persist commitOnly(ModelLog log) {
+    return persist(new HardState(log.hardState().termAndVote(), commitIndex(log)), List.of());
   }
 
   private Persist append(ModelLog log, long first) {
     List<Entry> entries = new ArrayList<>();
-    long term = log.hardState().ballot().term();
+    long term = log.hardState().termAndVote().term();
     for (int i = random.nextInt(4); i >= 0; i--) {
       EntryId id = new EntryId(term, first + entries.size());
       entries.add(new Entry(id, EntryKind.NORMAL, payload()));
@@ -87,11 +87,11 @@ final class RandomCommands {
   }
 
   private Persist install(ModelLog log) {
-    long term = log.hardState().ballot().term() + 1;
+    long term = log.hardState().termAndVote().term() + 1;
     EntryId id = new EntryId(term, log.hardState().commitIndex() + 1 + random.nextInt(20));
     return new Persist(
         ++sequence,
-        Optional.of(new HardState(new Ballot(term, Optional.empty()), id.index())),
+        Optional.of(new HardState(new TermAndVote(term, Optional.empty()), id.index())),
         List.of(),
         Optional.of(new SnapshotMarker(id, LogFixture.CONFIGURATION)));
   }

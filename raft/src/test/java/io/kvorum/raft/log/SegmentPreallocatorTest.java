@@ -11,32 +11,32 @@ import org.junit.jupiter.api.Test;
 class SegmentPreallocatorTest {
   private static final int MIB = 1 << 20;
   private static final LogOptions OPTIONS = LogFixture.OPTIONS.withSegmentBytes(4 * MIB);
-  private static final String GROWING = "spare.tmp";
+  private static final String SPARE_TEMP_FILE = "spare.tmp";
 
   private final FaultyFiles files = new FaultyFiles();
   private final SegmentPreallocator preallocator = new SegmentPreallocator(files, OPTIONS);
-  private int spareForces;
+  private int spareSyncs;
 
   SegmentPreallocatorTest() {
     files.setHook(
         (operation, name) -> {
-          if (operation == Operation.FORCE && name.equals(GROWING)) {
-            spareForces++;
+          if (operation == Operation.FORCE && name.equals(SPARE_TEMP_FILE)) {
+            spareSyncs++;
           }
         });
   }
 
   @Test
-  void segmentInUseFills_spareGrowsInSyncedChunks_andIsReadyAtHalf() throws IOException {
+  void activeSegmentFills_spareGrowsInSyncedChunks_andIsReadyAtHalfFull() throws IOException {
     preallocator.preallocateAhead(0.12);
     assertThat(files.list()).isEmpty();
 
     preallocator.preallocateAhead(0.26);
-    assertThat(files.contents(GROWING)).hasSize(2 * MIB);
+    assertThat(files.contents(SPARE_TEMP_FILE)).hasSize(2 * MIB);
 
     preallocator.preallocateAhead(0.5);
     assertThat(files.contents(LogFileNames.SPARE)).hasSize(4 * MIB).containsOnly(0);
-    assertThat(spareForces).isEqualTo(4);
+    assertThat(spareSyncs).isEqualTo(4);
   }
 
   @Test
@@ -47,26 +47,26 @@ class SegmentPreallocatorTest {
 
     assertThat(preallocatedFile.capacity()).isEqualTo(4 * MIB);
     assertThat(preallocatedFile.file().size()).isEqualTo(4 * MIB);
-    assertThat(spareForces).isEqualTo(2);
+    assertThat(spareSyncs).isEqualTo(2);
   }
 
   @Test
-  void chunksStillWait_logNeedsTheSpare_theNextOneIsAllThatIsMissing() throws IOException {
+  void chunksStillQueued_logNeedsSpare_isCompletedWithOneSync() throws IOException {
     Thread log = Thread.currentThread();
     SegmentPreallocator busy =
         new SegmentPreallocator(
             files,
             OPTIONS.withBackground(
-                task -> Thread.ofPlatform().daemon().start(() -> runOnceWaiting(log, task))));
+                task -> Thread.ofPlatform().daemon().start(() -> runWhenThreadWaits(log, task))));
     busy.preallocateAhead(0.5);
 
     PreallocatedFile preallocatedFile = busy.take(17);
 
     assertThat(preallocatedFile.file().size()).isEqualTo(4 * MIB);
-    assertThat(spareForces).isEqualTo(1);
+    assertThat(spareSyncs).isEqualTo(1);
   }
 
-  private static void runOnceWaiting(Thread log, Runnable task) {
+  private static void runWhenThreadWaits(Thread log, Runnable task) {
     while (log.getState() != Thread.State.WAITING) {
       Thread.onSpinWait();
     }

@@ -37,12 +37,12 @@ class SegmentedLogTest {
     assertThat(reported.marker()).contains(BOOTSTRAP_MARKER);
     assertThat(reported.firstIndex()).isEqualTo(2);
     assertThat(reported.last()).isEqualTo(new EntryId(1, 1));
-    assertThat(reported.terms()).isEmpty();
+    assertThat(reported.termStarts()).isEmpty();
     assertThat(reported.bootEpoch()).isEqualTo(1);
   }
 
   @Test
-  void configurations_recovered_nameTheLatestThatIsCommitted() throws IOException {
+  void configurations_recovered_includeLatestCommitted() throws IOException {
     FaultyFiles files = bootstrapped();
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(3, 1), entries(3, 2, 2, 20)));
@@ -50,7 +50,7 @@ class SegmentedLogTest {
       append(log, write(List.of(configuration(6))));
     }
 
-    assertThat(open(files).recovered().committedConfiguration()).isEqualTo(5);
+    assertThat(open(files).recovered().committedConfigurationIndex()).isEqualTo(5);
   }
 
   private static Entry configuration(long index) {
@@ -73,7 +73,7 @@ class SegmentedLogTest {
     OpenedLog again = open(files);
     try (SegmentedLog log = again.log()) {
       assertThat(allEntries(again)).isEqualTo(written);
-      assertThat(again.recovered().terms()).containsExactly(new EntryId(3, 2));
+      assertThat(again.recovered().termStarts()).containsExactly(new EntryId(3, 2));
       assertThat(again.recovered().bootEpoch()).isEqualTo(2);
       assertThat(log.read(50, 202, 1000)).isEqualTo(written.subList(48, 51));
       assertThat(log.read(50, 202, 1)).hasSize(1);
@@ -93,7 +93,7 @@ class SegmentedLogTest {
   }
 
   @Test
-  void entryWithAnEarlierIndex_appended_truncatesTheLogFromThereOn() throws IOException {
+  void entryWithEarlierIndex_appended_truncatesSuffix() throws IOException {
     FaultyFiles files = bootstrapped();
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(2, 1), entries(2, 2, 9, 20)));
@@ -104,14 +104,15 @@ class SegmentedLogTest {
     OpenedLog again = open(files);
 
     assertThat(again.recovered().last()).isEqualTo(new EntryId(4, 8));
-    assertThat(again.recovered().terms()).containsExactly(new EntryId(2, 2), new EntryId(4, 7));
+    assertThat(again.recovered().termStarts())
+        .containsExactly(new EntryId(2, 2), new EntryId(4, 7));
     List<Entry> expected = new ArrayList<>(entries(2, 2, 5, 20));
     expected.addAll(entries(4, 7, 2, 20));
     assertThat(allEntries(again)).isEqualTo(expected);
   }
 
   @Test
-  void prefixBelowADurableMarker_dropped_losesWholeSegmentsOnly() throws IOException {
+  void prefixBelowDurableMarker_dropped_deletesOnlyWholeSegments() throws IOException {
     FaultyFiles files = bootstrapped();
     OpenedLog first = open(files);
     SegmentedLog log = first.log();
@@ -132,8 +133,7 @@ class SegmentedLogTest {
     assertThat(again.recovered().firstIndex()).isBetween(60L, 101L);
     assertThat(again.recovered().marker().orElseThrow().id()).isEqualTo(new EntryId(2, 100));
     assertThat(allEntries(again)).endsWith(entries(2, 201, 1, 200).getFirst());
-    assertThatThrownBy(() -> again.log().read(20, 30, 1))
-        .isInstanceOf(DroppedEntriesException.class);
+    assertThatThrownBy(() -> again.log().read(20, 30, 1)).isInstanceOf(LogCompactedException.class);
   }
 
   @Test
@@ -158,7 +158,7 @@ class SegmentedLogTest {
   }
 
   @Test
-  void segmentDeletedBehindTheLog_read_isCorruptionAndNotADroppedPrefix() throws IOException {
+  void segmentDeletedExternally_read_isCorruptionNotCompaction() throws IOException {
     FaultyFiles disk = LogFixture.bootstrapped();
     try (SegmentedLog log = LogFixture.open(disk).log()) {
       LogFixture.append(log, LogFixture.write(LogFixture.entries(1, 2, 3, 20)));

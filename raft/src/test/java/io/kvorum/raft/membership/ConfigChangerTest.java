@@ -8,7 +8,7 @@ import io.kvorum.raft.membership.ConfigChange.Step;
 import io.kvorum.raft.membership.ConfigChange.Transition;
 import io.kvorum.raft.membership.ConfigChanger.Outcome;
 import io.kvorum.raft.membership.ConfigChanger.Outcome.Changed;
-import io.kvorum.raft.membership.ConfigChanger.Outcome.Illegal;
+import io.kvorum.raft.membership.ConfigChanger.Outcome.Invalid;
 import io.kvorum.raft.membership.ConfigChanger.Reason;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,28 +23,29 @@ import org.junit.jupiter.api.Test;
 
 class ConfigChangerTest {
   private static final List<Transition> TRANSITIONS = List.of(Transition.values());
-  private static final Configuration THREE = Configuration.ofVoters(ids(1, 2, 3));
+  private static final Configuration THREE_VOTERS = Configuration.ofVoters(ids(1, 2, 3));
 
   /// raft-M4.
   @Test
-  void oneVoterAdded_automatically_isDirect() {
-    assertThat(change(THREE, Transition.AUTOMATIC, new Step.AddVoter(id(4))))
+  void oneVoterAdded_autoTransition_isSimpleChange() {
+    assertThat(change(THREE_VOTERS, Transition.AUTOMATIC, new Step.AddVoter(id(4))))
         .isEqualTo(new Changed(Configuration.ofVoters(ids(1, 2, 3, 4))));
   }
 
   /// raft-M4.
   @Test
-  void voterReplaced_automatically_isJointWithAutoLeave() {
+  void voterReplaced_autoTransition_isJointWithAutoLeave() {
     Outcome outcome =
-        change(THREE, Transition.AUTOMATIC, new Step.AddVoter(id(4)), new Step.Remove(id(1)));
+        change(
+            THREE_VOTERS, Transition.AUTOMATIC, new Step.AddVoter(id(4)), new Step.Remove(id(1)));
 
     assertThat(outcome).isEqualTo(new Changed(joint(ids(2, 3, 4), ids(1, 2, 3), ids(), true)));
   }
 
   /// raft-M6: a demoted voter votes in the outgoing half until the joint configuration is left.
   @Test
-  void voterDemotedJointly_left_isALearner() {
-    Outcome entered = change(THREE, Transition.JOINT_EXPLICIT, new Step.AddLearner(id(3)));
+  void voterDemoted_jointConfigurationLeft_becomesLearner() {
+    Outcome entered = change(THREE_VOTERS, Transition.JOINT_EXPLICIT, new Step.AddLearner(id(3)));
     Configuration joint = joint(ids(1, 2), ids(1, 2, 3), ids(3), false);
 
     Outcome left = ConfigChanger.apply(joint, new LeaveJoint());
@@ -54,7 +55,7 @@ class ConfigChangerTest {
   }
 
   @Test
-  void learnerPromoted_automatically_isDirect() {
+  void learnerPromoted_autoTransition_isSimpleChange() {
     Configuration withLearner = Configuration.of(ids(1, 2, 3), ids(4));
 
     assertThat(change(withLearner, Transition.AUTOMATIC, new Step.AddVoter(id(4))))
@@ -63,44 +64,48 @@ class ConfigChangerTest {
 
   /// raft-M1.
   @Test
-  void lastVoterRemoved_isIllegal() {
+  void lastVoterRemoved_isInvalid() {
     assertThat(change(Configuration.ofVoters(ids(1)), Transition.AUTOMATIC, new Step.Remove(id(1))))
-        .isEqualTo(new Illegal(Reason.NO_VOTERS_LEFT));
+        .isEqualTo(new Invalid(Reason.NO_VOTERS_LEFT));
   }
 
   /// raft-M3.
   @Test
-  void jointConfiguration_anotherChange_isIllegalUntilLeft() {
+  void jointConfiguration_anotherChange_isInvalidUntilLeft() {
     Configuration joint = joint(ids(2, 3, 4), ids(1, 2, 3), ids(), false);
 
     assertThat(change(joint, Transition.AUTOMATIC, new Step.AddVoter(id(5))))
-        .isEqualTo(new Illegal(Reason.ALREADY_JOINT));
-    assertThat(ConfigChanger.apply(THREE, new LeaveJoint()))
-        .isEqualTo(new Illegal(Reason.NOT_JOINT));
+        .isEqualTo(new Invalid(Reason.ALREADY_JOINT));
+    assertThat(ConfigChanger.apply(THREE_VOTERS, new LeaveJoint()))
+        .isEqualTo(new Invalid(Reason.NOT_JOINT));
   }
 
   @Test
-  void memberNamedTwice_isIllegal() {
+  void duplicateMember_isInvalid() {
     assertThat(
-            change(THREE, Transition.AUTOMATIC, new Step.AddVoter(id(4)), new Step.Remove(id(4))))
-        .isEqualTo(new Illegal(Reason.MEMBER_NAMED_TWICE));
+            change(
+                THREE_VOTERS,
+                Transition.AUTOMATIC,
+                new Step.AddVoter(id(4)),
+                new Step.Remove(id(4))))
+        .isEqualTo(new Invalid(Reason.DUPLICATE_MEMBER));
   }
 
   /// raft-I15, raft-I16: every resulting configuration is legal (its constructor checks raft-M1),
   /// reflects the steps, and has quorums that intersect those of its predecessor.
   @Test
-  void randomChanges_keepEveryTwoConsecutiveConfigurationsIntersecting() {
+  void randomChanges_consecutiveQuorumsIntersect() {
     SplittableRandom random = new SplittableRandom(20_252);
     int joints = 0;
     for (int run = 0; run < 300; run++) {
-      Configuration now = Configuration.ofVoters(ids(1, 2, 3));
+      Configuration current = Configuration.ofVoters(ids(1, 2, 3));
       for (int step = 0; step < 30; step++) {
-        ConfigChange change = now.isJoint() ? new LeaveJoint() : randomChange(random);
-        if (ConfigChanger.apply(now, change) instanceof Changed(Configuration next)) {
-          assertQuorumsIntersect(now, next);
-          assertThat(ConfigChanger.apply(now, change)).isEqualTo(new Changed(next));
+        ConfigChange change = current.isJoint() ? new LeaveJoint() : randomChange(random);
+        if (ConfigChanger.apply(current, change) instanceof Changed(Configuration next)) {
+          assertQuorumsIntersect(current, next);
+          assertThat(ConfigChanger.apply(current, change)).isEqualTo(new Changed(next));
           joints += next.isJoint() ? 1 : 0;
-          now = next;
+          current = next;
         }
       }
     }
@@ -114,22 +119,24 @@ class ConfigChangerTest {
     SplittableRandom random = new SplittableRandom(20_255);
     int illegal = 0;
     for (int run = 0; run < 500; run++) {
-      Configuration now = Configuration.ofVoters(ids(1, 2, 3));
+      Configuration current = Configuration.ofVoters(ids(1, 2, 3));
       for (int step = 0; step < 30; step++) {
         ConfigChange change = random.nextInt(3) == 0 ? new LeaveJoint() : randomChange(random);
-        switch (ConfigChanger.apply(now, change)) {
-          case Illegal(var reason) -> {
-            assertThat(reason).as("%s from %s", change, now).isEqualTo(violationOf(now, change));
+        switch (ConfigChanger.apply(current, change)) {
+          case Invalid(var reason) -> {
+            assertThat(reason)
+                .as("%s from %s", change, current)
+                .isEqualTo(violationOf(current, change));
             illegal++;
           }
           case Changed(Configuration next) -> {
-            assertThat(violationOf(now, change)).as("%s from %s", change, now).isNull();
-            assertLegal(next);
+            assertThat(violationOf(current, change)).as("%s from %s", change, current).isNull();
+            assertValid(next);
             switch (change) {
-              case Alter alter -> assertAltered(now, alter, next);
-              case LeaveJoint() -> assertLeft(now, next);
+              case Alter alter -> assertAltered(current, alter, next);
+              case LeaveJoint() -> assertLeftJoint(current, next);
             }
-            now = next;
+            current = next;
           }
         }
       }
@@ -141,15 +148,15 @@ class ConfigChangerTest {
   @Test
   void randomChanges_appliedTwice_areIdempotent() {
     SplittableRandom random = new SplittableRandom(20_256);
-    Configuration now = THREE;
+    Configuration current = THREE_VOTERS;
     for (int run = 0; run < 5_000; run++) {
-      if (ConfigChanger.apply(now, randomChange(random)) instanceof Changed(var next)) {
-        now = settled(next);
+      if (ConfigChanger.apply(current, randomChange(random)) instanceof Changed(var next)) {
+        current = settled(next);
       }
       ConfigChange change = randomChange(random);
-      if (ConfigChanger.apply(now, change) instanceof Changed(var once)) {
+      if (ConfigChanger.apply(current, change) instanceof Changed(var once)) {
         assertThat(ConfigChanger.apply(settled(once), change))
-            .as("%s from %s", change, now)
+            .as("%s from %s", change, current)
             .extracting(again -> again instanceof Changed(var twice) ? settled(twice) : again)
             .isEqualTo(settled(once));
       }
@@ -158,14 +165,14 @@ class ConfigChangerTest {
 
   /// raft-M1: the order of the steps within one change does not matter.
   @Test
-  void randomChanges_stepsReversed_leadToTheSame() {
+  void randomChanges_stepsReversed_yieldSameConfiguration() {
     SplittableRandom random = new SplittableRandom(20_257);
     for (int run = 0; run < 5_000; run++) {
       Alter change = randomChange(random);
       Alter reversed = new Alter(change.steps().reversed(), change.transition());
 
-      assertThat(ConfigChanger.apply(THREE, change))
-          .isEqualTo(ConfigChanger.apply(THREE, reversed));
+      assertThat(ConfigChanger.apply(THREE_VOTERS, change))
+          .isEqualTo(ConfigChanger.apply(THREE_VOTERS, reversed));
     }
   }
 
@@ -176,14 +183,14 @@ class ConfigChangerTest {
   }
 
   /// Null if the change is legal.
-  private static @Nullable Reason violationOf(Configuration now, ConfigChange change) {
+  private static @Nullable Reason violationOf(Configuration current, ConfigChange change) {
     if (!(change instanceof Alter(var steps, _))) {
-      return now.isJoint() ? null : Reason.NOT_JOINT;
+      return current.isJoint() ? null : Reason.NOT_JOINT;
     }
-    if (now.isJoint()) {
+    if (current.isJoint()) {
       return Reason.ALREADY_JOINT;
     }
-    Set<MemberId> voters = new TreeSet<>(now.voters());
+    Set<MemberId> voters = new TreeSet<>(current.voters());
     for (Step step : steps) {
       if (step instanceof Step.AddVoter) {
         voters.add(step.member());
@@ -194,7 +201,7 @@ class ConfigChangerTest {
     return voters.isEmpty() ? Reason.NO_VOTERS_LEFT : null;
   }
 
-  private static void assertLegal(Configuration configuration) {
+  private static void assertValid(Configuration configuration) {
     assertThat(configuration.voters()).isNotEmpty();
     assertThat(Collections.disjoint(configuration.learners(), configuration.voters())).isTrue();
     assertThat(Collections.disjoint(configuration.learners(), configuration.outgoing())).isTrue();
@@ -213,8 +220,8 @@ class ConfigChangerTest {
     Set<MemberId> added = new TreeSet<>(last.voters());
     added.removeAll(before.voters());
     moved.addAll(added);
-    boolean mayBeDirect = change.transition() == Transition.AUTOMATIC && moved.size() <= 1;
-    assertThat(after.isJoint()).as("%s from %s", change, before).isEqualTo(!mayBeDirect);
+    boolean canBeSimple = change.transition() == Transition.AUTOMATIC && moved.size() <= 1;
+    assertThat(after.isJoint()).as("%s from %s", change, before).isEqualTo(!canBeSimple);
     if (after.isJoint()) {
       assertThat(after.outgoing()).isEqualTo(before.voters());
       assertThat(after.autoLeave()).isEqualTo(change.transition() != Transition.JOINT_EXPLICIT);
@@ -227,7 +234,7 @@ class ConfigChangerTest {
     }
   }
 
-  private static void assertLeft(Configuration joint, Configuration after) {
+  private static void assertLeftJoint(Configuration joint, Configuration after) {
     NavigableSet<MemberId> learners = new TreeSet<>(joint.learners());
     learners.addAll(joint.learnersNext());
     assertThat(after).isEqualTo(Configuration.of(joint.voters(), learners));

@@ -3,7 +3,6 @@ package io.kvorum.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
@@ -16,6 +15,7 @@ import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChange.Alter;
 import io.kvorum.raft.membership.ConfigChange.Step;
@@ -44,12 +44,12 @@ import org.junit.jupiter.api.Test;
 class RaftGroupTest {
   private static final EntryId BOOTSTRAP = new EntryId(1, 1);
   private static final HardState BOOTSTRAP_STATE =
-      new HardState(new Ballot(1, Optional.empty()), 1);
+      new HardState(new TermAndVote(1, Optional.empty()), 1);
   private static final Duration TICK = Duration.ofMillis(40);
 
   /// Limits low enough that a follower a few hundred entries behind must be served from disk.
   private static final RaftOptions OPTIONS =
-      RaftOptions.defaults().withTail(new RaftOptions.Tail(20, 1 << 10));
+      RaftOptions.defaults().withRetention(new RaftOptions.Retention(20, 1 << 10));
 
   /// The only membership change in these tests.
   private static final ConfigChange ADD_LEARNER_4 =
@@ -60,7 +60,7 @@ class RaftGroupTest {
 
   /// A node, its log, and a simple applier.
   private final class Member implements RaftListener {
-    final MemoryLog log;
+    final InMemoryLog log;
     final Map<Long, Entry> applied = new ConcurrentSkipListMap<>();
     final Map<Long, Long> reads = new ConcurrentHashMap<>();
     final Map<Long, ProposalRejection> rejections = new ConcurrentHashMap<>();
@@ -71,7 +71,7 @@ class RaftGroupTest {
     final RaftNode node;
     volatile Configuration configuration;
 
-    Member(MemberId self, Configuration initialConfiguration, MemoryLog log, EntryId from) {
+    Member(MemberId self, Configuration initialConfiguration, InMemoryLog log, EntryId from) {
       this.log = log;
       this.configuration = initialConfiguration;
       RaftNodeOptions options = RaftNodeOptions.of(self, OPTIONS, TICK);
@@ -114,13 +114,13 @@ class RaftGroupTest {
     }
 
     @Override
-    public void onSnapshotRequested(SnapshotRequest wanted) {
+    public void onSnapshotRequested(SnapshotRequest request) {
       SnapshotMarker marker =
           new SnapshotMarker(
               Objects.requireNonNull(applied.get(Collections.max(applied.keySet()))).id(),
               configuration);
       taken.put(marker, new TreeMap<>(applied));
-      node.snapshotReady(wanted.peer(), wanted.term(), marker);
+      node.snapshotReady(request.peer(), request.term(), marker);
     }
 
     /// Makes every other stream fail.
@@ -175,7 +175,7 @@ class RaftGroupTest {
   }
 
   @Test
-  void threeMembers_proposalsAnywhere_areAppliedEverywhereInOneOrder() {
+  void threeMembers_proposalsOnAnyMember_areAppliedEverywhereInSameOrder() {
     startInitialMembers(3);
     Member leader = awaitLeader();
 
@@ -208,7 +208,7 @@ class RaftGroupTest {
   }
 
   @Test
-  void follower_requestsAReadIndex_getsOneThatCoversWhatWasAppliedBefore() {
+  void follower_requestsReadIndex_coversPreviouslyAppliedEntries() {
     startInitialMembers(3);
     Member leader = awaitLeader();
     leader.node.propose(1, text("x"));
@@ -223,7 +223,7 @@ class RaftGroupTest {
   }
 
   @Test
-  void proposalOfAFollower_cannotBeSent_isRejected() {
+  void followerProposal_cannotBeForwarded_isRejected() {
     startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
@@ -237,7 +237,7 @@ class RaftGroupTest {
   }
 
   @Test
-  void isolatedFollower_comesBack_getsEntriesFromTheLeadersDisk() {
+  void isolatedFollower_reconnects_catchesUpFromLeadersDisk() {
     startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
@@ -252,16 +252,16 @@ class RaftGroupTest {
     isolated.clear();
 
     await(() -> follower.puts().equals(leader.puts()));
-    assertThat(leader.log.readEntries()).as("entries read from the log").isGreaterThan(1_000);
+    assertThat(leader.log.entriesRead()).as("entries read from the log").isGreaterThan(1_000);
   }
 
   @Test
-  void isolatedFollower_logIsDroppedConcurrently_installsASnapshotAndFollows() {
+  void isolatedFollower_logCompactedMeanwhile_installsSnapshotAndCatchesUp() {
     startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
     isolated.add(follower.node.status().self());
-    writeAndDropTheLog(leader, 500);
+    writeAndCompactLog(leader, 500);
 
     isolated.clear();
 
@@ -273,14 +273,14 @@ class RaftGroupTest {
   }
 
   @Test
-  void learnerAdded_logIsDroppedBefore_startsWithASnapshot() {
+  void learnerAdded_afterLogCompaction_startsFromSnapshot() {
     startInitialMembers(3);
     Member leader = awaitLeader();
-    writeAndDropTheLog(leader, 200);
+    writeAndCompactLog(leader, 200);
 
-    leader.node.proposeChange(2, ADD_LEARNER_4, text("4"));
+    leader.node.proposeConfigChange(2, ADD_LEARNER_4, text("4"));
     await(() -> leader.configuration.learners().contains(id(4)));
-    MemoryLog empty = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    InMemoryLog empty = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     members.put(id(4), new Member(id(4), initialConfiguration(3), empty, BOOTSTRAP));
 
     await(() -> member(4).puts().equals(leader.puts()));
@@ -289,7 +289,7 @@ class RaftGroupTest {
   }
 
   /// Writes and drops so many entries that a member with an empty log needs a snapshot.
-  private static void writeAndDropTheLog(Member leader, int count) {
+  private static void writeAndCompactLog(Member leader, int count) {
     for (int i = 0; i < count; i++) {
       String payload = "value " + i;
       await(() -> leader.node.propose(1, text(payload)));
@@ -298,12 +298,12 @@ class RaftGroupTest {
     await(
         () -> {
           leader.node.reportStateDurable(leader.node.status().appliedIndex());
-          return leader.log.droppedTo() > 50;
+          return leader.log.compactedIndex() > 50;
         });
   }
 
   @Test
-  void isolatedLeader_comesBack_followsAndTruncatesItsUncommittedEntries() {
+  void isolatedLeader_reconnects_stepsDownAndTruncatesUncommittedEntries() {
     startInitialMembers(3);
     Member old = awaitLeader();
     isolated.add(old.node.status().self());
@@ -319,7 +319,7 @@ class RaftGroupTest {
   }
 
   @Test
-  void transfer_toAFollower_makesItLead() {
+  void leadershipTransfer_toFollower_makesItLeader() {
     startInitialMembers(3);
     Member leader = awaitLeader();
     Member follower = anyFollower(leader);
@@ -337,9 +337,9 @@ class RaftGroupTest {
     leader.node.propose(1, text("early"));
     await(() -> leader.puts().size() == 1);
 
-    leader.node.proposeChange(2, ADD_LEARNER_4, text("4"));
+    leader.node.proposeConfigChange(2, ADD_LEARNER_4, text("4"));
     await(() -> leader.configuration.learners().contains(id(4)));
-    MemoryLog empty = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    InMemoryLog empty = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     members.put(id(4), new Member(id(4), initialConfiguration(3), empty, BOOTSTRAP));
     leader.node.propose(3, text("late"));
 
@@ -370,7 +370,7 @@ class RaftGroupTest {
 
   private void startInitialMembers(int count) {
     for (int i = 1; i <= count; i++) {
-      MemoryLog log = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+      InMemoryLog log = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
       members.put(id(i), new Member(id(i), initialConfiguration(count), log, BOOTSTRAP));
     }
   }

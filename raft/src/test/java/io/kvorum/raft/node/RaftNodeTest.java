@@ -3,13 +3,13 @@ package io.kvorum.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RecordingListener.Event;
@@ -25,13 +25,13 @@ class RaftNodeTest {
   private static final MemberId SELF = new MemberId(7);
   private static final EntryId BOOTSTRAP = new EntryId(1, 1);
   private static final HardState BOOTSTRAP_STATE =
-      new HardState(new Ballot(1, Optional.empty()), 1);
+      new HardState(new TermAndVote(1, Optional.empty()), 1);
   private static final AppliedState BOOTSTRAPPED =
       new AppliedState(BOOTSTRAP, Configuration.ofVoters(List.of(SELF)));
 
-  private final MemoryLog log = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+  private final InMemoryLog log = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
   private final RecordingListener listener = new RecordingListener();
-  private RaftNode node = startLater();
+  private RaftNode node = startDefaultNode();
 
   @AfterEach
   void closeNode() {
@@ -46,15 +46,15 @@ class RaftNodeTest {
     assertThat(first).isEqualTo(new Entry(new EntryId(2, 2), EntryKind.NORMAL, ByteString.EMPTY));
     assertThat(node.status())
         .isEqualTo(new RaftStatus(SELF, RoleKind.LEADER, 2, Optional.of(SELF), 2, 2, 1));
-    assertThat(log.syncs().getFirst().getFirst().hardState().orElseThrow().ballot())
-        .isEqualTo(new Ballot(2, Optional.of(SELF)));
+    assertThat(log.syncs().getFirst().getFirst().hardState().orElseThrow().termAndVote())
+        .isEqualTo(new TermAndVote(2, Optional.of(SELF)));
   }
 
   @Test
   void notStarted_requestSubmitted_completesAfterStart() throws Exception {
     node.close();
-    MemoryLog slowLog = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
-    slowLog.holdSyncs(); // otherwise it might already be leader
+    InMemoryLog slowLog = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    slowLog.blockSyncs(); // otherwise it might already be leader
     RecordingListener recorded = new RecordingListener();
     node = unstarted(RaftNodeOptions.defaults(SELF), slowLog);
 
@@ -69,7 +69,7 @@ class RaftNodeTest {
   @Test
   void notStarted_closed_leavesTheLogOpen() {
     node.close();
-    MemoryLog own = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    InMemoryLog own = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     node = unstarted(RaftNodeOptions.defaults(SELF), own);
 
     node.close();
@@ -81,7 +81,7 @@ class RaftNodeTest {
   @Test
   void syncInProgress_proposalsArrive_shareTheNextCommand() throws Exception {
     listener.next(Event.Committed.class);
-    holdOneProposalInSync();
+    blockSyncOfOneProposal();
 
     for (int i = 0; i < 100; i++) {
       assertThat(node.propose(i, payload("x" + i))).isTrue();
@@ -100,7 +100,7 @@ class RaftNodeTest {
     RaftNodeOptions slowTicks =
         new RaftNodeOptions(SELF, RaftOptions.defaults(), Duration.ofHours(1), 100, 1 << 20);
     RecordingListener recorded = new RecordingListener();
-    node = start(slowTicks, new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), recorded);
+    node = start(slowTicks, new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), recorded);
     recorded.next(Event.Committed.class);
 
     assertThat(node.proposeWithoutWakeup(1, payload("a"))).isTrue();
@@ -117,7 +117,7 @@ class RaftNodeTest {
     RaftNodeOptions slowTicks =
         new RaftNodeOptions(SELF, RaftOptions.defaults(), Duration.ofHours(1), 100, 1 << 20);
     RecordingListener recorded = new RecordingListener();
-    node = start(slowTicks, new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), recorded);
+    node = start(slowTicks, new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP), recorded);
     recorded.next(Event.Committed.class);
 
     node.proposeWithoutWakeup(1, payload("a"));
@@ -130,7 +130,7 @@ class RaftNodeTest {
   void proposal_notYetSynced_isNotCommitted() throws Exception {
     listener.next(Event.Committed.class);
 
-    log.holdSyncs();
+    log.blockSyncs();
     node.propose(17, payload("held"));
     awaitSyncOf(3);
 
@@ -141,8 +141,8 @@ class RaftNodeTest {
   @Test
   void readBeforeTheFirstCommitInTerm_isServedAfterIt() throws Exception {
     node.close();
-    MemoryLog slowLog = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
-    slowLog.holdSyncs();
+    InMemoryLog slowLog = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    slowLog.blockSyncs();
     RecordingListener recorded = new RecordingListener();
     node = start(RaftNodeOptions.defaults(SELF), slowLog, recorded);
     slowLog.releaseSync();
@@ -163,7 +163,7 @@ class RaftNodeTest {
     node.close();
     RaftNodeOptions tight =
         new RaftNodeOptions(SELF, RaftOptions.defaults(), Duration.ofMillis(100), 4, 1 << 20);
-    MemoryLog busyLog = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    InMemoryLog busyLog = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     StallingListener stalled = new StallingListener();
     node = start(tight, busyLog, stalled);
     stalled.awaitStall();
@@ -246,10 +246,10 @@ class RaftNodeTest {
   }
 
   @Test
-  void appliedBeyondTheTail_stateDurable_marksThenDropsThePrefix() throws Exception {
+  void appliedBeyondRetainedTail_stateDurable_writesMarkerThenCompacts() throws Exception {
     node.close();
-    MemoryLog own = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
-    RaftOptions core = RaftOptions.defaults().withTail(new RaftOptions.Tail(10, 1 << 20));
+    InMemoryLog own = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    RaftOptions core = RaftOptions.defaults().withRetention(new RaftOptions.Retention(10, 1 << 20));
     RecordingListener recorded = new RecordingListener();
     node =
         start(new RaftNodeOptions(SELF, core, Duration.ofMillis(100), 100, 1 << 20), own, recorded);
@@ -265,14 +265,14 @@ class RaftNodeTest {
     node.close();
 
     assertThat(own.marker().orElseThrow().id()).isEqualTo(new EntryId(2, 42));
-    assertThat(own.droppedTo()).isEqualTo(42);
+    assertThat(own.compactedIndex()).isEqualTo(42);
   }
 
   @Test
-  void leader_pausedForSeveralTicks_reportsThatItsHeartbeatsAreLate() throws Exception {
+  void leader_pausedForSeveralTicks_reportsDelayedHeartbeats() throws Exception {
     node.close();
     AtomicLong clock = new AtomicLong();
-    MemoryLog own = new MemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
+    InMemoryLog own = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
     RecordingListener recorded = new RecordingListener();
     node =
         new RaftNode(
@@ -290,23 +290,23 @@ class RaftNodeTest {
     assertThat(recorded.next(Event.HeartbeatDelayed.class).nanos()).isEqualTo(2_900_000_000L);
   }
 
-  private RaftNode startLater() {
+  private RaftNode startDefaultNode() {
     return start(RaftNodeOptions.defaults(SELF), log, listener);
   }
 
-  private static RaftNode start(RaftNodeOptions options, MemoryLog log, RaftListener listener) {
+  private static RaftNode start(RaftNodeOptions options, InMemoryLog log, RaftListener listener) {
     RaftNode node = unstarted(options, log);
     node.start(listener, RaftMessageSender.NONE);
     return node;
   }
 
-  private static RaftNode unstarted(RaftNodeOptions options, MemoryLog log) {
+  private static RaftNode unstarted(RaftNodeOptions options, InMemoryLog log) {
     return new RaftNode(
         options, log, log.recovered(), BOOTSTRAPPED, () -> 0L, new SplittableRandom(5));
   }
 
-  private void holdOneProposalInSync() throws InterruptedException {
-    log.holdSyncs();
+  private void blockSyncOfOneProposal() throws InterruptedException {
+    log.blockSyncs();
     node.propose(1_000, payload("first"));
     awaitSyncOf(3);
     log.releaseSync();

@@ -28,7 +28,7 @@ final class RecordingListener implements RaftListener {
 
     record Install(SnapshotMarker marker) implements Event {}
 
-    record SnapshotRequested(SnapshotRequest wanted) implements Event {}
+    record SnapshotRequested(SnapshotRequest request) implements Event {}
 
     record Offered(Envelope offer) implements Event {}
 
@@ -67,8 +67,8 @@ final class RecordingListener implements RaftListener {
   }
 
   @Override
-  public void onSnapshotRequested(SnapshotRequest wanted) {
-    events.add(new Event.SnapshotRequested(wanted));
+  public void onSnapshotRequested(SnapshotRequest request) {
+    events.add(new Event.SnapshotRequested(request));
   }
 
   @Override

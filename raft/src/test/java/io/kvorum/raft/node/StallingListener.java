@@ -35,7 +35,7 @@ final class StallingListener implements RaftListener {
   public void onInstallSnapshot(SnapshotMarker marker) {}
 
   @Override
-  public void onSnapshotRequested(SnapshotRequest wanted) {}
+  public void onSnapshotRequested(SnapshotRequest request) {}
 
   @Override
   public void onSnapshotOffered(Envelope offer) {}

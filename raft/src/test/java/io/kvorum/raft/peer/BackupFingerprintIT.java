@@ -22,18 +22,18 @@ class BackupFingerprintIT {
   private static final OptionalLong RESTORED = OptionalLong.of(17);
 
   private final TransportNode first =
-      new TransportNode(FIRST_IDENTITY, LIMITS, PeerEncryption.NONE);
+      new TransportNode(FIRST_IDENTITY, LIMITS, PeerTlsProvider.NONE);
   private final TransportNode second =
       new TransportNode(
-          SECOND_IDENTITY.withBackupFingerprint(RESTORED), LIMITS, PeerEncryption.NONE);
+          SECOND_IDENTITY.withBackupFingerprint(RESTORED), LIMITS, PeerTlsProvider.NONE);
 
   @BeforeEach
   void connect(@TempDir Path firstFiles, @TempDir Path secondFiles) throws Exception {
-    var _ = first.listen(firstFiles, (_, _) -> {}, Security.PLAIN);
-    var _ = second.listen(secondFiles, (_, _) -> {}, Security.PLAIN);
-    first.follow(SECOND, second.addresses());
+    var _ = first.listen(firstFiles, (_, _) -> {}, Security.PLAINTEXT);
+    var _ = second.listen(secondFiles, (_, _) -> {}, Security.PLAINTEXT);
+    first.setPeer(SECOND, second.addresses());
     first.events.await("connected 2 OUTGOING");
-    second.follow(FIRST, first.addresses());
+    second.setPeer(FIRST, first.addresses());
     second.events.await("connected 1 OUTGOING");
   }
 
@@ -44,7 +44,7 @@ class BackupFingerprintIT {
   }
 
   @Test
-  void openConnections_fingerprintOfAnotherBackup_areClosedAndRejected() throws Exception {
+  void openConnections_differentBackupFingerprint_areClosedAndRejected() throws Exception {
     first.transport().links().updateBackupFingerprint(OptionalLong.of(18));
 
     first.events.await("refused: member 2: different backup");
@@ -57,7 +57,7 @@ class BackupFingerprintIT {
   }
 
   @Test
-  void openConnections_fingerprintOfTheSameBackup_areReopened() throws Exception {
+  void openConnections_sameBackupFingerprint_areReopened() throws Exception {
     first.transport().links().updateBackupFingerprint(RESTORED);
 
     first.events.await("connected 2 OUTGOING");

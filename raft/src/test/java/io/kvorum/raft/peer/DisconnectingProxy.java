@@ -15,7 +15,7 @@ final class DisconnectingProxy implements Closeable {
   private final ServerSocket acceptor = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
   private final InetSocketAddress target;
   private final AtomicLong forwardedBytes = new AtomicLong();
-  private volatile long cutAfter = Long.MAX_VALUE;
+  private volatile long disconnectAfterBytes = Long.MAX_VALUE;
 
   DisconnectingProxy(InetSocketAddress target) throws IOException {
     this.target = target;
@@ -27,12 +27,12 @@ final class DisconnectingProxy implements Closeable {
   }
 
   /// The next connection breaks after this many bytes.
-  void cutAfter(long bytes) {
+  void disconnectAfter(long bytes) {
     forwardedBytes.set(0);
-    cutAfter = bytes;
+    disconnectAfterBytes = bytes;
   }
 
-  /// How many bytes the client has sent since the last [#cutAfter].
+  /// How many bytes the client has sent since the last [#disconnectAfter].
   long forwardedBytes() {
     return forwardedBytes.get();
   }
@@ -43,7 +43,8 @@ final class DisconnectingProxy implements Closeable {
         Socket client = acceptor.accept();
         Socket server = new Socket(target.getAddress(), target.getPort());
         Thread.ofVirtual().start(() -> forward(server, client, Long.MAX_VALUE, new AtomicLong()));
-        Thread.ofVirtual().start(() -> forward(client, server, cutAfter, forwardedBytes));
+        Thread.ofVirtual()
+            .start(() -> forward(client, server, disconnectAfterBytes, forwardedBytes));
       }
     } catch (IOException _) {
       // closed

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The local member is 1 in cluster 100. Member 2 is known with store 20 and boot epoch 5; member 9
 /// was removed.
 class HandshakeValidatorTest {
-  private final HandshakeValidator rule =
+  private final HandshakeValidator validator =
       new HandshakeValidator(
           new PeerIdentity(100, new MemberId(1), new UUID(0, 10), 3),
           member -> member.equals(new MemberId(9)));
@@ -43,6 +43,6 @@ class HandshakeValidatorTest {
     Optional<KnownPeer> known =
         member == 2 ? Optional.of(new KnownPeer(new UUID(0, 20), 5)) : Optional.empty();
 
-    assertThat(rule.validate(version, sender, known)).isEqualTo(verdict);
+    assertThat(validator.validate(version, sender, known)).isEqualTo(verdict);
   }
 }

@@ -27,13 +27,13 @@ class KnownPeersTest {
   private static final UUID OWNER = new UUID(0x10, 0x11);
   private static final PeerIdentity SECOND =
       new PeerIdentity(100, new MemberId(2), new UUID(0x20, 0x21), 5);
-  private static final PeerIdentity SECOND_AGAIN =
+  private static final PeerIdentity SECOND_RESTARTED =
       new PeerIdentity(100, new MemberId(2), new UUID(0x20, 0x21), 6);
   private static final PeerIdentity THIRD =
       new PeerIdentity(100, new MemberId(-3), new UUID(0x30, 0x31), 1);
 
   /// The operations that replace the file.
-  private static final List<Operation> CHANGES =
+  private static final List<Operation> WRITE_OPERATIONS =
       List.of(
           Operation.CREATE,
           Operation.WRITE,
@@ -59,11 +59,11 @@ class KnownPeersTest {
   }
 
   @Test
-  void peersRemembered_openedAgain_areKnownWithTheirLatestBoot() throws IOException {
+  void peersRecorded_reopened_haveLatestBootEpoch() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
     peers.save(SECOND);
     peers.save(THIRD);
-    peers.save(SECOND_AGAIN);
+    peers.save(SECOND_RESTARTED);
 
     KnownPeers again = KnownPeers.open(files, OWNER);
 
@@ -72,7 +72,7 @@ class KnownPeersTest {
   }
 
   @Test
-  void onePeer_written_hasTheBytesOfFormat1() throws IOException {
+  void onePeer_written_matchesFormat1Bytes() throws IOException {
     KnownPeers.open(files, OWNER).save(SECOND);
 
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(file)))
@@ -95,7 +95,7 @@ class KnownPeersTest {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
       peers.save(SECOND);
-      peers.save(SECOND_AGAIN);
+      peers.save(SECOND_RESTARTED);
 
       KnownPeers again = KnownPeers.open(disk.afterPowerLoss(new Random(seed)), OWNER);
 
@@ -114,7 +114,7 @@ class KnownPeersTest {
         KnownPeers peers = KnownPeers.open(disk, OWNER);
         peers.save(SECOND);
         disk.crashAtStep(step);
-        isCrashing = isRejected(() -> peers.save(SECOND_AGAIN));
+        isCrashing = isRejected(() -> peers.save(SECOND_RESTARTED));
 
         KnownPeers again = KnownPeers.open(disk.afterPowerLoss(new Random(seed)), OWNER);
 
@@ -139,7 +139,7 @@ class KnownPeersTest {
   }
 
   @Test
-  void samePeer_rememberedAgain_writesNothing() throws IOException {
+  void samePeer_recordedAgain_writesNothing() throws IOException {
     FaultyFiles disk = new FaultyFiles();
     KnownPeers peers = KnownPeers.open(disk, OWNER);
     peers.save(SECOND);
@@ -154,8 +154,8 @@ class KnownPeersTest {
   }
 
   @Test
-  void everyOperation_fails_nothingMoreIsRemembered() throws IOException {
-    for (Operation failing : CHANGES) {
+  void anyOperationFails_nothingMoreIsRecorded() throws IOException {
+    for (Operation failing : WRITE_OPERATIONS) {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
       peers.save(SECOND);
@@ -166,9 +166,9 @@ class KnownPeersTest {
             }
           });
 
-      assertThatThrownBy(() -> peers.save(SECOND_AGAIN)).hasMessageContaining("disk fails");
+      assertThatThrownBy(() -> peers.save(SECOND_RESTARTED)).hasMessageContaining("disk fails");
       disk.setHook((_, _) -> {});
-      assertThatThrownBy(() -> peers.save(SECOND_AGAIN)).hasMessageContaining("earlier write");
+      assertThatThrownBy(() -> peers.save(SECOND_RESTARTED)).hasMessageContaining("earlier write");
     }
   }
 
@@ -206,7 +206,7 @@ class KnownPeersTest {
   }
 
   @Test
-  void laterFormat_opened_isRejectedWithBothNumbers() throws IOException {
+  void newerFormat_opened_isRejectedWithBothVersions() throws IOException {
     KnownPeers.open(files, OWNER).save(SECOND);
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     CRC32C crc = new CRC32C();
@@ -229,7 +229,7 @@ class KnownPeersTest {
   }
 
   @Test
-  void temporaryFileLeftBehind_peerRemembered_isReplaced() throws IOException {
+  void leftoverTemporaryFile_peerRecorded_isReplaced() throws IOException {
     Files.writeString(directory.resolve("known-peers.tmp"), "half");
 
     KnownPeers.open(files, OWNER).save(SECOND);

@@ -11,39 +11,38 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerAddressTest {
   @Test
-  void urlsOfEveryScheme_parsed_keepWhetherTheyAreEncrypted() {
+  void urlsOfEveryScheme_parsed_preserveTlsFlag() {
     InetSocketAddress name = InetSocketAddress.createUnresolved("a.example", 2380);
     UnixDomainSocketAddress file = UnixDomainSocketAddress.of("/run/a:1");
 
     assertThat(PeerAddress.parse("http://a.example:2380"))
-        .contains(new PeerAddress(name, Security.PLAIN));
+        .contains(new PeerAddress(name, Security.PLAINTEXT));
     assertThat(PeerAddress.parse("https://a.example:2380"))
-        .contains(new PeerAddress(name, Security.ENCRYPTED));
+        .contains(new PeerAddress(name, Security.TLS));
     assertThat(PeerAddress.parse("unix:///run/a:1"))
-        .contains(new PeerAddress(file, Security.PLAIN));
-    assertThat(PeerAddress.parse("unixs:///run/a:1"))
-        .contains(new PeerAddress(file, Security.ENCRYPTED));
+        .contains(new PeerAddress(file, Security.PLAINTEXT));
+    assertThat(PeerAddress.parse("unixs:///run/a:1")).contains(new PeerAddress(file, Security.TLS));
   }
 
   @Test
-  void encryptedName_resolved_isStillEncryptedAndKnowsItsName() throws Exception {
+  void tlsHostName_resolved_preservesTlsFlagAndHostName() throws Exception {
     PeerAddress resolved = PeerAddress.parse("https://localhost:2380").orElseThrow().resolve();
 
-    assertThat(resolved.security()).isEqualTo(Security.ENCRYPTED);
+    assertThat(resolved.security()).isEqualTo(Security.TLS);
     assertThat(((InetSocketAddress) resolved.socket()).isUnresolved()).isFalse();
     assertThat(((InetSocketAddress) resolved.socket()).getHostString()).isEqualTo("localhost");
   }
 
   @Test
-  void ipv6Address_parsed_losesItsBrackets() {
+  void ipv6Address_parsed_bracketsAreStripped() {
     assertThat(PeerAddress.parse("http://[::1]:2380"))
-        .contains(PeerAddress.plain(InetSocketAddress.createUnresolved("::1", 2380)));
+        .contains(PeerAddress.plaintext(InetSocketAddress.createUnresolved("::1", 2380)));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"app_etcd_1", "etcd.1net", "etcd-.local", "etcd.local."})
-  void hostThatGoAccepts_parsed_isKept(String host) {
-    PeerAddress expected = PeerAddress.plain(InetSocketAddress.createUnresolved(host, 2380));
+  void hostAcceptedByGo_parsed_isPreserved(String host) {
+    PeerAddress expected = PeerAddress.plaintext(InetSocketAddress.createUnresolved(host, 2380));
 
     assertThat(PeerAddress.parse("http://" + host + ":2380")).contains(expected);
     assertThat(PeerAddress.parse("http://user:secret@" + host + ":2380")).contains(expected);
@@ -52,7 +51,7 @@ class PeerAddressTest {
   @Test
   void escapedZone_parsed_isUnescaped() {
     assertThat(PeerAddress.parse("http://[fe80::1%25eth0]:2380"))
-        .contains(PeerAddress.plain(InetSocketAddress.createUnresolved("fe80::1%eth0", 2380)));
+        .contains(PeerAddress.plaintext(InetSocketAddress.createUnresolved("fe80::1%eth0", 2380)));
   }
 
   @ParameterizedTest

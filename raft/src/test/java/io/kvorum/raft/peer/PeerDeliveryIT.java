@@ -9,7 +9,7 @@ import static io.kvorum.raft.peer.PeerFixture.THIRD;
 import static io.kvorum.raft.peer.PeerFixture.THIRD_IDENTITY;
 import static io.kvorum.raft.peer.PeerFixture.addressOf;
 import static io.kvorum.raft.peer.PeerFixture.numberOf;
-import static io.kvorum.raft.peer.PeerFixture.numbered;
+import static io.kvorum.raft.peer.PeerFixture.numberedMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PeerDeliveryIT {
   private final PeerFixture fixture = new PeerFixture();
-  private final Recorder atLinks = new Recorder();
+  private final RecordingPeerListener linkEvents = new RecordingPeerListener();
   @TempDir Path directory;
 
   @AfterEach
@@ -45,30 +45,30 @@ class PeerDeliveryIT {
 
   @Test
   void hundredThousandMessages_sent_arriveInOrder() throws Exception {
-    PeerLimits roomy = withQueue(200_000, 64L << 20);
-    PeerServer server = fixture.server(directory, 0, roomy);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), roomy, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLimits largeLimits = withQueue(200_000, 64L << 20);
+    PeerServer server = fixture.server(directory, 0, largeLimits);
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), largeLimits, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
 
     for (long number = 1; number <= 100_000; number++) {
-      links.send(numbered(SECOND, number));
+      links.send(numberedMessage(SECOND, number));
     }
 
     for (long number = 1; number <= 100_000; number++) {
       assertThat(numberOf(fixture.nextDelivered())).isEqualTo(number);
     }
-    assertThat(atLinks.droppedOutgoing.get()).isZero();
+    assertThat(linkEvents.droppedOutgoing.get()).isZero();
   }
 
   @Test
   void serverMessagesBetweenRaftMessages_sent_arriveInOrder() throws Exception {
-    PeerLimits roomy = withQueue(20_000, 8L << 20);
-    PeerServer server = fixture.server(directory, 0, roomy);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), roomy, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLimits largeLimits = withQueue(20_000, 8L << 20);
+    PeerServer server = fixture.server(directory, 0, largeLimits);
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), largeLimits, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
 
     for (int number = 1; number <= 5_000; number++) {
-      links.send(numbered(SECOND, number));
+      links.send(numberedMessage(SECOND, number));
       assertThat(links.send(FIRST, serverMessage("note " + number))).isTrue();
     }
 
@@ -86,13 +86,13 @@ class PeerDeliveryIT {
 
   @Test
   void serverMessage_toDisconnectedOrUnknownPeer_isNotQueued() throws Exception {
-    PeerLinks links = fixture.links(SECOND_IDENTITY, deadAddress(), LIMITS, atLinks);
+    PeerLinks links = fixture.links(SECOND_IDENTITY, unreachableAddress(), LIMITS, linkEvents);
 
     assertThat(links.send(FIRST, serverMessage("unheard"))).isFalse();
     assertThat(links.send(THIRD, serverMessage("unheard"))).isFalse();
 
-    atLinks.await("unreachable 1");
-    assertThat(atLinks.droppedOutgoing.get()).isEqualTo(2);
+    linkEvents.await("unreachable 1");
+    assertThat(linkEvents.droppedOutgoing.get()).isEqualTo(2);
     assertThat(link(links).queuedMessages()).isZero();
   }
 
@@ -100,21 +100,24 @@ class PeerDeliveryIT {
   void serverMessage_wrongSenderOrRecipient_isDroppedAndCounted() throws Exception {
     PeerServer server = fixture.server(directory);
     RawPeer peer = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
-    peer.reply();
+    peer.readReply();
 
-    peer.frame(WireCodec.encodeServerMessage(THIRD, FIRST, serverMessage("forged")).toByteArray());
-    peer.frame(WireCodec.encodeServerMessage(SECOND, THIRD, serverMessage("stray")).toByteArray());
-    peer.frame(WireCodec.encodeServerMessage(SECOND, FIRST, serverMessage("heard")).toByteArray());
+    peer.writeFrame(
+        WireCodec.encodeServerMessage(THIRD, FIRST, serverMessage("forged")).toByteArray());
+    peer.writeFrame(
+        WireCodec.encodeServerMessage(SECOND, THIRD, serverMessage("stray")).toByteArray());
+    peer.writeFrame(
+        WireCodec.encodeServerMessage(SECOND, FIRST, serverMessage("heard")).toByteArray());
 
     assertThat(fixture.nextServerMessage()).isEqualTo("2 heard");
-    assertThat(fixture.atServer.count("dropped from 2")).isEqualTo(2);
+    assertThat(fixture.serverEvents.count("dropped from 2")).isEqualTo(2);
   }
 
   @Test
-  void largeMessages_sent_arriveWhole() throws Exception {
+  void largeMessages_sent_arriveIntact() throws Exception {
     PeerServer server = fixture.server(directory);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
     List<Envelope> sent = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       sent.add(large(i, 700_000 + i));
@@ -128,14 +131,14 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void messagesLongerThanAFrame_sent_arriveWholeAndInOrder() throws Exception {
-    PeerLimits roomy = withQueue(500, 64L << 20);
-    PeerServer server = fixture.server(directory, 0, roomy);
+  void messagesLargerThanFrame_sent_arriveIntactAndInOrder() throws Exception {
+    PeerLimits largeLimits = withQueue(500, 64L << 20);
+    PeerServer server = fixture.server(directory, 0, largeLimits);
     server.links().update(Map.of(SECOND, List.of()));
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), roomy, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), largeLimits, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
     List<Envelope> sent =
-        List.of(large(1, 5_000_000), numbered(SECOND, 2), large(3, LIMITS.frameBytes()));
+        List.of(large(1, 5_000_000), numberedMessage(SECOND, 2), large(3, LIMITS.frameBytes()));
 
     sent.forEach(links::send);
 
@@ -145,11 +148,11 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void messageLongerThanTheQueue_sentToAnIdlePeer_findsRoom() throws Exception {
-    PeerLimits narrow = withQueue(10, 1_000);
-    PeerServer server = fixture.server(directory, 0, narrow);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), narrow, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+  void messageLargerThanQueue_sentToIdlePeer_isAccepted() throws Exception {
+    PeerLimits smallLimits = withQueue(10, 1_000);
+    PeerServer server = fixture.server(directory, 0, smallLimits);
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), smallLimits, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
 
     assertThat(links.send(large(17, 3_000_000))).isTrue();
 
@@ -157,102 +160,102 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void tooLongMessage_sent_isDroppedAndTheConnectionStays() throws Exception {
+  void oversizedMessage_sent_isDroppedAndConnectionStaysOpen() throws Exception {
     PeerServer server = fixture.server(directory);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
 
     links.send(large(1, LIMITS.messageBytes()));
-    links.send(numbered(SECOND, 17));
+    links.send(numberedMessage(SECOND, 17));
 
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
-    assertThat(atLinks.all).containsExactly("connected 1 OUTGOING", "unreachable 1");
+    assertThat(linkEvents.events).containsExactly("connected 1 OUTGOING", "unreachable 1");
   }
 
   @Test
-  void serverStopped_startsAgain_isConnectedToAgain() throws Exception {
+  void serverRestarted_linkReconnects() throws Exception {
     PeerServer server = fixture.server(directory);
     InetSocketAddress address = addressOf(server);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, address, LIMITS, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, address, LIMITS, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
     server.close();
-    atLinks.await("unreachable 1");
+    linkEvents.await("unreachable 1");
     for (int i = 0; i < 1000; i++) {
-      links.send(numbered(SECOND, 3));
+      links.send(numberedMessage(SECOND, 3));
     }
-    atLinks.await("failed to connect 1");
-    atLinks.await("failed to connect 1");
+    linkEvents.await("failed to connect 1");
+    linkEvents.await("failed to connect 1");
 
     fixture.server(directory, address.getPort(), LIMITS);
-    atLinks.await("connected 1 OUTGOING");
-    links.send(numbered(SECOND, 17));
+    linkEvents.await("connected 1 OUTGOING");
+    links.send(numberedMessage(SECOND, 17));
 
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
-    assertThat(atLinks.count("unreachable 1")).isEqualTo(1);
-    assertThat(atLinks.droppedOutgoing.get()).isEqualTo(1000);
+    assertThat(linkEvents.count("unreachable 1")).isEqualTo(1);
+    assertThat(linkEvents.droppedOutgoing.get()).isEqualTo(1000);
   }
 
   @Test
-  void firstAddressDead_secondAlive_isConnected() throws Exception {
+  void firstAddressUnreachable_connectsToSecond() throws Exception {
     PeerServer server = fixture.server(directory);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, deadAddress(), LIMITS, atLinks);
-    atLinks.await("failed to connect 1");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, unreachableAddress(), LIMITS, linkEvents);
+    linkEvents.await("failed to connect 1");
 
     links.update(
         Map.of(
             FIRST,
             List.of(
-                PeerAddress.plain(deadAddress()),
-                PeerAddress.plain(
+                PeerAddress.plaintext(unreachableAddress()),
+                PeerAddress.plaintext(
                     InetSocketAddress.createUnresolved(
                         "localhost", addressOf(server).getPort())))));
 
-    atLinks.await("connected 1 OUTGOING");
+    linkEvents.await("connected 1 OUTGOING");
   }
 
   @Test
   void peerRemovedFromTheLinks_isDisconnectedAndSentNothing() throws Exception {
     PeerServer server = fixture.server(directory);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
 
     links.update(Map.of());
-    links.send(numbered(SECOND, 17));
+    links.send(numberedMessage(SECOND, 17));
 
-    atLinks.await("disconnected 1 OUTGOING");
-    fixture.atServer.await("disconnected 2 INCOMING");
-    assertThat(atLinks.droppedOutgoing.get()).isEqualTo(1);
+    linkEvents.await("disconnected 1 OUTGOING");
+    fixture.serverEvents.await("disconnected 2 INCOMING");
+    assertThat(linkEvents.droppedOutgoing.get()).isEqualTo(1);
     assertThat(fixture.delivered).isEmpty();
   }
 
   @Test
-  void addressChanged_isConnectedToTheNewOne() throws Exception {
+  void addressChanged_connectsToNewAddress() throws Exception {
     PeerServer old = fixture.server(directory.resolve("old"));
     PeerServer moved = fixture.server(directory.resolve("moved"));
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(old), LIMITS, atLinks);
-    atLinks.await("connected 1 OUTGOING");
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(old), LIMITS, linkEvents);
+    linkEvents.await("connected 1 OUTGOING");
 
-    links.update(Map.of(FIRST, List.of(PeerAddress.plain(addressOf(moved)))));
-    atLinks.await("disconnected 1 OUTGOING");
-    atLinks.await("connected 1 OUTGOING");
+    links.update(Map.of(FIRST, List.of(PeerAddress.plaintext(addressOf(moved)))));
+    linkEvents.await("disconnected 1 OUTGOING");
+    linkEvents.await("connected 1 OUTGOING");
     old.close();
-    links.send(numbered(SECOND, 17));
+    links.send(numberedMessage(SECOND, 17));
 
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
   }
 
   @Test
   void peerDown_manySends_areNotQueued() throws Exception {
-    PeerLinks links = fixture.links(SECOND_IDENTITY, deadAddress(), LIMITS, atLinks);
+    PeerLinks links = fixture.links(SECOND_IDENTITY, unreachableAddress(), LIMITS, linkEvents);
 
     for (int i = 0; i < 10_000; i++) {
       links.send(large(i, 10_000));
     }
 
-    assertThat(atLinks.droppedOutgoing.get()).isEqualTo(10_000);
+    assertThat(linkEvents.droppedOutgoing.get()).isEqualTo(10_000);
     assertThat(link(links).queuedMessages()).isZero();
-    atLinks.await("unreachable 1");
-    assertThat(atLinks.count("unreachable 1")).isEqualTo(1);
+    linkEvents.await("unreachable 1");
+    assertThat(linkEvents.count("unreachable 1")).isEqualTo(1);
   }
 
   @Test
@@ -263,9 +266,9 @@ class PeerDeliveryIT {
               SECOND_IDENTITY,
               new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort()),
               LIMITS,
-              atLinks);
+              linkEvents);
       try (Socket silent = acceptManually(listener)) {
-        atLinks.await("connected 1 OUTGOING");
+        linkEvents.await("connected 1 OUTGOING");
 
         int sends = 1000;
         for (int i = 0; i < sends; i++) {
@@ -273,12 +276,12 @@ class PeerDeliveryIT {
           assertThat(link(links).queuedBytes()).isLessThan(LIMITS.queueBytes() + 51_000);
           assertThat(link(links).queuedMessages()).isLessThanOrEqualTo(LIMITS.queueMessages());
         }
-        atLinks.await("unreachable 1");
-        int waiting = queuedOnceTheSocketIsFull(link(links));
+        linkEvents.await("unreachable 1");
+        int waiting = queueSizeWhenSocketIsFull(link(links));
         links.send(PeerFixture.envelope(SECOND, new RaftMessage.Heartbeat(3, 17)));
 
         assertThat(waiting).isGreaterThan(50);
-        int frames = (int) (sends - atLinks.droppedOutgoing.get()) + 1;
+        int frames = (int) (sends - linkEvents.droppedOutgoing.get()) + 1;
         assertThat(frames).isLessThan(sends);
         assertThat(framesAfterHeartbeat(silent, frames)).isGreaterThanOrEqualTo(waiting);
       }
@@ -293,11 +296,11 @@ class PeerDeliveryIT {
               SECOND_IDENTITY,
               new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort()),
               LIMITS,
-              atLinks);
+              linkEvents);
       try (Socket slow = acceptManually(listener)) {
-        atLinks.await("connected 1 OUTGOING");
+        linkEvents.await("connected 1 OUTGOING");
         links.send(large(1, 16_000_000));
-        queuedOnceTheSocketIsFull(link(links));
+        queueSizeWhenSocketIsFull(link(links));
 
         links.send(PeerFixture.envelope(SECOND, new RaftMessage.Heartbeat(3, 17)));
 
@@ -319,7 +322,7 @@ class PeerDeliveryIT {
     return WireCodec.decode(frame);
   }
 
-  private static int queuedOnceTheSocketIsFull(PeerLink link) throws InterruptedException {
+  private static int queueSizeWhenSocketIsFull(PeerLink link) throws InterruptedException {
     int before = -1;
     int now = link.queuedMessages();
     while (now != before) {
@@ -333,21 +336,21 @@ class PeerDeliveryIT {
   @Test
   void connectionDroppedRepeatedly_nothingArrivesTwice() throws Exception {
     PeerServer server = fixture.server(directory);
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atLinks);
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, linkEvents);
     long number = 0;
     for (int round = 0; round < 30; round++) {
-      atLinks.await("connected 1 OUTGOING");
+      linkEvents.await("connected 1 OUTGOING");
       for (int i = 0; i < 300; i++) {
         number++;
-        links.send(numbered(SECOND, number));
+        links.send(numberedMessage(SECOND, number));
         if (i == 10 * round) {
           server.links().update(Map.of()); // closes connections from non-members
         }
       }
     }
-    atLinks.await("connected 1 OUTGOING");
+    linkEvents.await("connected 1 OUTGOING");
     number++;
-    links.send(numbered(SECOND, number));
+    links.send(numberedMessage(SECOND, number));
 
     List<Long> numbers = new ArrayList<>();
     while (numbers.isEmpty() || numbers.getLast() != number) {
@@ -355,22 +358,22 @@ class PeerDeliveryIT {
     }
 
     assertThat(numbers).doesNotHaveDuplicates().isSorted();
-    assertThat(atLinks.count("connected 1 OUTGOING")).isEqualTo(31);
+    assertThat(linkEvents.count("connected 1 OUTGOING")).isEqualTo(31);
   }
 
   @Test
-  void secondConnectionOfAPeer_replacesTheFirst() throws Exception {
+  void secondConnectionFromPeer_replacesFirst() throws Exception {
     PeerServer server = fixture.server(directory);
     RawPeer first = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
-    assertThat(first.reply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
+    assertThat(first.readReply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
 
     RawPeer second = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
-    assertThat(second.reply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
+    assertThat(second.readReply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
 
     assertThat(first.readToEof()).isEmpty();
-    second.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
+    second.writeFrame(WireCodec.encode(numberedMessage(SECOND, 17)).toByteArray());
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
-    assertThat(fixture.atServer.all)
+    assertThat(fixture.serverEvents.events)
         .containsExactly("connected 2 INCOMING", "disconnected 2 INCOMING", "connected 2 INCOMING");
   }
 
@@ -378,36 +381,39 @@ class PeerDeliveryIT {
   void strayAndUnknownMessages_received_areDroppedAndCounted() throws Exception {
     PeerServer server = fixture.server(directory);
     RawPeer peer = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
-    peer.reply();
-    Envelope forAnother = new Envelope(SECOND, THIRD, 7, new RaftMessage.ReadIndexRequest(3));
+    peer.readReply();
+    Envelope misaddressed = new Envelope(SECOND, THIRD, 7, new RaftMessage.ReadIndexRequest(3));
 
-    peer.frame(WireCodec.encode(forAnother).toByteArray());
-    peer.frame(WireCodec.encode(numbered(THIRD, 4)).toByteArray());
-    peer.frame(
-        WireCodec.encode(numbered(SECOND, 5)).toBuilder().clearMessage().build().toByteArray());
-    peer.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
+    peer.writeFrame(WireCodec.encode(misaddressed).toByteArray());
+    peer.writeFrame(WireCodec.encode(numberedMessage(THIRD, 4)).toByteArray());
+    peer.writeFrame(
+        WireCodec.encode(numberedMessage(SECOND, 5)).toBuilder()
+            .clearMessage()
+            .build()
+            .toByteArray());
+    peer.writeFrame(WireCodec.encode(numberedMessage(SECOND, 17)).toByteArray());
 
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
-    assertThat(fixture.atServer.count("dropped from 2")).isEqualTo(3);
+    assertThat(fixture.serverEvents.count("dropped from 2")).isEqualTo(3);
   }
 
   @Test
   void twoPeers_connected_bytesAreCountedOnBothSides() throws Exception {
     PeerServer server = fixture.server(directory);
-    Recorder atThird = new Recorder();
-    PeerLinks second = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atLinks);
-    PeerLinks third = fixture.links(THIRD_IDENTITY, addressOf(server), LIMITS, atThird);
-    atLinks.await("connected 1 OUTGOING");
-    atThird.await("connected 1 OUTGOING");
+    RecordingPeerListener thirdEvents = new RecordingPeerListener();
+    PeerLinks second = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, linkEvents);
+    PeerLinks third = fixture.links(THIRD_IDENTITY, addressOf(server), LIMITS, thirdEvents);
+    linkEvents.await("connected 1 OUTGOING");
+    thirdEvents.await("connected 1 OUTGOING");
 
-    second.send(numbered(SECOND, 5));
-    third.send(numbered(THIRD, 6));
+    second.send(numberedMessage(SECOND, 5));
+    third.send(numberedMessage(THIRD, 6));
 
     assertThat(List.of(numberOf(fixture.nextDelivered()), numberOf(fixture.nextDelivered())))
         .containsExactlyInAnyOrder(5L, 6L);
     server.close();
-    assertThat(atLinks.sentBytes.get() + atThird.sentBytes.get())
-        .isEqualTo(fixture.atServer.receivedBytes.get())
+    assertThat(linkEvents.sentBytes.get() + thirdEvents.sentBytes.get())
+        .isEqualTo(fixture.serverEvents.receivedBytes.get())
         .isPositive();
   }
 
@@ -456,7 +462,7 @@ class PeerDeliveryIT {
     return ByteString.copyFromUtf8(text);
   }
 
-  private static InetSocketAddress deadAddress() throws IOException {
+  private static InetSocketAddress unreachableAddress() throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return new InetSocketAddress(socket.getInetAddress(), socket.getLocalPort());
     }

@@ -69,7 +69,7 @@ final class PeerFixture {
   final Queue<String> arrivals = new ConcurrentLinkedQueue<>();
 
   final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
-  final Recorder atServer = new Recorder();
+  final RecordingPeerListener serverEvents = new RecordingPeerListener();
   private final List<AutoCloseable> opened = new ArrayList<>();
 
   static PeerIdentity identity(MemberId member, long bootEpoch) {
@@ -85,11 +85,12 @@ final class PeerFixture {
   }
 
   PeerServer server(LogFiles files, int port, PeerLimits limits) throws IOException {
-    PeerLinks own = new PeerLinks(FIRST_IDENTITY, sockets(limits), atServer, new Random(1));
+    PeerLinks own = new PeerLinks(FIRST_IDENTITY, sockets(limits), serverEvents, new Random(1));
     PeerServer server =
         PeerServer.bind(
             List.of(
-                PeerAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))),
+                PeerAddress.plaintext(
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port))),
             new PeerServer.Context(
                     KnownPeers.open(files, FIRST_IDENTITY.storeUuid()),
                     removed::contains,
@@ -107,12 +108,16 @@ final class PeerFixture {
   }
 
   PeerSockets sockets(PeerLimits limits) {
-    return new PeerSockets(group.next(), limits, PeerEncryption.NONE);
+    return new PeerSockets(group.next(), limits, PeerTlsProvider.NONE);
   }
 
   static SnapshotDialer snapshots(PeerLinks links) {
     return new SnapshotDialer(
-        links::self, links.sockets(), links::addressesOf, links::invite, links.listener());
+        links::self,
+        links.sockets(),
+        links::addressesOf,
+        links::requestSnapshotConnection,
+        links.listener());
   }
 
   private void onMessage(Envelope envelope) {
@@ -120,17 +125,20 @@ final class PeerFixture {
     delivered.add(envelope);
   }
 
-  private void onServerMessage(MemberId from, ByteString note) {
+  private void onServerMessage(MemberId from, ByteString payload) {
     arrivals.add("note");
-    serverMessages.add(from + " " + note.toStringUtf8());
+    serverMessages.add(from + " " + payload.toStringUtf8());
   }
 
   /// Creates the member's links to member 1 at this address.
   PeerLinks links(
-      PeerIdentity self, InetSocketAddress address, PeerLimits limits, Recorder recorder) {
+      PeerIdentity self,
+      InetSocketAddress address,
+      PeerLimits limits,
+      RecordingPeerListener recorder) {
     PeerLinks links = new PeerLinks(self, sockets(limits), recorder, new Random(1));
     opened.add(links);
-    links.update(Map.of(FIRST, List.of(PeerAddress.plain(address))));
+    links.update(Map.of(FIRST, List.of(PeerAddress.plaintext(address))));
     return links;
   }
 
@@ -145,7 +153,7 @@ final class PeerFixture {
   }
 
   /// Returns a small message identified by its number.
-  static Envelope numbered(MemberId from, long number) {
+  static Envelope numberedMessage(MemberId from, long number) {
     return new Envelope(from, FIRST, 7, new ReadIndexRequest(number));
   }
 
@@ -161,7 +169,7 @@ final class PeerFixture {
   Envelope nextDelivered() throws InterruptedException {
     Envelope next = delivered.poll(15, TimeUnit.SECONDS);
     if (next == null) {
-      throw new AssertionError("nothing was delivered; the server reported " + atServer.all);
+      throw new AssertionError("nothing was delivered; the server reported " + serverEvents.events);
     }
     return next;
   }
@@ -170,7 +178,7 @@ final class PeerFixture {
   String nextServerMessage() throws InterruptedException {
     String next = serverMessages.poll(15, TimeUnit.SECONDS);
     if (next == null) {
-      throw new AssertionError("no note was delivered; the server reported " + atServer.all);
+      throw new AssertionError("no note was delivered; the server reported " + serverEvents.events);
     }
     return next;
   }

@@ -27,12 +27,12 @@ class PeerMemoryIT {
   @ValueSource(booleans = {true, false})
   void directMemoryExhausted_messageSent_onlyTheConnectionCloses(boolean atReceiver)
       throws Exception {
-    FakePeerEncryption receiving = new FakePeerEncryption(FIRST);
-    FakePeerEncryption sending = new FakePeerEncryption(SECOND);
+    FakePeerTlsProvider receiving = new FakePeerTlsProvider(FIRST);
+    FakePeerTlsProvider sending = new FakePeerTlsProvider(SECOND);
     try (TransportNode receiver = new TransportNode(FIRST_IDENTITY, LIMITS, receiving);
         TransportNode sender = new TransportNode(SECOND_IDENTITY, LIMITS, sending)) {
-      receiver.listen(directory, (_, _) -> {}, Security.ENCRYPTED);
-      sender.follow(FIRST, receiver.addresses());
+      receiver.listen(directory, (_, _) -> {}, Security.TLS);
+      sender.setPeer(FIRST, receiver.addresses());
       sender.events.await("connected 1 OUTGOING");
 
       (atReceiver ? receiving : sending)
@@ -45,13 +45,13 @@ class PeerMemoryIT {
       sender.events.await("connected 1 OUTGOING");
       sender.send(FIRST, 17);
       assertThat(receiver.nextDelivered()).isEqualTo(17);
-      assertThat(receiver.events.all).doesNotContain("failed");
-      assertThat(sender.events.all).doesNotContain("failed");
+      assertThat(receiver.events.events).doesNotContain("failed");
+      assertThat(sender.events.events).doesNotContain("failed");
     }
   }
 
   @Test
-  void largeFrame_onlyAnnounced_isNotAllocated() {
+  void largeFrame_onlyLengthReceived_isNotAllocated() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     FrameDecoder decoder = new FrameDecoder();
     decoder.setMaxFrameBytes(16 << 20);

@@ -8,7 +8,7 @@ import static io.kvorum.raft.peer.PeerFixture.THIRD_IDENTITY;
 import static io.kvorum.raft.peer.PeerFixture.addressOf;
 import static io.kvorum.raft.peer.PeerFixture.identity;
 import static io.kvorum.raft.peer.PeerFixture.numberOf;
-import static io.kvorum.raft.peer.PeerFixture.numbered;
+import static io.kvorum.raft.peer.PeerFixture.numberedMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,8 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// affect a connected peer.
 class PeerRejectionIT {
   private final PeerFixture fixture = new PeerFixture();
-  private final Recorder atThird = new Recorder();
-  private final LogLines lines = LogLines.collect();
+  private final RecordingPeerListener thirdEvents = new RecordingPeerListener();
+  private final TransportLogCapture lines = TransportLogCapture.attach();
   @TempDir Path directory;
 
   private PeerServer server;
@@ -52,8 +52,8 @@ class PeerRejectionIT {
   @BeforeEach
   void connectThird() throws Exception {
     server = fixture.server(directory);
-    third = fixture.links(THIRD_IDENTITY, addressOf(server), LIMITS, atThird);
-    atThird.await("connected 1 OUTGOING");
+    third = fixture.links(THIRD_IDENTITY, addressOf(server), LIMITS, thirdEvents);
+    thirdEvents.await("connected 1 OUTGOING");
   }
 
   @AfterEach
@@ -70,30 +70,30 @@ class PeerRejectionIT {
   }
 
   @Test
-  void hundredMegabytes_announcedFirst_areRejected() throws Exception {
+  void hundredMegabyteLength_beforeHandshake_isRejected() throws Exception {
     RawPeer raw = fixture.raw(server).writeInt(100_000_000);
 
     assertRejected(raw, "unrecognized protocol");
   }
 
   @Test
-  void hundredMegabytes_announcedByAPeer_areRejected() throws Exception {
-    RawPeer raw = accepted(SECOND_IDENTITY).writeInt(100_000_000);
+  void hundredMegabyteLength_afterHandshake_isRejected() throws Exception {
+    RawPeer raw = connectAs(SECOND_IDENTITY).writeInt(100_000_000);
 
     assertRejected(raw, "a frame of 100000000 bytes exceeds the limit of 1048576");
-    fixture.atServer.await("disconnected 2 INCOMING");
+    fixture.serverEvents.await("disconnected 2 INCOMING");
   }
 
   @Test
-  void negativeLength_announcedByAPeer_isRejected() throws Exception {
-    RawPeer raw = accepted(SECOND_IDENTITY).writeInt(-1);
+  void negativeLength_afterHandshake_isRejected() throws Exception {
+    RawPeer raw = connectAs(SECOND_IDENTITY).writeInt(-1);
 
     assertRejected(raw, "a frame of 4294967295 bytes exceeds the limit of 1048576");
   }
 
   @Test
   void malformedMessage_sentByAPeer_isRejected() throws Exception {
-    RawPeer raw = accepted(SECOND_IDENTITY).frame(new byte[] {0x0a, 0x05});
+    RawPeer raw = connectAs(SECOND_IDENTITY).writeFrame(new byte[] {0x0a, 0x05});
 
     assertRejected(raw, "member 2 sent a malformed message: not a protobuf message");
   }
@@ -101,7 +101,7 @@ class PeerRejectionIT {
   @Test
   void fragmentsExceedingMaxMessageSize_sentByPeer_areRejected() throws Exception {
     RawPeer raw =
-        accepted(SECOND_IDENTITY).frame(fragment(LIMITS.messageBytes() + 1, new byte[100]));
+        connectAs(SECOND_IDENTITY).writeFrame(fragment(LIMITS.messageBytes() + 1, new byte[100]));
 
     assertRejected(raw, "member 2 sent an invalid fragment with a total size of 16777217 bytes");
   }
@@ -109,9 +109,9 @@ class PeerRejectionIT {
   @Test
   void unknownPeers_incompleteMessagesExceedTheBudget_theLargestIsRejected() throws Exception {
     int budget = LIMITS.messageBytes() / 4;
-    RawPeer largest = accepted(SECOND_IDENTITY).frame(fragment(budget - 100, new byte[100]));
+    RawPeer largest = connectAs(SECOND_IDENTITY).writeFrame(fragment(budget - 100, new byte[100]));
 
-    accepted(PeerFixture.identity(new MemberId(4), 1)).writeInt(101);
+    connectAs(PeerFixture.identity(new MemberId(4), 1)).writeInt(101);
 
     assertRejected(largest, "incomplete messages from unknown members exceed 4194304 bytes");
   }
@@ -119,10 +119,10 @@ class PeerRejectionIT {
   @Test
   void unknownPeers_tooManyConnect_theOldestIsRejected() throws Exception {
     server.links().update(Map.of(THIRD_IDENTITY.member(), List.of()));
-    RawPeer oldest = accepted(SECOND_IDENTITY);
+    RawPeer oldest = connectAs(SECOND_IDENTITY);
 
     for (int i = 0; i < UnknownPeerLimiter.MAX_CONNECTIONS; i++) {
-      accepted(PeerFixture.identity(new MemberId(100 + i), 1));
+      connectAs(PeerFixture.identity(new MemberId(100 + i), 1));
     }
 
     assertRejected(oldest, "too many connections from unknown members");
@@ -132,7 +132,7 @@ class PeerRejectionIT {
   void nestedFragments_sentByPeer_areRejected() throws Exception {
     byte[] inner = fragment(500, new byte[100]);
 
-    RawPeer raw = accepted(SECOND_IDENTITY).frame(fragment(inner.length, inner));
+    RawPeer raw = connectAs(SECOND_IDENTITY).writeFrame(fragment(inner.length, inner));
 
     assertRejected(raw, "member 2 sent a nested fragment");
   }
@@ -146,8 +146,8 @@ class PeerRejectionIT {
   }
 
   @Test
-  void firstFrame_isNoHandshake_isRejected() throws Exception {
-    RawPeer raw = fixture.raw(server).frame(new byte[] {1, 2, 3});
+  void firstFrameNotHandshake_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).writeFrame(new byte[] {1, 2, 3});
 
     assertRejected(raw, "invalid handshake");
   }
@@ -186,68 +186,68 @@ class PeerRejectionIT {
   }
 
   @Test
-  void messageBeforeTheResponse_sent_isRejected() throws Exception {
+  void messageBeforeHandshakeResponse_isRejected() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     PeerServer slow = slowServer(release);
     RawPeer raw = fixture.raw(slow).sendHandshake(SECOND_IDENTITY);
 
-    raw.frame(WireCodec.encode(numbered(SECOND, 3)).toByteArray());
+    raw.writeFrame(WireCodec.encode(numberedMessage(SECOND, 3)).toByteArray());
 
     assertRejected(raw, "data received before the handshake reply");
     release.countDown();
   }
 
   @Test
-  void otherVersion_presented_isRejected() throws Exception {
-    RawPeer raw = fixture.raw(server).frame(RawPeer.handshakeBytes(0, SECOND_IDENTITY));
+  void versionMismatch_isRejected() throws Exception {
+    RawPeer raw = fixture.raw(server).writeFrame(RawPeer.handshakeBytes(0, SECOND_IDENTITY));
 
-    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.UNSUPPORTED_VERSION);
+    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.UNSUPPORTED_VERSION);
     assertRejected(raw, "member 2: unsupported version");
   }
 
   @Test
-  void otherCluster_presented_isRejected() throws Exception {
+  void clusterIdMismatch_isRejected() throws Exception {
     RawPeer raw =
         fixture
             .raw(server)
             .sendHandshake(new PeerIdentity(0xc2, SECOND, SECOND_IDENTITY.storeUuid(), 5));
 
-    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.WRONG_CLUSTER);
+    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.WRONG_CLUSTER);
     assertRejected(raw, "member 2: wrong cluster");
   }
 
   @Test
-  void otherStore_presentedByKnownMember_isRejectedEvenAfterRestart() throws Exception {
-    accepted(SECOND_IDENTITY);
+  void storeIdMismatch_forKnownMember_isRejectedEvenAfterRestart() throws Exception {
+    connectAs(SECOND_IDENTITY);
     PeerIdentity wiped = new PeerIdentity(0xc1, SECOND, new UUID(9, 9), 9);
     RawPeer raw = fixture.raw(server).sendHandshake(wiped);
 
-    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.STORE_REPLACED);
+    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.STORE_REPLACED);
     assertRejected(raw, "member 2: store replaced");
 
     server.close();
     PeerServer again = fixture.server(directory);
-    assertThat(fixture.raw(again).sendHandshake(wiped).reply().getVerdict())
+    assertThat(fixture.raw(again).sendHandshake(wiped).readReply().getVerdict())
         .isEqualTo(Verdict.STORE_REPLACED);
   }
 
   @Test
-  void lowerBoot_presentedByAKnownMember_isRejected() throws Exception {
-    accepted(SECOND_IDENTITY);
+  void lowerBootEpoch_forKnownMember_isRejected() throws Exception {
+    connectAs(SECOND_IDENTITY);
     RawPeer raw = fixture.raw(server).sendHandshake(identity(SECOND, 4));
 
-    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.OUTDATED_BOOT);
+    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.OUTDATED_BOOT);
     assertRejected(raw, "member 2: outdated boot");
   }
 
   @Test
   void removedMember_connecting_receivesCurrentVoters() throws Exception {
     fixture.removed.add(SECOND);
-    Recorder atSecond = new Recorder();
-    fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atSecond);
+    RecordingPeerListener secondEvents = new RecordingPeerListener();
+    fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, secondEvents);
 
-    atSecond.await("removed by 1 of [1, 3]");
-    atSecond.await("removed by 1 of [1, 3]"); // repeated, since the voters may have changed
+    secondEvents.await("removed by 1 of [1, 3]");
+    secondEvents.await("removed by 1 of [1, 3]"); // repeated, since the voters may have changed
 
     assertThat(lines.containing("cannot connect to peer")).hasSize(1);
     assertThirdIsServed();
@@ -255,19 +255,19 @@ class PeerRejectionIT {
 
   @Test
   void wrongMember_responds_isNotConnected() throws Exception {
-    Recorder atSecond = new Recorder();
-    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, atSecond);
-    atSecond.await("connected 1 OUTGOING");
+    RecordingPeerListener secondEvents = new RecordingPeerListener();
+    PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(server), LIMITS, secondEvents);
+    secondEvents.await("connected 1 OUTGOING");
 
-    links.update(java.util.Map.of(THIRD, List.of(PeerAddress.plain(addressOf(server)))));
-    atSecond.await("failed to connect 3");
-    atSecond.await("failed to connect 3");
+    links.update(java.util.Map.of(THIRD, List.of(PeerAddress.plaintext(addressOf(server)))));
+    secondEvents.await("failed to connect 3");
+    secondEvents.await("failed to connect 3");
 
     assertThat(lines.containing("member 1 responded instead")).hasSize(1);
   }
 
   @Test
-  void silence_tooLong_isRejected() throws Exception {
+  void handshakeTimeout_isRejected() throws Exception {
     PeerServer impatient =
         fixture.server(directory.resolve("other"), 0, limits(16, Duration.ofMillis(50)));
 
@@ -285,13 +285,13 @@ class PeerRejectionIT {
 
     RawPeer peer = fixture.raw(small).sendHandshake(SECOND_IDENTITY);
 
-    assertThat(peer.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertThat(peer.readReply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
     assertRejected(oldest, "too many pending handshakes");
     for (int i = 0; i < 3; i++) {
       fixture.raw(small);
     }
-    fixture.atServer.await("refused: too many pending handshakes");
-    peer.frame(WireCodec.encode(numbered(SECOND, 17)).toByteArray());
+    fixture.serverEvents.await("refused: too many pending handshakes");
+    peer.writeFrame(WireCodec.encode(numberedMessage(SECOND, 17)).toByteArray());
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);
   }
 
@@ -309,7 +309,7 @@ class PeerRejectionIT {
       first.setSoTimeout(15_000);
       assertThat(first.getInputStream().read()).isEqualTo(-1);
 
-      assertThat(slow.sendHandshake(SECOND_IDENTITY).reply().getVerdict())
+      assertThat(slow.sendHandshake(SECOND_IDENTITY).readReply().getVerdict())
           .isEqualTo(Verdict.ACCEPTED);
     }
   }
@@ -333,12 +333,12 @@ class PeerRejectionIT {
     RawPeer raw = fixture.raw(slow).sendHandshake(SECOND_IDENTITY);
     raw.setReadTimeout(100);
 
-    assertThatThrownBy(raw::reply).isInstanceOf(SocketTimeoutException.class);
+    assertThatThrownBy(raw::readReply).isInstanceOf(SocketTimeoutException.class);
     assertThirdIsServed();
     release.countDown();
     raw.setReadTimeout(15_000);
 
-    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
   }
 
   @Test
@@ -358,7 +358,7 @@ class PeerRejectionIT {
     assertRejected(
         fixture.raw(failing).sendHandshake(SECOND_IDENTITY),
         "failed to persist the peer's identity");
-    assertThat(fixture.atServer.count("failed")).isEqualTo(2);
+    assertThat(fixture.serverEvents.count("failed")).isEqualTo(2);
   }
 
   private PeerServer slowServer(CountDownLatch release) throws Exception {
@@ -374,15 +374,15 @@ class PeerRejectionIT {
     return fixture.server(disk, 0, LIMITS);
   }
 
-  private RawPeer accepted(PeerIdentity as) throws Exception {
-    RawPeer raw = fixture.raw(server).sendHandshake(as);
-    assertThat(raw.reply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+  private RawPeer connectAs(PeerIdentity peerIdentity) throws Exception {
+    RawPeer raw = fixture.raw(server).sendHandshake(peerIdentity);
+    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
     return raw;
   }
 
   private void assertRejected(RawPeer raw, String reason) throws Exception {
     raw.readToEof();
-    fixture.atServer.await("refused: " + reason);
+    fixture.serverEvents.await("refused: " + reason);
     assertThat(lines.containing("rejected peer connection"))
         .filteredOn(line -> line.contains(raw.localAddress()))
         .hasSize(1);
@@ -392,9 +392,9 @@ class PeerRejectionIT {
   }
 
   private void assertThirdIsServed() throws InterruptedException {
-    third.send(numbered(THIRD, 99));
+    third.send(numberedMessage(THIRD, 99));
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(99);
-    assertThat(atThird.all).containsExactly("connected 1 OUTGOING");
+    assertThat(thirdEvents.events).containsExactly("connected 1 OUTGOING");
   }
 
   private static PeerLimits limits(int halfOpen, Duration handshake) {

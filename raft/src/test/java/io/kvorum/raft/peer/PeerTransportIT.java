@@ -36,8 +36,8 @@ class PeerTransportIT {
   /// A retry delay longer than any test.
   private static final Duration NEVER = Duration.ofHours(1);
 
-  private final Recorder atFirst = new Recorder();
-  private final Recorder atSecond = new Recorder();
+  private final RecordingPeerListener firstEvents = new RecordingPeerListener();
+  private final RecordingPeerListener secondEvents = new RecordingPeerListener();
   private final Deque<PeerTransport> opened = new ArrayDeque<>();
   @TempDir Path directory;
 
@@ -46,9 +46,10 @@ class PeerTransportIT {
     opened.forEach(PeerTransport::close);
   }
 
-  private PeerTransport start(PeerIdentity self, PeerLimits limits, Recorder recorder) {
+  private PeerTransport start(
+      PeerIdentity self, PeerLimits limits, RecordingPeerListener recorder) {
     PeerTransport transport =
-        PeerTransport.start(self, limits, PeerEncryption.NONE, recorder, new Random(1));
+        PeerTransport.start(self, limits, PeerTlsProvider.NONE, recorder, new Random(1));
     opened.push(transport);
     return transport;
   }
@@ -64,7 +65,7 @@ class PeerTransportIT {
     Path files = Files.createDirectory(directory.resolve("of-" + self.member()));
     return transport
         .listen(
-            List.of(PeerAddress.plain(address)),
+            List.of(PeerAddress.plaintext(address)),
             new PeerServer.Context(
                 KnownPeers.open(DirectoryFiles.at(files), self.storeUuid()),
                 _ -> false,
@@ -76,39 +77,39 @@ class PeerTransportIT {
   }
 
   @Test
-  void connectedMembers_measureTheRoundTripToEachOther() throws Exception {
-    PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);
-    PeerTransport second = start(SECOND_IDENTITY, LIMITS, atSecond);
+  void connectedMembers_measureRoundTripTime() throws Exception {
+    PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
+    PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
     InetSocketAddress ofFirst = listen(first, FIRST_IDENTITY, 0);
     InetSocketAddress ofSecond = listen(second, SECOND_IDENTITY, 0);
 
-    first.links().update(Map.of(SECOND, List.of(PeerAddress.plain(ofSecond))));
-    second.links().update(Map.of(FIRST, List.of(PeerAddress.plain(ofFirst))));
+    first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(ofSecond))));
+    second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(ofFirst))));
 
-    atFirst.await("round trip 2");
-    atSecond.await("round trip 1");
-    assertThat(atFirst.roundTripNanos.get()).isBetween(1L, TimeUnit.SECONDS.toNanos(15));
+    firstEvents.await("round trip 2");
+    secondEvents.await("round trip 1");
+    assertThat(firstEvents.roundTripNanos.get()).isBetween(1L, TimeUnit.SECONDS.toNanos(15));
   }
 
   @Test
-  void membersOnSocketFiles_measureTheRoundTripToEachOther() throws Exception {
-    PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);
-    PeerTransport second = start(SECOND_IDENTITY, LIMITS, atSecond);
+  void membersOnUnixSockets_measureRoundTripTime() throws Exception {
+    PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
+    PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
     SocketAddress ofFirst = UnixDomainSocketAddress.of(directory.resolve("first"));
     SocketAddress ofSecond = UnixDomainSocketAddress.of(directory.resolve("second"));
     var _ = listen(first, FIRST_IDENTITY, ofFirst);
     var _ = listen(second, SECOND_IDENTITY, ofSecond);
 
-    first.links().update(Map.of(SECOND, List.of(PeerAddress.plain(ofSecond))));
-    second.links().update(Map.of(FIRST, List.of(PeerAddress.plain(ofFirst))));
+    first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(ofSecond))));
+    second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(ofFirst))));
 
-    atFirst.await("round trip 2");
-    atSecond.await("round trip 1");
+    firstEvents.await("round trip 2");
+    secondEvents.await("round trip 1");
   }
 
   @Test
-  void peerThatWasAway_connects_isConnectedToImmediately() throws Exception {
-    PeerTransport first = start(FIRST_IDENTITY, withRetriesAfter(NEVER), atFirst);
+  void peerReconnects_isDialedBackImmediately() throws Exception {
+    PeerTransport first = start(FIRST_IDENTITY, withRetryDelay(NEVER), firstEvents);
     InetSocketAddress ofFirst = listen(first, FIRST_IDENTITY, 0);
     int port = freePort();
     first
@@ -117,15 +118,15 @@ class PeerTransportIT {
             Map.of(
                 SECOND,
                 List.of(
-                    PeerAddress.plain(
+                    PeerAddress.plaintext(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port)))));
-    atFirst.await("failed to connect 2");
+    firstEvents.await("failed to connect 2");
 
-    PeerTransport second = start(SECOND_IDENTITY, LIMITS, atSecond);
+    PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
     listen(second, SECOND_IDENTITY, port);
-    second.links().update(Map.of(FIRST, List.of(PeerAddress.plain(ofFirst))));
+    second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(ofFirst))));
 
-    atFirst.await("connected 2 OUTGOING");
+    firstEvents.await("connected 2 OUTGOING");
   }
 
   /// Decision 15.
@@ -133,16 +134,16 @@ class PeerTransportIT {
   void peerProcessExits_isReportedDownOnce() throws Exception {
     connectFirstToSecondAndStopIt(ofSecond -> List.of(ofSecond, ofSecond));
 
-    atFirst.await("gone 2");
-    atFirst.await("failed to connect 2");
-    atFirst.await("failed to connect 2");
-    assertThat(atFirst.count("gone 2")).isEqualTo(1);
+    firstEvents.await("gone 2");
+    firstEvents.await("failed to connect 2");
+    firstEvents.await("failed to connect 2");
+    assertThat(firstEvents.count("gone 2")).isEqualTo(1);
   }
 
   /// Decision 15: the peer may be listening elsewhere, or not yet listening.
   @Test
   void peerNeverConnected_refusesConnection_isNotReportedDown() throws Exception {
-    PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);
+    PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
     listen(first, FIRST_IDENTITY, 0);
 
     first
@@ -151,13 +152,13 @@ class PeerTransportIT {
             Map.of(
                 SECOND,
                 List.of(
-                    PeerAddress.plain(
+                    PeerAddress.plaintext(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), freePort())))));
 
     for (int attempt = 0; attempt < 5; attempt++) {
-      atFirst.await("failed to connect 2");
+      firstEvents.await("failed to connect 2");
     }
-    assertThat(atFirst.count("gone 2")).isZero();
+    assertThat(firstEvents.count("gone 2")).isZero();
   }
 
   /// Decision 15: the server that listens at one of the addresses may be the peer.
@@ -169,9 +170,9 @@ class PeerTransportIT {
 
       for (int accepted = 0; accepted < 3; accepted++) {
         other.accept().close();
-        atFirst.await("failed to connect 2");
+        firstEvents.await("failed to connect 2");
       }
-      assertThat(atFirst.count("gone 2")).isZero();
+      assertThat(firstEvents.count("gone 2")).isZero();
     }
   }
 
@@ -179,22 +180,23 @@ class PeerTransportIT {
   ///   member
   private void connectFirstToSecondAndStopIt(
       Function<InetSocketAddress, List<SocketAddress>> addresses) throws Exception {
-    PeerTransport first = start(FIRST_IDENTITY, LIMITS, atFirst);
-    PeerTransport second = start(SECOND_IDENTITY, LIMITS, atSecond);
+    PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
+    PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
     listen(first, FIRST_IDENTITY, 0);
     InetSocketAddress ofSecond = listen(second, SECOND_IDENTITY, 0);
     first
         .links()
         .update(
-            Map.of(SECOND, addresses.apply(ofSecond).stream().map(PeerAddress::plain).toList()));
-    atFirst.await("connected 2 OUTGOING");
+            Map.of(
+                SECOND, addresses.apply(ofSecond).stream().map(PeerAddress::plaintext).toList()));
+    firstEvents.await("connected 2 OUTGOING");
     opened.remove(second);
     second.close();
-    atFirst.await("disconnected 2 OUTGOING");
+    firstEvents.await("disconnected 2 OUTGOING");
   }
 
   @Test
-  void fullWindowOfAppends_fitsTheQueueToThePeerAndItsInbox() {
+  void fullWindowOfAppends_fitsSendQueueAndPeerInbox() {
     long windowBytes = RaftOptions.defaults().replication().windowBytes();
 
     assertThat(PeerLimits.defaults(0).queueBytes()).isGreaterThan(windowBytes);
@@ -207,7 +209,7 @@ class PeerTransportIT {
     }
   }
 
-  private static PeerLimits withRetriesAfter(Duration wait) {
+  private static PeerLimits withRetryDelay(Duration retryDelay) {
     return new PeerLimits(
         LIMITS.frameBytes(),
         LIMITS.messageBytes(),
@@ -216,8 +218,8 @@ class PeerTransportIT {
         LIMITS.inFlightBytes(),
         LIMITS.pendingHandshakes(),
         LIMITS.handshakeTimeout(),
-        wait,
-        wait,
+        retryDelay,
+        retryDelay,
         LIMITS.tcpUserTimeout(),
         LIMITS.snapshotIdleTimeout(),
         LIMITS.snapshotConnections());

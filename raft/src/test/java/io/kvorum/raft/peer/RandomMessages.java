@@ -41,20 +41,20 @@ final class RandomMessages {
       case 4 -> new RaftMessage.TimeoutNow(id());
       case 5 -> new RaftMessage.AppendReply.Matched(number());
       case 6 -> new RaftMessage.AppendReply.Conflict(number(), id());
-      case 7 -> new RaftMessage.AppendReply.Outdated();
+      case 7 -> new RaftMessage.AppendReply.StaleTerm();
       case 8 -> new RaftMessage.PreVoteRequest(id(), id());
-      case 9 -> new RaftMessage.PreVoteReply(answer(), id());
+      case 9 -> new RaftMessage.PreVoteReply(response(), id());
       case 10 -> new RaftMessage.VoteRequest(id(), id(), RaftMessage.VoteRequest.Cause.TIMEOUT);
       case 11 -> new RaftMessage.VoteRequest(id(), id(), RaftMessage.VoteRequest.Cause.TRANSFER);
-      case 12 -> new RaftMessage.VoteReply(answer(), id());
+      case 12 -> new RaftMessage.VoteReply(response(), id());
       case 13 -> new RaftMessage.ForwardedProposal(random.nextLong(), payload());
-      case 14 -> new RaftMessage.ForwardedProposalRefused(random.nextLong(), refusal());
+      case 14 -> new RaftMessage.ForwardedProposalRejected(random.nextLong(), rejection());
       case 15 -> new RaftMessage.ForwardedTransfer(member());
       case 16 -> new RaftMessage.ReadIndexRequest(random.nextLong());
       case 17 ->
           random.nextBoolean()
               ? new RaftMessage.ReadIndexReply(random.nextLong(), number())
-              : new RaftMessage.ReadIndexRefused(random.nextLong());
+              : new RaftMessage.ReadIndexRejected(random.nextLong());
       default -> throw new IllegalArgumentException("kind " + kind);
     };
   }
@@ -108,16 +108,16 @@ final class RandomMessages {
     };
   }
 
-  private Response answer() {
+  private Response response() {
     return random.nextBoolean() ? Response.GRANTED : Response.REJECTED;
   }
 
-  private ProposalRejection refusal() {
+  private ProposalRejection rejection() {
     return List.of(
             ProposalRejection.NOT_LEADER,
             ProposalRejection.UNCOMMITTED_LIMIT,
-            ProposalRejection.CHANGE_PENDING,
-            ProposalRejection.CHANGE_ILLEGAL,
+            ProposalRejection.CONF_CHANGE_PENDING,
+            ProposalRejection.INVALID_CONF_CHANGE,
             ProposalRejection.TRANSFERRING)
         .get(random.nextInt(5));
   }

@@ -49,29 +49,32 @@ final class RawPeer implements Closeable {
     return write(ByteBuffer.allocate(4).putInt(value).array());
   }
 
-  RawPeer frame(byte[] bytes) throws IOException {
+  RawPeer writeFrame(byte[] bytes) throws IOException {
     return write(ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes).array());
   }
 
-  RawPeer sendHandshake(PeerIdentity as) throws IOException {
-    return frame(handshakeBytes(1, as));
+  RawPeer sendHandshake(PeerIdentity peerIdentity) throws IOException {
+    return writeFrame(handshakeBytes(1, peerIdentity));
   }
 
-  static byte[] handshakeBytes(int version, PeerIdentity as) {
-    return handshake(version, as).build().toByteArray();
+  static byte[] handshakeBytes(int version, PeerIdentity peerIdentity) {
+    return handshake(version, peerIdentity).build().toByteArray();
   }
 
-  static byte[] invitedSnapshotHandshake(PeerIdentity as) {
-    return handshake(2, as).setPurpose(Handshake.Purpose.INVITED_SNAPSHOT).build().toByteArray();
+  static byte[] requestedSnapshotHandshake(PeerIdentity peerIdentity) {
+    return handshake(2, peerIdentity)
+        .setPurpose(Handshake.Purpose.INVITED_SNAPSHOT)
+        .build()
+        .toByteArray();
   }
 
-  private static Handshake.Builder handshake(int version, PeerIdentity as) {
+  private static Handshake.Builder handshake(int version, PeerIdentity peerIdentity) {
     return Handshake.newBuilder()
         .setProtocolVersion(version)
-        .setClusterId(as.clusterId())
-        .setMemberId(as.member().value())
-        .setStoreUuid(uuid(as.storeUuid()))
-        .setBootEpoch(as.bootEpoch());
+        .setClusterId(peerIdentity.clusterId())
+        .setMemberId(peerIdentity.member().value())
+        .setStoreUuid(uuid(peerIdentity.storeUuid()))
+        .setBootEpoch(peerIdentity.bootEpoch());
   }
 
   private static ByteString uuid(UUID uuid) {
@@ -80,7 +83,7 @@ final class RawPeer implements Closeable {
     return ByteString.copyFrom(bytes);
   }
 
-  HandshakeReply reply() throws IOException {
+  HandshakeReply readReply() throws IOException {
     return HandshakeReply.parseFrom(nextFrame());
   }
 

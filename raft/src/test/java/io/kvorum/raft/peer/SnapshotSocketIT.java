@@ -42,15 +42,16 @@ class SnapshotSocketIT {
   private PeerServer server;
   private DisconnectingProxy proxy;
   private SnapshotDialer dialer;
-  private SnapshotFixture members;
+  private SnapshotFixture snapshotFixture;
 
   @BeforeEach
   void open() throws IOException {
-    members = new SnapshotFixture(directory, peer -> dialer.open(peer));
+    snapshotFixture = new SnapshotFixture(directory, peer -> dialer.open(peer));
     PeerLinks receiving = links(SECOND_IDENTITY);
     server =
         PeerServer.bind(
-            List.of(PeerAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
+            List.of(
+                PeerAddress.plaintext(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
             new PeerServer.Context(
                     KnownPeers.open(
                         DirectoryFiles.at(directory.resolve("peers")), SECOND_IDENTITY.storeUuid()),
@@ -58,17 +59,17 @@ class SnapshotSocketIT {
                     fixture.delivered::add,
                     (_, _) -> {},
                     _ -> Optional.empty())
-                .withSnapshots(members.receiver),
+                .withSnapshots(snapshotFixture.receiver),
             receiving,
             PeerFixture.snapshots(receiving));
     proxy = new DisconnectingProxy(addressOf(server));
     dialer = dialer(FIRST_IDENTITY);
-    members.sending.advanceTo(9, STATE);
+    snapshotFixture.senderState.advanceTo(9, STATE);
   }
 
   private PeerLinks links(PeerIdentity self) {
     return new PeerLinks(
-        self, fixture.sockets(PeerFixture.LIMITS), fixture.atServer, new Random(1));
+        self, fixture.sockets(PeerFixture.LIMITS), fixture.serverEvents, new Random(1));
   }
 
   private SnapshotDialer dialer(PeerIdentity self) {
@@ -79,14 +80,14 @@ class SnapshotSocketIT {
     return new SnapshotDialer(
         () -> self,
         fixture.sockets(PeerFixture.LIMITS),
-        _ -> List.of(PeerAddress.plain(receiver)),
+        _ -> List.of(PeerAddress.plaintext(receiver)),
         _ -> false,
-        new Recorder());
+        new RecordingPeerListener());
   }
 
   @AfterEach
   void close() throws Exception {
-    members.close();
+    snapshotFixture.close();
     proxy.close();
     server.close();
     fixture.close();
@@ -95,35 +96,35 @@ class SnapshotSocketIT {
   @Test
   @Tag("slow")
   void connectionDropped_atEachByte_resumesUntilSnapshotIsComplete() throws Exception {
-    proxy.cutAfter(Long.MAX_VALUE);
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
-    members.assertDelivered();
-    long whole = proxy.forwardedBytes();
+    proxy.disconnectAfter(Long.MAX_VALUE);
+    assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);
+    snapshotFixture.assertDelivered();
+    long totalBytes = proxy.forwardedBytes();
 
-    for (long cut = 0; cut < whole; cut++) {
-      members.sending.advanceTo(10 + cut, STATE);
-      proxy.cutAfter(cut);
-      assertThat(members.deliver())
-          .as("disconnected after %d of %d bytes", cut, whole)
+    for (long cut = 0; cut < totalBytes; cut++) {
+      snapshotFixture.senderState.advanceTo(10 + cut, STATE);
+      proxy.disconnectAfter(cut);
+      assertThat(snapshotFixture.deliver())
+          .as("disconnected after %d of %d bytes", cut, totalBytes)
           .isEqualTo(Delivery.FAILED);
 
-      proxy.cutAfter(Long.MAX_VALUE);
-      assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+      proxy.disconnectAfter(Long.MAX_VALUE);
+      assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
-      members.assertDelivered();
+      snapshotFixture.assertDelivered();
       assertThat(proxy.forwardedBytes())
-          .isLessThanOrEqualTo(whole + 16); // longer numbers in the offer
+          .isLessThanOrEqualTo(totalBytes + 16); // longer numbers in the offer
     }
   }
 
   @Test
-  void largeFiles_streamed_arriveWholeInBoundedMemory() throws Exception {
+  void largeFiles_streamed_arriveIntactInBoundedMemory() throws Exception {
     byte[] large = bytes(3_000_001);
-    members.sending.advanceTo(9, Map.of("a", large, "b", large));
+    snapshotFixture.senderState.advanceTo(9, Map.of("a", large, "b", large));
 
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+    assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
-    members.assertDelivered();
+    snapshotFixture.assertDelivered();
   }
 
   @Test
@@ -132,7 +133,8 @@ class SnapshotSocketIT {
     PeerLinks receiving = links(SECOND_IDENTITY);
     PeerServer silent =
         PeerServer.bind(
-            List.of(PeerAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
+            List.of(
+                PeerAddress.plaintext(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
             new PeerServer.Context(
                     KnownPeers.open(
                         DirectoryFiles.at(directory.resolve("others")),
@@ -184,7 +186,7 @@ class SnapshotSocketIT {
   }
 
   @Test
-  void otherMemberResponds_dialed_isRejected() {
+  void wrongMemberResponds_dialed_isRejected() {
     assertThatThrownBy(() -> dialer(FIRST_IDENTITY).open(FIRST))
         .hasMessageContaining("responded instead");
   }
@@ -209,17 +211,17 @@ class SnapshotSocketIT {
 
   // raft-S4: the core must not get an offer before the files are there.
   @Test
-  void offer_onAConnectionForMessages_isDropped() throws Exception {
+  void offer_onMessageConnection_isDropped() throws Exception {
     try (PeerLinks links =
         fixture.links(
             SECOND_IDENTITY,
             addressOf(fixture.server(directory.resolve("plain"))),
             PeerFixture.LIMITS,
-            new Recorder())) {
+            new RecordingPeerListener())) {
       var offer =
           PeerFixture.envelope(
               SECOND_IDENTITY.member(), new SnapshotOffer(SnapshotFixture.markerOf(9)));
-      var after = PeerFixture.numbered(SECOND_IDENTITY.member(), 77);
+      var after = PeerFixture.numberedMessage(SECOND_IDENTITY.member(), 77);
       do {
         links.send(offer);
         links.send(after);

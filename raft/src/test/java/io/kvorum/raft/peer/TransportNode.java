@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 
 /// A member with a complete transport, listening on free local ports.
 final class TransportNode implements AutoCloseable {
-  final Recorder events = new Recorder();
+  final RecordingPeerListener events = new RecordingPeerListener();
 
   /// The messages that this member has received.
   final BlockingQueue<Envelope> delivered = new LinkedBlockingQueue<>();
@@ -31,9 +31,9 @@ final class TransportNode implements AutoCloseable {
   private final PeerTransport transport;
   private final List<PeerAddress> addresses = new ArrayList<>();
 
-  TransportNode(PeerIdentity self, PeerLimits limits, PeerEncryption encryption) {
+  TransportNode(PeerIdentity self, PeerLimits limits, PeerTlsProvider tlsProvider) {
     this.self = self;
-    this.transport = PeerTransport.start(self, limits, encryption, events, new Random(1));
+    this.transport = PeerTransport.start(self, limits, tlsProvider, events, new Random(1));
   }
 
   /// @param files the directory in which known peers are stored
@@ -70,8 +70,8 @@ final class TransportNode implements AutoCloseable {
   }
 
   /// From now on, the only other member is `peer`.
-  void follow(MemberId peer, List<PeerAddress> where) {
-    transport.links().update(Map.of(self.member(), addresses, peer, where));
+  void setPeer(MemberId peer, List<PeerAddress> peerAddresses) {
+    transport.links().update(Map.of(self.member(), addresses, peer, peerAddresses));
   }
 
   /// Sends a message identified by its number. Returns false if it was dropped.
@@ -83,13 +83,13 @@ final class TransportNode implements AutoCloseable {
   long nextDelivered() throws InterruptedException {
     Envelope next = delivered.poll(15, TimeUnit.SECONDS);
     if (next == null) {
-      throw new AssertionError("nothing was delivered; the transport reported " + events.all);
+      throw new AssertionError("nothing was delivered; the transport reported " + events.events);
     }
     return PeerFixture.numberOf(next);
   }
 
   /// An address that refuses connections.
-  static PeerAddress deadAddress(Security security) throws IOException {
+  static PeerAddress unreachableAddress(Security security) throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return new PeerAddress(socket.getLocalSocketAddress(), security);
     }

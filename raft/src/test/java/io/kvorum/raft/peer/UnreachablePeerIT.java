@@ -34,14 +34,14 @@ class UnreachablePeerIT {
   private static final SnapshotConnectionHandler NO_SNAPSHOTS = (_, _) -> {};
 
   @TempDir private Path directory;
-  private final LogLines lines = LogLines.collect();
+  private final TransportLogCapture lines = TransportLogCapture.attach();
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private TransportNode first;
 
   @BeforeEach
   void startFirst() throws IOException {
     first = start(FIRST_IDENTITY, NO_SNAPSHOTS);
-    first.follow(SECOND, List.of(TransportNode.deadAddress(Security.PLAIN)));
+    first.setPeer(SECOND, List.of(TransportNode.unreachableAddress(Security.PLAINTEXT)));
   }
 
   @AfterEach
@@ -54,26 +54,26 @@ class UnreachablePeerIT {
 
   private TransportNode start(PeerIdentity self, SnapshotConnectionHandler snapshots)
       throws IOException {
-    TransportNode node = new TransportNode(self, LIMITS, PeerEncryption.NONE);
+    TransportNode node = new TransportNode(self, LIMITS, PeerTlsProvider.NONE);
     opened.push(node);
     return node.listen(
         Files.createDirectories(directory.resolve("of-" + self.member())),
         snapshots,
-        Security.PLAIN);
+        Security.PLAINTEXT);
   }
 
   private TransportNode startSecond(PeerIdentity self) throws IOException {
     TransportNode second = start(self, NO_SNAPSHOTS);
-    second.follow(FIRST, first.addresses());
+    second.setPeer(FIRST, first.addresses());
     return second;
   }
 
   private RawPeer dialManually(int version) throws IOException {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
-    raw.frame(RawPeer.handshakeBytes(version, SECOND_IDENTITY));
-    assertThat(raw.reply().getProtocolVersion()).isEqualTo(2);
-    return raw.frame(WireCodec.encode(PeerFixture.numbered(SECOND, 3)).toByteArray());
+    raw.writeFrame(RawPeer.handshakeBytes(version, SECOND_IDENTITY));
+    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(2);
+    return raw.writeFrame(WireCodec.encode(PeerFixture.numberedMessage(SECOND, 3)).toByteArray());
   }
 
   /// By then, member 1 has tried all addresses of member 2 again.
@@ -99,8 +99,8 @@ class UnreachablePeerIT {
       assertThat(second.nextDelivered()).isEqualTo(number);
       assertThat(first.nextDelivered()).isEqualTo(-number);
     }
-    assertThat(first.events.all).contains("connected 2 OUTGOING", "connected 2 INCOMING");
-    assertThat(second.events.all).contains("connected 1 OUTGOING", "connected 1 INCOMING");
+    assertThat(first.events.events).contains("connected 2 OUTGOING", "connected 2 INCOMING");
+    assertThat(second.events.events).contains("connected 1 OUTGOING", "connected 1 INCOMING");
   }
 
   @Test
@@ -136,20 +136,20 @@ class UnreachablePeerIT {
   @Test
   void reachablePeers_connected_useOneConnectionPerDirection() throws Exception {
     TransportNode second = startSecond(SECOND_IDENTITY);
-    first.follow(SECOND, second.addresses());
+    first.setPeer(SECOND, second.addresses());
 
     first.events.await("round trip 2");
     second.events.await("round trip 1");
     second.transport().links().update(Map.of()); // closes both connections
     first.events.await("disconnected 2 OUTGOING");
-    second.follow(FIRST, first.addresses());
+    second.setPeer(FIRST, first.addresses());
     first.events.await("round trip 2");
 
     assertThat(lines.containing("falling back to inbound connection")).isEmpty();
   }
 
   @Test
-  void peerOfTheFirstProtocolVersion_getsNothingOnItsConnection() throws Exception {
+  void peerOnProtocolVersion1_getsNothingOnItsConnection() throws Exception {
     RawPeer old = dialManually(1);
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
@@ -158,41 +158,41 @@ class UnreachablePeerIT {
 
     RawPeer current = dialManually(2);
 
-    assertThat(WireCodec.decode(current.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+    assertThat(WireCodec.decode(current.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
   }
 
   @Test
-  void secondConnectionOfAPeer_takesOver() throws Exception {
+  void secondConnectionFromPeer_replacesFirst() throws Exception {
     RawPeer before = dialManually(2);
-    assertThat(WireCodec.decode(before.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+    assertThat(WireCodec.decode(before.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
 
     RawPeer after = dialManually(2);
 
-    assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+    assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
     before.readToEof(); // until EOF
   }
 
   @Test
-  void peerWithEncryptedAddressesOnly_getsNothingInPlainText() throws Exception {
-    first.follow(SECOND, List.of(TransportNode.deadAddress(Security.ENCRYPTED)));
+  void tlsOnlyPeer_getsNothingInPlaintext() throws Exception {
+    first.setPeer(SECOND, List.of(TransportNode.unreachableAddress(Security.TLS)));
 
     RawPeer plain = dialManually(2);
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
     assertThat(first.send(SECOND, 17)).isFalse();
 
-    first.follow(
+    first.setPeer(
         SECOND,
         List.of(
-            TransportNode.deadAddress(Security.ENCRYPTED),
-            TransportNode.deadAddress(Security.PLAIN)));
-    assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.Pinged.class);
+            TransportNode.unreachableAddress(Security.TLS),
+            TransportNode.unreachableAddress(Security.PLAINTEXT)));
+    assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
   }
 
   /// raft-M12: member 1 has lost its votes. Member 2 would reject its handshake, but its messages
   /// could still get through.
   @Test
-  void peerWithAnotherStore_responds_isIgnored() throws Exception {
+  void peerWithDifferentStoreId_responds_isIgnored() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
     KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
         .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
@@ -214,26 +214,27 @@ class UnreachablePeerIT {
     KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
         .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
-    first.follow(SECOND, second.addresses());
+    first.setPeer(SECOND, second.addresses());
     second.events.await("refused: member 1: store replaced");
 
-    second.follow(FIRST, first.addresses());
+    second.setPeer(FIRST, first.addresses());
     second.events.await("connected 1 OUTGOING");
     assertThat(second.send(FIRST, 3)).isTrue();
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
 
-    assertThat(first.events.all).doesNotContain("connected 2 OUTGOING");
+    assertThat(first.events.events).doesNotContain("connected 2 OUTGOING");
   }
 
   @Test
-  void unreachablePeer_needsASnapshot_connectsForIt() throws Exception {
+  void unreachablePeer_needsSnapshot_opensSnapshotConnection() throws Exception {
     try (SnapshotFixture members =
         new SnapshotFixture(directory, peer -> first.transport().snapshots().open(peer))) {
       TransportNode second = start(SECOND_IDENTITY, members.receiver);
-      second.follow(FIRST, first.addresses());
+      second.setPeer(FIRST, first.addresses());
       first.events.await("connected 2 OUTGOING");
-      members.sending.advanceTo(9, Map.of("a", SnapshotFixture.bytes(300_000), "b", new byte[0]));
+      members.senderState.advanceTo(
+          9, Map.of("a", SnapshotFixture.bytes(300_000), "b", new byte[0]));
 
       assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
 
@@ -252,7 +253,7 @@ class UnreachablePeerIT {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
 
-    raw.frame(RawPeer.invitedSnapshotHandshake(SECOND_IDENTITY)).reply();
+    raw.writeFrame(RawPeer.requestedSnapshotHandshake(SECOND_IDENTITY)).readReply();
 
     first.events.await("refused: no snapshot is pending for this connection");
   }

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WireCodecTest {
   @ParameterizedTest
   @ValueSource(longs = {3, 17, 20260711})
-  void everyKind_encodedAndDecoded_isTheSame(long seed) {
+  void everyKind_roundTrips(long seed) {
     RandomMessages random = new RandomMessages(seed);
     Set<Class<?>> seen = new HashSet<>();
 
@@ -49,7 +49,7 @@ class WireCodecTest {
           .as("seed %d, message %d", seed, i)
           .isEqualTo(new Decoded.Messages(List.of(envelope)));
     }
-    assertThat(seen).containsExactlyInAnyOrderElementsOf(leaves(RaftMessage.class));
+    assertThat(seen).containsExactlyInAnyOrderElementsOf(leafTypes(RaftMessage.class));
   }
 
   @ParameterizedTest
@@ -72,35 +72,39 @@ class WireCodecTest {
 
   @Test
   void serverMessage_encodedAndDecoded_isUnchanged() {
-    ByteString longest = ByteString.copyFrom(new byte[WireCodec.MAX_SERVER_MESSAGE_BYTES]);
+    ByteString largest = ByteString.copyFrom(new byte[WireCodec.MAX_SERVER_MESSAGE_BYTES]);
 
-    for (ByteString note : List.of(ByteString.EMPTY, ByteString.copyFromUtf8("abc"), longest)) {
+    for (ByteString serverMessage :
+        List.of(ByteString.EMPTY, ByteString.copyFromUtf8("abc"), largest)) {
       byte[] sent =
-          WireCodec.encodeServerMessage(new MemberId(-5), new MemberId(2), note).toByteArray();
+          WireCodec.encodeServerMessage(new MemberId(-5), new MemberId(2), serverMessage)
+              .toByteArray();
 
       assertThat(WireCodec.decode(sent))
-          .isEqualTo(new Decoded.ServerMessage(new MemberId(-5), new MemberId(2), note));
+          .isEqualTo(new Decoded.ServerMessage(new MemberId(-5), new MemberId(2), serverMessage));
     }
   }
 
   @Test
-  void pingAndPong_comeBackWithTheirNumbers() {
+  void pingAndPong_roundTrip() {
     MemberId from = new MemberId(-5);
     MemberId to = new MemberId(2);
 
     assertThat(WireCodec.decode(WireCodec.encodePing(from, to, 77).toByteArray()))
-        .isEqualTo(new Decoded.Pinged(from, to, 77));
+        .isEqualTo(new Decoded.PingMessage(from, to, 77));
     assertThat(WireCodec.decode(WireCodec.encodePong(from, to, 78).toByteArray()))
-        .isEqualTo(new Decoded.Ponged(from, to, 78));
+        .isEqualTo(new Decoded.PongMessage(from, to, 78));
   }
 
   @Test
   void oversizedServerMessage_isNotEncoded_andDecodesAsMalformed() {
-    ByteString note = ByteString.copyFrom(new byte[WireCodec.MAX_SERVER_MESSAGE_BYTES + 1]);
+    ByteString serverMessage =
+        ByteString.copyFrom(new byte[WireCodec.MAX_SERVER_MESSAGE_BYTES + 1]);
 
-    assertThatThrownBy(() -> WireCodec.encodeServerMessage(new MemberId(1), new MemberId(2), note))
+    assertThatThrownBy(
+            () -> WireCodec.encodeServerMessage(new MemberId(1), new MemberId(2), serverMessage))
         .isInstanceOf(InvariantViolationException.class);
-    assertMalformed(Envelope.newBuilder().setFrom(1).setTo(2).setNote(note));
+    assertMalformed(Envelope.newBuilder().setFrom(1).setTo(2).setNote(serverMessage));
   }
 
   @Test
@@ -140,7 +144,7 @@ class WireCodecTest {
   }
 
   @Test
-  void illegalConfiguration_decoded_isMalformed() {
+  void invalidConfiguration_decoded_isMalformed() {
     assertMalformed(offer(Configuration.newBuilder()));
     assertMalformed(offer(Configuration.newBuilder().addVoters(2).addVoters(1)));
     assertMalformed(offer(Configuration.newBuilder().addVoters(2).addVoters(2)));
@@ -150,7 +154,7 @@ class WireCodecTest {
   }
 
   @Test
-  void kindsOfLaterVersions_decoded_areUnknown() {
+  void kindsFromNewerVersions_decoded_areUnknown() {
     EntryId previous = EntryId.newBuilder().setTerm(3).setIndex(17).build();
 
     assertUnknown(Envelope.newBuilder().setTerm(7));
@@ -165,7 +169,7 @@ class WireCodecTest {
   }
 
   @Test
-  void severalForwardedProposals_decoded_areAsManyMessages() {
+  void multipleForwardedProposals_decoded_yieldOneMessageEach() {
     var wire =
         Envelope.newBuilder()
             .setFrom(1)
@@ -187,7 +191,7 @@ class WireCodecTest {
   @Test
   void everyRejection_encodedAndDecoded_isStillARejection() {
     for (ProposalRejection rejection : ProposalRejection.values()) {
-      var sent = envelope(new RaftMessage.ForwardedProposalRefused(5, rejection));
+      var sent = envelope(new RaftMessage.ForwardedProposalRejected(5, rejection));
 
       assertThat(WireCodec.decode(WireCodec.encode(sent).toByteArray()))
           .isInstanceOfSatisfying(
@@ -207,7 +211,7 @@ class WireCodecTest {
             new Decoded.Messages(
                 List.of(
                     envelope(
-                        new RaftMessage.ForwardedProposalRefused(
+                        new RaftMessage.ForwardedProposalRejected(
                             5, ProposalRejection.NOT_LEADER)))));
   }
 
@@ -235,15 +239,15 @@ class WireCodecTest {
     assertThat(WireCodec.decode(wire.build().toByteArray())).isEqualTo(new Decoded.Unknown());
   }
 
-  private static Set<Class<?>> leaves(Class<?> type) {
-    Set<Class<?>> leaves = new HashSet<>();
+  private static Set<Class<?>> leafTypes(Class<?> type) {
+    Set<Class<?>> leafTypes = new HashSet<>();
     for (Class<?> permitted : type.getPermittedSubclasses()) {
       if (permitted.isSealed()) {
-        leaves.addAll(leaves(permitted));
+        leafTypes.addAll(leafTypes(permitted));
       } else {
-        leaves.add(permitted);
+        leafTypes.add(permitted);
       }
     }
-    return leaves;
+    return leafTypes;
   }
 }

@@ -28,7 +28,7 @@ class QuorumTest {
   private final SplittableRandom random = new SplittableRandom(20_251);
 
   @Test
-  void randomConfigurations_reachedBy_isTheLargestValueThatAQuorumReached() {
+  void randomConfigurations_quorumValue_isLargestValueReachedByQuorum() {
     for (int run = 0; run < 20_000; run++) {
       Configuration configuration = randomConfiguration();
       Map<MemberId, Long> values = new TreeMap<>();
@@ -70,12 +70,12 @@ class QuorumTest {
           hasQuorum(configuration, member -> responses.get(member) != Response.REJECTED);
       assertThat(outcome)
           .as("%s %s", configuration, responses)
-          .isEqualTo(isWon ? VoteOutcome.WON : canBeWon ? VoteOutcome.OPEN : VoteOutcome.LOST);
+          .isEqualTo(isWon ? VoteOutcome.WON : canBeWon ? VoteOutcome.PENDING : VoteOutcome.LOST);
     }
   }
 
   @Test
-  void randomConfigurations_presence_agreesWithTheDefinition() {
+  void randomConfigurations_quorumPresence_matchesDefinition() {
     for (int run = 0; run < 20_000; run++) {
       Configuration configuration = randomConfiguration();
       NavigableSet<MemberId> present = randomMembers(8);
@@ -104,8 +104,8 @@ class QuorumTest {
     "7 6 5 4 3 2 1, 4",
     "0 0 0 9 9 9 9, 9",
   })
-  void oneHalf_acknowledged_reachesTheMajority(String values, long expected) {
-    assertThat(Quorum.of(voters(values)).quorumValue(acknowledging(values))).isEqualTo(expected);
+  void simpleMajority_ackedIndexes_yieldCommitIndex(String values, long expected) {
+    assertThat(Quorum.of(voters(values)).quorumValue(ackedIndexes(values))).isEqualTo(expected);
   }
 
   /// raft-E6: the voters' responses in order: `+`, `-` or none.
@@ -129,13 +129,13 @@ class QuorumTest {
     "- - - + +, LOST",
     "+ + + - -, WON",
   })
-  void oneHalf_vote_isDecidedByTheMajority(String responses, VoteOutcome expected) {
+  void simpleMajority_votes_decideOutcome(String responses, VoteOutcome expected) {
     VoteTally tally = new VoteTally();
-    String[] words = responses.split(" ", -1);
-    for (int i = 0; i < words.length; i++) {
-      if (!words[i].equals(".")) {
+    String[] tokens = responses.split(" ", -1);
+    for (int i = 0; i < tokens.length; i++) {
+      if (!tokens[i].equals(".")) {
         tally.record(
-            new MemberId(i + 1), words[i].equals("+") ? Response.GRANTED : Response.REJECTED);
+            new MemberId(i + 1), tokens[i].equals("+") ? Response.GRANTED : Response.REJECTED);
       }
     }
 
@@ -144,7 +144,7 @@ class QuorumTest {
 
   /// raft-M5, mutant 20: neither the majority of one half nor that of the union is enough.
   @Test
-  void jointHalves_majorityOfOneOrOfTheUnion_isNoQuorum() {
+  void jointConfiguration_majorityOfOneHalfOrUnion_isNotQuorum() {
     Quorum joint = Quorum.of(joint(members(1, 2, 3), members(3, 4, 5)));
 
     assertThat(joint.hasQuorum(members(1, 2, 3)::contains)).isFalse();
@@ -156,7 +156,7 @@ class QuorumTest {
 
   /// raft-M5: the halves are symmetric, and two equal halves behave like one.
   @Test
-  void randomConfigurations_halvesSwapped_decideTheSame() {
+  void randomConfigurations_halvesSwapped_yieldSameResult() {
     for (int run = 0; run < 20_000; run++) {
       NavigableSet<MemberId> first = randomMembers(7);
       NavigableSet<MemberId> second = randomMembers(7);
@@ -183,7 +183,7 @@ class QuorumTest {
 
   /// raft-I16: two disjoint sets are never both quorums of one configuration. Learners do not help.
   @Test
-  void randomConfigurations_membersAndTheRest_areNotBothQuorums() {
+  void randomConfigurations_setAndComplement_areNotBothQuorums() {
     for (int run = 0; run < 20_000; run++) {
       Quorum quorum = Quorum.of(randomConfiguration());
       NavigableSet<MemberId> some = randomMembers(8);
@@ -210,7 +210,7 @@ class QuorumTest {
 
   /// raft-E6: a late or duplicate response is ignored.
   @Test
-  void secondResponseOfAMember_recorded_isIgnored() {
+  void duplicateResponse_recorded_isIgnored() {
     VoteTally tally = new VoteTally();
     MemberId voter = new MemberId(3);
     tally.record(voter, Response.REJECTED);
@@ -222,12 +222,12 @@ class QuorumTest {
   }
 
   @Test
-  void noVoters_anything_isNeverReached() {
-    Quorum nobody = Quorum.of(Configuration.EMPTY);
+  void noVoters_quorumIsNeverReached() {
+    Quorum noVoters = Quorum.of(Configuration.EMPTY);
 
-    assertThat(nobody.quorumValue(_ -> 17)).isZero();
-    assertThat(nobody.hasQuorum(_ -> true)).isFalse();
-    assertThat(new VoteTally().outcome(nobody)).isEqualTo(VoteOutcome.LOST);
+    assertThat(noVoters.quorumValue(_ -> 17)).isZero();
+    assertThat(noVoters.hasQuorum(_ -> true)).isFalse();
+    assertThat(new VoteTally().outcome(noVoters)).isEqualTo(VoteOutcome.LOST);
   }
 
   private Configuration randomConfiguration() {
@@ -242,17 +242,17 @@ class QuorumTest {
   }
 
   /// Returns a configuration with one voter per space-separated token.
-  private static Configuration voters(String words) {
+  private static Configuration voters(String tokens) {
     NavigableSet<MemberId> voters = new TreeSet<>();
-    for (int i = words.split(" ", -1).length; i > 0; i--) {
+    for (int i = tokens.split(" ", -1).length; i > 0; i--) {
       voters.add(new MemberId(i));
     }
     return Configuration.ofVoters(voters);
   }
 
-  private static ToLongFunction<MemberId> acknowledging(String values) {
-    String[] words = values.split(" ", -1);
-    return member -> Long.parseLong(words[(int) member.value() - 1]);
+  private static ToLongFunction<MemberId> ackedIndexes(String values) {
+    String[] tokens = values.split(" ", -1);
+    return member -> Long.parseLong(tokens[(int) member.value() - 1]);
   }
 
   private static NavigableSet<MemberId> members(long... ids) {
@@ -271,12 +271,12 @@ class QuorumTest {
     return members;
   }
 
-  private static boolean hasQuorum(Configuration configuration, Predicate<MemberId> isIn) {
-    return hasMajority(configuration.voters(), isIn)
-        && (!configuration.isJoint() || hasMajority(configuration.outgoing(), isIn));
+  private static boolean hasQuorum(Configuration configuration, Predicate<MemberId> isPresent) {
+    return hasMajority(configuration.voters(), isPresent)
+        && (!configuration.isJoint() || hasMajority(configuration.outgoing(), isPresent));
   }
 
-  private static boolean hasMajority(Collection<MemberId> voters, Predicate<MemberId> isIn) {
-    return 2 * voters.stream().filter(isIn).count() > voters.size();
+  private static boolean hasMajority(Collection<MemberId> voters, Predicate<MemberId> isPresent) {
+    return 2 * voters.stream().filter(isPresent).count() > voters.size();
   }
 }

@@ -25,7 +25,7 @@ final class Expectations {
     this.world = world;
   }
 
-  boolean holds(ScenarioLine expectation) {
+  boolean isSatisfied(ScenarioLine expectation) {
     return difference(expectation).isEmpty();
   }
 
@@ -63,16 +63,16 @@ final class Expectations {
       case "leader" -> leader(expectation);
       case "verdict" ->
           world
-              .tokens
+              .tokenRegistry
               .rejection(expectation.at(1))
-              .map(why -> why.name().toLowerCase(Locale.ROOT))
+              .map(reason -> reason.name().toLowerCase(Locale.ROOT))
               .orElse("none");
       case "readstate", "aborted", "pending" -> read(expectation.at(1));
       case "msg" -> message(expectation);
       case "fatal" -> fatal(expectation);
       case "count" -> String.valueOf(count(expectation));
       case "sent" -> sent(expectation);
-      default -> ofMember(expectation, world.member(expectation.member(1)));
+      default -> memberValue(expectation, world.member(expectation.member(1)));
     };
   }
 
@@ -89,7 +89,7 @@ final class Expectations {
   }
 
   private String read(String name) {
-    return switch (world.tokens.read(name).orElse(null)) {
+    return switch (world.tokenRegistry.read(name).orElse(null)) {
       case null -> "pending";
       case ReadIndexResult.Confirmed(_, var index) -> String.valueOf(index);
       case ReadIndexResult.Aborted _ -> "aborted";
@@ -118,43 +118,43 @@ final class Expectations {
 
   /// How many messages of a kind were sent since the scenario began, including lost ones.
   private String sent(ScenarioLine expectation) {
-    long count = world.network.sentOf(expectation.link(1), expectation.at(2));
+    long count = world.network.sentCount(expectation.link(1), expectation.at(2));
     return count <= expectation.named("max", 0)
         ? "at most " + expectation.named("max", 0)
         : count + " sent";
   }
 
   private String fatal(ScenarioLine expectation) {
-    String why = world.member(expectation.member(1)).fatal;
-    if (why == null) {
+    String reason = world.member(expectation.member(1)).fatalError;
+    if (reason == null) {
       return "running";
     }
-    return expectation.size() == 2 || why.contains(expectation.textFrom(2)) ? "fatal" : why;
+    return expectation.size() == 2 || reason.contains(expectation.textFrom(2)) ? "fatal" : reason;
   }
 
-  private String ofMember(ScenarioLine expectation, ScriptedMember member) {
+  private String memberValue(ScenarioLine expectation, ScriptedMember member) {
     return switch (expectation.at(0)) {
       case "role" -> role(member.role().role());
       case "term" -> String.valueOf(member.role().term());
-      case "vote" -> nameOf(CoreProbe.ballot(member.core()).vote());
+      case "vote" -> nameOf(CoreProbe.termAndVote(member.core()).vote());
       case "follows" -> nameOf(member.role().leader());
       case "commit" -> String.valueOf(member.core().commitIndex());
       case "applied" -> String.valueOf(member.core().appliedIndex());
       case "durable" -> String.valueOf(CoreProbe.durableIndex(member.core()));
       case "base" -> String.valueOf(CoreProbe.base(member.core()));
-      case "last" -> String.valueOf(lastOf(member));
+      case "last" -> String.valueOf(lastEntryId(member));
       case "log" -> joined(CoreProbe.ids(member.core()));
       case "state" -> state(member);
       case "config" -> config(member.configuration());
       case "progress" -> progress(expectation, member);
-      case "wanted" -> String.valueOf(member.snapshotsWanted.size());
+      case "wanted" -> String.valueOf(member.snapshotRequests.size());
       case "unapplied" -> String.valueOf(member.unapplied());
       case "unsynced" -> String.valueOf(member.unsynced());
       default -> throw new IllegalArgumentException("unknown fact: " + expectation);
     };
   }
 
-  private static EntryId lastOf(ScriptedMember member) {
+  private static EntryId lastEntryId(ScriptedMember member) {
     List<EntryId> ids = CoreProbe.ids(member.core());
     return ids.isEmpty() ? CoreProbe.base(member.core()) : ids.getLast();
   }

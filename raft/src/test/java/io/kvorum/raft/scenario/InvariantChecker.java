@@ -2,7 +2,6 @@ package io.kvorum.raft.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.CoreProbe;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
@@ -11,6 +10,7 @@ import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.Ready.ReadIndexResult;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
 import io.kvorum.raft.quorum.VoteTally.Response;
@@ -24,17 +24,17 @@ import java.util.TreeMap;
 
 /// A black-box checker for the externally observable invariants in spec/raft.md §2.
 final class InvariantChecker {
-  private record Boot(MemberId member, int boot) {}
+  private record Incarnation(MemberId member, int boot) {}
 
   private final World world;
-  private final Map<Long, Boot> leaders = new TreeMap<>();
-  private final Map<Ballot, MemberId> votes = new HashMap<>();
+  private final Map<Long, Incarnation> leaders = new TreeMap<>();
+  private final Map<TermAndVote, MemberId> votes = new HashMap<>();
   private final NavigableMap<Long, Entry> decided = new TreeMap<>();
   private final Map<MemberId, NavigableMap<Long, Entry>> applied = new TreeMap<>();
-  private final Map<Long, Long> readsFrom = new HashMap<>();
+  private final Map<Long, Long> minReadIndexes = new HashMap<>();
   private final NavigableMap<Long, EntryId> committed = new TreeMap<>();
-  private final Map<Boot, Long> commitSeen = new HashMap<>();
-  private final Map<Boot, Long> termSeen = new HashMap<>();
+  private final Map<Incarnation, Long> commitSeen = new HashMap<>();
+  private final Map<Incarnation, Long> termSeen = new HashMap<>();
 
   InvariantChecker(World world) {
     this.world = world;
@@ -46,8 +46,8 @@ final class InvariantChecker {
   }
 
   /// A read must see everything that was committed when it began.
-  void readStarts(long token) {
-    readsFrom.put(token, decided.isEmpty() ? 0 : decided.lastKey());
+  void onReadStarted(long token) {
+    minReadIndexes.put(token, decided.isEmpty() ? 0 : decided.lastKey());
   }
 
   void observe(ScriptedMember member) {
@@ -58,18 +58,19 @@ final class InvariantChecker {
     if (member.isLeader()) {
       checkLeadership(member);
     }
-    member.appliedNow.forEach(entry -> checkApplied(member, entry));
-    member.appliedNow.clear();
+    member.newlyApplied.forEach(entry -> checkApplied(member, entry));
+    member.newlyApplied.clear();
     member.reads.forEach(this::checkRead);
     member.reads.clear();
-    member.rejections.forEach(each -> world.tokens.onRejected(each.token(), each.rejection()));
+    member.rejections.forEach(
+        each -> world.tokenRegistry.onRejected(each.token(), each.rejection()));
     member.rejections.clear();
   }
 
   /// raft-I10, raft-I11: the state that a message depends on is durable before it is sent, and no
   /// member votes twice.
   private void checkDurableBeforeSend(ScriptedMember member, Envelope envelope) {
-    Ballot durable = member.durableState().ballot();
+    TermAndVote durable = member.durableState().termAndVote();
     long term = envelope.term();
     switch (envelope.message()) {
       case VoteRequest _ -> checkVote(member, durable, term, member.id);
@@ -83,32 +84,33 @@ final class InvariantChecker {
     }
   }
 
-  private void checkVote(ScriptedMember member, Ballot durable, long term, MemberId candidate) {
-    Ballot vote = new Ballot(term, Optional.of(candidate));
+  private void checkVote(
+      ScriptedMember member, TermAndVote durable, long term, MemberId candidate) {
+    TermAndVote vote = new TermAndVote(term, Optional.of(candidate));
     assertThat(durable.term() > term || durable.equals(vote))
         .as("%s sent vote %s, but the durable state is %s", member.id, vote, durable)
         .isTrue();
-    MemberId known = votes.putIfAbsent(new Ballot(term, Optional.of(member.id)), candidate);
-    assertThat(known == null || known.equals(candidate))
-        .as("%s votes for %s and %s in term %d", member.id, known, candidate, term)
+    MemberId previous = votes.putIfAbsent(new TermAndVote(term, Optional.of(member.id)), candidate);
+    assertThat(previous == null || previous.equals(candidate))
+        .as("%s votes for %s and %s in term %d", member.id, previous, candidate, term)
         .isTrue();
   }
 
   /// raft-I1: at most one leader per term. A restarted member counts as a different leader.
   private void checkLeadership(ScriptedMember member) {
-    Boot now = new Boot(member.id, member.boot());
-    Boot known = leaders.putIfAbsent(member.role().term(), now);
-    assertThat(known == null || known.equals(now))
-        .as("term %d led by %s and %s", member.role().term(), known, now)
+    Incarnation now = new Incarnation(member.id, member.boot());
+    Incarnation previous = leaders.putIfAbsent(member.role().term(), now);
+    assertThat(previous == null || previous.equals(now))
+        .as("term %d led by %s and %s", member.role().term(), previous, now)
         .isTrue();
-    if (known == null) {
-      checkComplete(member);
+    if (previous == null) {
+      checkLeaderCompleteness(member);
     }
     recordCommit(member);
   }
 
   /// raft-I4: a new leader has everything that any earlier leader has committed.
-  private void checkComplete(ScriptedMember leader) {
+  private void checkLeaderCompleteness(ScriptedMember leader) {
     long base = CoreProbe.base(leader.core()).index();
     Set<EntryId> held = new HashSet<>(CoreProbe.ids(leader.core()));
     assertThat(committed.tailMap(base, false).values())
@@ -126,8 +128,7 @@ final class InvariantChecker {
     for (EntryId id : CoreProbe.ids(leader.core())) {
       if (id.index() <= commit && !committed.containsKey(id.index())) {
         committed.put(id.index(), id);
-        assertThat(
-                Quorum.of(leader.configuration()).hasQuorum(each -> world.holdsDurably(each, id)))
+        assertThat(Quorum.of(leader.configuration()).hasQuorum(each -> world.isDurable(each, id)))
             .as("%s is durable on a quorum when %s commits it", id, leader.id)
             .isTrue();
       }
@@ -137,10 +138,10 @@ final class InvariantChecker {
   /// raft-I6, raft-I10: index and term are monotonic within a boot, and all members commit the same
   /// entries.
   private void checkMonotonic(ScriptedMember member) {
-    Boot boot = new Boot(member.id, member.boot());
+    Incarnation incarnation = new Incarnation(member.id, member.boot());
     long commit = member.core().commitIndex();
-    Long commitBefore = commitSeen.put(boot, commit);
-    Long termBefore = termSeen.put(boot, member.role().term());
+    Long commitBefore = commitSeen.put(incarnation, commit);
+    Long termBefore = termSeen.put(incarnation, member.role().term());
     assertThat(commitBefore == null || commitBefore <= commit)
         .as("%s commits %d after %s", member.id, commit, commitBefore)
         .isTrue();
@@ -148,9 +149,9 @@ final class InvariantChecker {
         .as("%s enters term %d after %s", member.id, member.role().term(), termBefore)
         .isTrue();
     for (EntryId id : CoreProbe.ids(member.core())) {
-      EntryId known = committed.get(id.index());
-      assertThat(id.index() > commit || known == null || known.equals(id))
-          .as("%s commits %s instead of %s", member.id, id, known)
+      EntryId previous = committed.get(id.index());
+      assertThat(id.index() > commit || previous == null || previous.equals(id))
+          .as("%s commits %s instead of %s", member.id, id, previous)
           .isTrue();
     }
   }
@@ -160,37 +161,37 @@ final class InvariantChecker {
     NavigableMap<Long, Entry> before = appliedBy(member.id);
     Entry again = before.put(entry.index(), entry);
     assertThat(again == null || again.equals(entry)).as("%s replays %s", member.id, entry).isTrue();
-    assertThat(member.holdsDurably(entry))
+    assertThat(member.isDurable(entry))
         .as("%s applies %s before it is durable", member.id, entry.id())
         .isTrue();
-    Entry known = decided.putIfAbsent(entry.index(), entry);
-    assertThat(known == null || known.equals(entry))
-        .as("both %s and %s at one index", known, entry)
+    Entry previous = decided.putIfAbsent(entry.index(), entry);
+    assertThat(previous == null || previous.equals(entry))
+        .as("both %s and %s at one index", previous, entry)
         .isTrue();
   }
 
   /// raft-I18.
-  private void checkRead(ReadIndexResult verdict) {
-    world.tokens.onReadResult(verdict);
-    if (verdict instanceof ReadIndexResult.Confirmed(var token, var index)) {
+  private void checkRead(ReadIndexResult result) {
+    world.tokenRegistry.onReadResult(result);
+    if (result instanceof ReadIndexResult.Confirmed(var token, var index)) {
       assertThat(index)
           .as("read %d", token)
-          .isGreaterThanOrEqualTo(readsFrom.getOrDefault(token, Long.MAX_VALUE));
+          .isGreaterThanOrEqualTo(minReadIndexes.getOrDefault(token, Long.MAX_VALUE));
     }
   }
 
   /// raft-I3: two logs that contain the same id are equal up to that id.
-  void checkLogsMatch() {
+  void checkLogMatching() {
     for (ScriptedMember first : world.members.values()) {
       for (ScriptedMember second : world.members.values()) {
         if (first.isRunning() && second.isRunning() && first.id.compareTo(second.id) < 0) {
-          checkLogsMatch(first, second);
+          checkLogMatching(first, second);
         }
       }
     }
   }
 
-  private static void checkLogsMatch(ScriptedMember first, ScriptedMember second) {
+  private static void checkLogMatching(ScriptedMember first, ScriptedMember second) {
     Map<Long, EntryId> ids = new TreeMap<>();
     CoreProbe.ids(second.core()).forEach(id -> ids.put(id.index(), id));
     boolean matches = false;

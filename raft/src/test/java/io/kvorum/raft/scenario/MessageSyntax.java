@@ -77,12 +77,12 @@ final class MessageSyntax {
       case PreVoteReply(var response, _) -> fields.put("granted", granted(response));
       case VoteReply(var response, _) -> fields.put("granted", granted(response));
       case ReadIndexReply(_, var index) -> fields.put("index", String.valueOf(index));
-      case AppendReply.Outdated _,
+      case AppendReply.StaleTerm _,
           RaftMessage.ForwardedProposal _,
-          RaftMessage.ForwardedProposalRefused _,
+          RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ForwardedTransfer _,
           RaftMessage.ReadIndexRequest _,
-          RaftMessage.ReadIndexRefused _ -> {}
+          RaftMessage.ReadIndexRejected _ -> {}
     }
     return fields;
   }
@@ -95,7 +95,8 @@ final class MessageSyntax {
 
   private static RaftMessage message(ScenarioLine scenarioLine) {
     EntryId committed = id(scenarioLine, "committed");
-    Response response = scenarioLine.isOn("granted", false) ? Response.GRANTED : Response.REJECTED;
+    Response response =
+        scenarioLine.isEnabled("granted", false) ? Response.GRANTED : Response.REJECTED;
     return switch (scenarioLine.at(2)) {
       case "AppendEntries" ->
           new AppendEntries(

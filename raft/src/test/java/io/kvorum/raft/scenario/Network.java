@@ -25,7 +25,7 @@ final class Network {
   }
 
   /// How many messages of this kind were ever sent over `link`.
-  long sentOf(Link link, String kind) {
+  long sentCount(Link link, String kind) {
     return sent.getOrDefault(link + " " + kind, 0L);
   }
 
@@ -60,7 +60,7 @@ final class Network {
   }
 
   /// Drops all in-flight messages to `member`.
-  void dropTo(MemberId member) {
+  void dropMessagesTo(MemberId member) {
     queues.forEach(
         (link, queue) -> {
           if (link.to().equals(member)) {

@@ -6,7 +6,7 @@ import io.kvorum.raft.RaftOptions;
 final class OptionsParser {
   private OptionsParser() {}
 
-  static RaftOptions change(RaftOptions options, ScenarioLine scenarioLine) {
+  static RaftOptions applyOverrides(RaftOptions options, ScenarioLine scenarioLine) {
     RaftOptions.Election election = options.election();
     RaftOptions.Replication replication = options.replication();
     RaftOptions.Limits limits = options.limits();
@@ -14,8 +14,8 @@ final class OptionsParser {
         new RaftOptions.Election(
             (int) scenarioLine.named("election", election.timeoutTicks()),
             (int) scenarioLine.named("heartbeat", election.heartbeatTicks()),
-            scenarioLine.isOn("prevote", election.preVote()),
-            scenarioLine.isOn("checkquorum", election.checkQuorum())),
+            scenarioLine.isEnabled("prevote", election.preVote()),
+            scenarioLine.isEnabled("checkquorum", election.checkQuorum())),
         new RaftOptions.Replication(
             scenarioLine.named("appendbytes", replication.appendBytes()),
             (int) scenarioLine.named("window", replication.windowMessages()),
@@ -26,8 +26,8 @@ final class OptionsParser {
             (int) scenarioLine.named("reads", limits.pendingReads()),
             (int) scenarioLine.named("writes", limits.outstandingWrites()),
             scenarioLine.named("writebytes", limits.writeBytes())),
-        new RaftOptions.Tail(
-            (int) scenarioLine.named("tail", options.tail().entries()),
-            scenarioLine.named("tailbytes", options.tail().bytes())));
+        new RaftOptions.Retention(
+            (int) scenarioLine.named("tail", options.retention().entries()),
+            scenarioLine.named("tailbytes", options.retention().bytes())));
   }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /// A parsed scenario line: positional words and `key=value` arguments.
 final class ScenarioLine {
-  private final List<String> plain = new ArrayList<>();
+  private final List<String> positional = new ArrayList<>();
   private final Map<String, String> named = new LinkedHashMap<>();
   private final String text;
 
@@ -28,25 +28,25 @@ final class ScenarioLine {
       if (equals > 0) {
         scenarioLine.named.put(word.substring(0, equals), word.substring(equals + 1));
       } else {
-        scenarioLine.plain.add(word);
+        scenarioLine.positional.add(word);
       }
     }
     return scenarioLine;
   }
 
   int size() {
-    return plain.size();
+    return positional.size();
   }
 
   String at(int position) {
-    if (position >= plain.size()) {
+    if (position >= positional.size()) {
       throw new IllegalArgumentException("word " + position + " is missing in: " + text);
     }
-    return plain.get(position);
+    return positional.get(position);
   }
 
   boolean has(String word) {
-    return plain.contains(word);
+    return positional.contains(word);
   }
 
   MemberId member(int position) {
@@ -71,7 +71,7 @@ final class ScenarioLine {
     return named(key).map(Long::parseLong).orElse(defaultValue);
   }
 
-  boolean isOn(String key, boolean defaultValue) {
+  boolean isEnabled(String key, boolean defaultValue) {
     return named(key).map(word -> word.equals("on") || word.equals("yes")).orElse(defaultValue);
   }
 
@@ -92,7 +92,7 @@ final class ScenarioLine {
 
   /// The entries that follow `=`.
   List<EntryId> entriesFrom(int position) {
-    return plain.subList(position, plain.size()).stream()
+    return positional.subList(position, positional.size()).stream()
         .filter(word -> word.contains("/"))
         .map(ScenarioLine::entry)
         .toList();
@@ -101,7 +101,7 @@ final class ScenarioLine {
   /// The entries that follow `=`. The payload is either a membership change, as in
   /// `3/4:+v4_explicit`, or the entry's ID.
   List<Entry> logFrom(int position) {
-    return plain.subList(position, plain.size()).stream()
+    return positional.subList(position, positional.size()).stream()
         .filter(word -> word.contains("/"))
         .map(ScenarioLine::logEntry)
         .toList();

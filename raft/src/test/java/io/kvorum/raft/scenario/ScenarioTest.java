@@ -34,7 +34,7 @@ class ScenarioTest {
 
   @ParameterizedTest
   @MethodSource("scenarios")
-  void scenario_run_holds(String name) throws Exception {
+  void scenario_passes(String name) throws Exception {
     List<String> lines = Files.readAllLines(directory().resolve(name));
     World world = new World();
     int expectationCount = 0;
@@ -67,7 +67,7 @@ class ScenarioTest {
     }
   }
 
-  private static void execute(World world, String line, String where) {
+  private static void execute(World world, String line, String location) {
     try {
       ScenarioLine scenarioLine = ScenarioLine.of(line);
       if (scenarioLine.at(0).equals("expect")) {
@@ -80,9 +80,9 @@ class ScenarioTest {
       } else {
         world.execute(scenarioLine);
       }
-      world.invariantChecker.checkLogsMatch();
+      world.invariantChecker.checkLogMatching();
     } catch (AssertionError | RuntimeException failure) {
-      throw new AssertionError(where + ": " + line + "\n  " + failure.getMessage(), failure);
+      throw new AssertionError(location + ": " + line + "\n  " + failure.getMessage(), failure);
     }
   }
 }

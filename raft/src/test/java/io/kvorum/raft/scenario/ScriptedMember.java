@@ -7,6 +7,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.HardState;
+import io.kvorum.raft.InitialState;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.Persist;
@@ -16,7 +17,6 @@ import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.StartState;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChanger;
 import io.kvorum.raft.membership.Configuration;
@@ -47,7 +47,7 @@ final class ScriptedMember {
   private Configuration configuration;
   private EntryId flushed;
   private Configuration flushedConfiguration;
-  boolean keepsApplied = true;
+  boolean retainsAppliedState = true;
 
   private final Deque<Object> unapplied = new ArrayDeque<>();
   private final Deque<Ready.LogRead> logReads = new ArrayDeque<>();
@@ -55,15 +55,15 @@ final class ScriptedMember {
   private @Nullable RaftCore core;
 
   /// The fatal error that stopped the member, if any.
-  @Nullable String fatal;
+  @Nullable String fatalError;
 
   /// Effects not yet consumed by the scenario.
   final List<Envelope> sent = new ArrayList<>();
 
-  final List<Entry> appliedNow = new ArrayList<>();
+  final List<Entry> newlyApplied = new ArrayList<>();
   final List<Ready.ReadIndexResult> reads = new ArrayList<>();
   final List<Ready.RejectedProposal> rejections = new ArrayList<>();
-  final Deque<Ready.SnapshotRequest> snapshotsWanted = new ArrayDeque<>();
+  final Deque<Ready.SnapshotRequest> snapshotRequests = new ArrayDeque<>();
 
   ScriptedMember(
       MemberId id,
@@ -90,10 +90,10 @@ final class ScriptedMember {
   }
 
   /// Restarts the member from its disk. Of the storage commands that were not synced, only the
-  /// oldest `keptCommands` survive.
-  void restart(int keptCommands) {
-    syncQuietly(keptCommands);
-    if (keepsApplied && fatal == null) {
+  /// oldest `survivingCommands` survive.
+  void restart(int survivingCommands) {
+    syncWithoutNotifying(survivingCommands);
+    if (retainsAppliedState && fatalError == null) {
       flush();
     }
     start();
@@ -111,23 +111,24 @@ final class ScriptedMember {
 
   private void start() {
     boot++;
-    fatal = null;
+    fatalError = null;
     unsynced.clear();
     unapplied.clear();
     logReads.clear();
-    snapshotsWanted.clear();
+    snapshotRequests.clear();
     applied = flushed;
     configuration = flushedConfiguration;
     try {
-      core = new RaftCore(id, options, startState(), new SplittableRandom(31 * id.value() + boot));
+      core =
+          new RaftCore(id, options, initialState(), new SplittableRandom(31 * id.value() + boot));
       drain();
     } catch (RaftRecoveryException refused) {
       core = null;
-      fatal = String.valueOf(refused.getMessage());
+      fatalError = String.valueOf(refused.getMessage());
     }
   }
 
-  private StartState startState() {
+  private InitialState initialState() {
     List<EntryId> runStarts = new ArrayList<>();
     long term = base.term();
     for (Entry entry : durableLog.headMap(flushed.index(), true).values()) {
@@ -136,7 +137,7 @@ final class ScriptedMember {
         term = entry.term();
       }
     }
-    return new StartState(
+    return new InitialState(
         hardState,
         base,
         runStarts,
@@ -167,7 +168,7 @@ final class ScriptedMember {
       inputs.forEach(core::step);
       drain();
     } catch (InvariantViolationException | LogRolledBackException violation) {
-      fatal = String.valueOf(violation.getMessage());
+      fatalError = String.valueOf(violation.getMessage());
       core = null;
     }
   }
@@ -180,14 +181,14 @@ final class ScriptedMember {
       ready.install().ifPresent(unapplied::addLast);
       unapplied.addAll(ready.committed());
       logReads.addAll(ready.logReads());
-      snapshotsWanted.addAll(ready.snapshotRequests());
+      snapshotRequests.addAll(ready.snapshotRequests());
       reads.addAll(ready.reads());
       rejections.addAll(ready.rejections());
-      ready.dropLogTo().ifPresent(this::dropLog);
+      ready.compactLogTo().ifPresent(this::compactLog);
     }
   }
 
-  private void dropLog(long index) {
+  private void compactLog(long index) {
     NavigableMap<Long, Entry> dropped = durableLog.headMap(index, true);
     base = dropped.lastEntry().getValue().id();
     dropped.clear();
@@ -195,13 +196,13 @@ final class ScriptedMember {
 
   /// Makes the oldest `count` storage commands durable with one sync.
   void sync(int count) {
-    long sequence = syncQuietly(count);
+    long sequence = syncWithoutNotifying(count);
     if (sequence > 0) {
       step(new Input.Persisted(sequence));
     }
   }
 
-  private long syncQuietly(int count) {
+  private long syncWithoutNotifying(int count) {
     long sequence = 0;
     for (int i = 0; i < count && !unsynced.isEmpty(); i++) {
       Persist command = unsynced.removeFirst();
@@ -249,7 +250,7 @@ final class ScriptedMember {
       }
       entries.add(entry);
     }
-    step(new Input.LogReadDone(read, entries));
+    step(new Input.LogReadCompleted(read, entries));
     return true;
   }
 
@@ -272,7 +273,7 @@ final class ScriptedMember {
 
   private void apply(Entry entry) {
     applied = entry.id();
-    appliedNow.add(entry);
+    newlyApplied.add(entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       ConfigChange change = ConfigChangeParser.parse(entry.payload().toStringUtf8());
       // An illegal change is a no-op (raft-M2, raft-M7).
@@ -299,7 +300,7 @@ final class ScriptedMember {
 
   RaftCore core() {
     if (core == null) {
-      throw new IllegalStateException("member " + id + " is not running: " + fatal);
+      throw new IllegalStateException("member " + id + " is not running: " + fatalError);
     }
     return core;
   }
@@ -328,11 +329,11 @@ final class ScriptedMember {
     return hardState;
   }
 
-  boolean holdsDurably(Entry entry) {
+  boolean isDurable(Entry entry) {
     return entry.index() <= base.index() || entry.equals(durableLog.get(entry.index()));
   }
 
-  boolean holdsDurably(EntryId id) {
+  boolean isDurable(EntryId id) {
     Entry held = durableLog.get(id.index());
     return id.index() <= base.index() || (held != null && held.id().equals(id));
   }

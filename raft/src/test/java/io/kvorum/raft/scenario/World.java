@@ -1,7 +1,6 @@
 package io.kvorum.raft.scenario;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
@@ -13,6 +12,7 @@ import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.ArrayList;
@@ -31,12 +31,13 @@ final class World {
 
   final NavigableMap<MemberId, ScriptedMember> members = new TreeMap<>();
   final Network network = new Network();
-  final Tokens tokens = new Tokens();
+  final TokenRegistry tokenRegistry = new TokenRegistry();
   final InvariantChecker invariantChecker = new InvariantChecker(this);
   private final Set<MemberId> paused = new TreeSet<>();
-  private final Set<MemberId> heldDisks = new TreeSet<>();
-  private final Set<MemberId> heldAppliers = new TreeSet<>();
-  private RaftOptions options = RaftOptions.defaults().withTail(new RaftOptions.Tail(0, 0));
+  private final Set<MemberId> blockedDisks = new TreeSet<>();
+  private final Set<MemberId> blockedAppliers = new TreeSet<>();
+  private RaftOptions options =
+      RaftOptions.defaults().withRetention(new RaftOptions.Retention(0, 0));
   private boolean servesSnapshots = true;
 
   ScriptedMember member(MemberId id) {
@@ -48,9 +49,9 @@ final class World {
   }
 
   /// Whether the disk of the member `id`, if there is one, contains this entry.
-  boolean holdsDurably(MemberId id, EntryId entry) {
+  boolean isDurable(MemberId id, EntryId entry) {
     ScriptedMember member = members.get(id);
-    return member != null && member.holdsDurably(entry);
+    return member != null && member.isDurable(entry);
   }
 
   void execute(ScenarioLine scenarioLine) {
@@ -94,7 +95,7 @@ final class World {
   }
 
   private void bootstrap(ScenarioLine scenarioLine) {
-    options = OptionsParser.change(options, scenarioLine);
+    options = OptionsParser.applyOverrides(options, scenarioLine);
     servesSnapshots = !scenarioLine.named("snapshots").equals(Optional.of("held"));
     List<MemberId> voters = ScenarioLine.members(scenarioLine.at(1));
     List<MemberId> learners =
@@ -102,7 +103,7 @@ final class World {
     Configuration configuration = Configuration.of(voters, learners);
     EntryId base = new EntryId(1, scenarioLine.named("index", 1));
     for (MemberId id : configuration.members()) {
-      HardState hardState = new HardState(new Ballot(1, Optional.empty()), base.index());
+      HardState hardState = new HardState(new TermAndVote(1, Optional.empty()), base.index());
       members.put(id, new ScriptedMember(id, options, configuration, base, hardState));
     }
   }
@@ -117,17 +118,18 @@ final class World {
   /// The options take effect at the next start of the member, except for `flush`.
   private void setOptions(ScenarioLine scenarioLine) {
     ScriptedMember member = member(scenarioLine.member(1));
-    member.options = OptionsParser.change(member.options, scenarioLine);
-    member.keepsApplied = scenarioLine.isOn("flush", member.keepsApplied);
+    member.options = OptionsParser.applyOverrides(member.options, scenarioLine);
+    member.retainsAppliedState = scenarioLine.isEnabled("flush", member.retainsAppliedState);
   }
 
   /// `disk-holds 2 = 1/2 3/3:+v4 term=3 vote=1 commit=2`
   private void writeToDisk(ScenarioLine scenarioLine) {
     List<Entry> entries = scenarioLine.logFrom(2);
     long term = scenarioLine.named("term", entries.isEmpty() ? 1 : entries.getLast().term());
-    Ballot ballot = new Ballot(term, scenarioLine.named("vote").map(ScenarioLine::member));
+    TermAndVote termAndVote =
+        new TermAndVote(term, scenarioLine.named("vote").map(ScenarioLine::member));
     ScriptedMember member = member(scenarioLine.member(1));
-    member.writeToDisk(entries, new HardState(ballot, scenarioLine.named("commit", 1)));
+    member.writeToDisk(entries, new HardState(termAndVote, scenarioLine.named("commit", 1)));
     member.restart(0);
   }
 
@@ -141,7 +143,7 @@ final class World {
       member.restart((int) scenarioLine.named("tear", Integer.MAX_VALUE));
     }
     if (!scenarioLine.has("keep-network")) {
-      network.dropTo(member.id);
+      network.dropMessagesTo(member.id);
     }
   }
 
@@ -161,12 +163,12 @@ final class World {
   /// Ticks a member until it campaigns or clearly will not.
   private void campaign(ScriptedMember member) {
     Ready.RoleChange before = member.role();
-    int most = 2 * member.options.election().timeoutTicks();
-    for (int i = 0; i < most; i++) {
+    int max = 2 * member.options.election().timeoutTicks();
+    for (int i = 0; i < max; i++) {
       member.step(new Input.Tick());
       RoleKind now = member.role().role();
       boolean campaigns = now == RoleKind.PRE_CANDIDATE || now == RoleKind.CANDIDATE;
-      if (!member.role().equals(before) || (campaigns && i == most - 1)) {
+      if (!member.role().equals(before) || (campaigns && i == max - 1)) {
         return;
       }
     }
@@ -175,15 +177,15 @@ final class World {
   private void propose(ScenarioLine scenarioLine) {
     String text = scenarioLine.textFrom(2);
     ByteString payload = text.equals("(empty)") ? ByteString.EMPTY : ByteString.copyFromUtf8(text);
-    member(scenarioLine.member(1)).step(new Input.Propose(tokens.add(text), payload));
+    member(scenarioLine.member(1)).step(new Input.Propose(tokenRegistry.add(text), payload));
   }
 
   private void proposeChange(ScenarioLine scenarioLine) {
     String text = scenarioLine.textFrom(2);
     member(scenarioLine.member(1))
         .step(
-            new Input.ProposeChange(
-                tokens.add(scenarioLine.at(2)),
+            new Input.ProposeConfigChange(
+                tokenRegistry.add(scenarioLine.at(2)),
                 ConfigChangeParser.parse(text),
                 ByteString.copyFromUtf8(text)));
   }
@@ -191,8 +193,8 @@ final class World {
   private void read(ScenarioLine scenarioLine) {
     List<Input> reads = new ArrayList<>();
     for (int i = 2; i < scenarioLine.size(); i++) {
-      long token = tokens.add(scenarioLine.at(i));
-      invariantChecker.readStarts(token);
+      long token = tokenRegistry.add(scenarioLine.at(i));
+      invariantChecker.onReadStarted(token);
       reads.add(new Input.ReadIndex(token));
     }
     member(scenarioLine.member(1)).step(reads);
@@ -201,7 +203,7 @@ final class World {
   private void transfer(ScenarioLine scenarioLine) {
     String name = "transfer-to-" + scenarioLine.at(3);
     member(scenarioLine.member(1))
-        .step(new Input.TransferLeadership(tokens.add(name), scenarioLine.member(3)));
+        .step(new Input.TransferLeadership(tokenRegistry.add(name), scenarioLine.member(3)));
   }
 
   /// `compact 1 7`: the state is durable up to 7, so the log can be compacted up to that index.
@@ -217,12 +219,12 @@ final class World {
     ScriptedMember sender = member(link.from());
     switch (scenarioLine.at(2)) {
       case "ready" -> {
-        Ready.SnapshotRequest wanted = sender.snapshotsWanted.removeFirst();
+        Ready.SnapshotRequest request = sender.snapshotRequests.removeFirst();
         if (scenarioLine.named("at").isPresent()) {
           SnapshotMarker other = MessageSyntax.marker(scenarioLine);
-          sender.step(new Input.SnapshotReady(wanted.peer(), wanted.term(), other));
+          sender.step(new Input.SnapshotReady(request.peer(), request.term(), other));
         } else {
-          offerSnapshot(sender, wanted);
+          offerSnapshot(sender, request);
         }
       }
       case "ok" -> reportSnapshot(link, scenarioLine.number(3), Delivery.DELIVERED);
@@ -231,12 +233,12 @@ final class World {
     }
   }
 
-  private void offerSnapshot(ScriptedMember sender, Ready.SnapshotRequest wanted) {
-    if (sender.applied().index() >= wanted.minIndex()) {
-      sender.step(new Input.SnapshotReady(wanted.peer(), wanted.term(), sender.snapshot()));
-      if (network.isCut(new Link(sender.id, wanted.peer()))) {
+  private void offerSnapshot(ScriptedMember sender, Ready.SnapshotRequest request) {
+    if (sender.applied().index() >= request.minIndex()) {
+      sender.step(new Input.SnapshotReady(request.peer(), request.term(), sender.snapshot()));
+      if (network.isCut(new Link(sender.id, request.peer()))) {
         reportSnapshot(
-            new Link(sender.id, wanted.peer()), sender.applied().index(), Delivery.FAILED);
+            new Link(sender.id, request.peer()), sender.applied().index(), Delivery.FAILED);
       }
     }
   }
@@ -248,11 +250,11 @@ final class World {
   private void disk(ScenarioLine scenarioLine) {
     MemberId id = scenarioLine.member(1);
     switch (scenarioLine.at(2)) {
-      case "hold" -> heldDisks.add(id);
+      case "hold" -> blockedDisks.add(id);
       case "release" -> {
         int count = scenarioLine.size() > 3 ? (int) scenarioLine.number(3) : Integer.MAX_VALUE;
         if (count == Integer.MAX_VALUE) {
-          heldDisks.remove(id);
+          blockedDisks.remove(id);
         }
         member(id).sync(count);
       }
@@ -263,15 +265,15 @@ final class World {
   private void apply(ScenarioLine scenarioLine) {
     MemberId id = scenarioLine.member(1);
     switch (scenarioLine.at(2)) {
-      case "hold" -> heldAppliers.add(id);
+      case "hold" -> blockedAppliers.add(id);
       case "block" -> {
-        heldAppliers.add(id);
+        blockedAppliers.add(id);
         member(id).step(new Input.StateStoreBlocked());
       }
       case "release" -> {
         int count = scenarioLine.size() > 3 ? (int) scenarioLine.number(3) : Integer.MAX_VALUE;
         if (count == Integer.MAX_VALUE) {
-          heldAppliers.remove(id);
+          blockedAppliers.remove(id);
           member(id).step(new Input.StateStoreResumed());
         }
         member(id).apply(count);
@@ -373,23 +375,23 @@ final class World {
     } else if (scenarioLine.named("for").isPresent()) {
       for (long i = scenarioLine.named("for", 1); i > 0; i--) {
         tickAll();
-        runUntilQuiet(members.keySet());
+        runUntilIdle(members.keySet());
       }
     } else {
-      runUntilQuiet(
+      runUntilIdle(
           scenarioLine.size() > 1 ? ScenarioLine.members(scenarioLine.at(1)) : members.keySet());
     }
   }
 
   private void runUntil(ScenarioLine expectation, long maxTicks) {
     Expectations expectations = new Expectations(this);
-    runUntilQuiet(members.keySet());
-    for (long i = 0; !expectations.holds(expectation); i++) {
+    runUntilIdle(members.keySet());
+    for (long i = 0; !expectations.isSatisfied(expectation); i++) {
       if (i == maxTicks) {
         throw new AssertionError("not within " + maxTicks + " ticks: " + expectation);
       }
       tickAll();
-      runUntilQuiet(members.keySet());
+      runUntilIdle(members.keySet());
     }
   }
 
@@ -398,7 +400,7 @@ final class World {
     collect();
   }
 
-  private void runUntilQuiet(Collection<MemberId> ids) {
+  private void runUntilIdle(Collection<MemberId> ids) {
     int steps = 0;
     while (runOnce(ids)) {
       if (++steps > MAX_STEPS) {
@@ -428,18 +430,18 @@ final class World {
 
   private boolean work(ScriptedMember member) {
     boolean moved = false;
-    if (!heldDisks.contains(member.id) && member.unsynced() > 0) {
+    if (!blockedDisks.contains(member.id) && member.unsynced() > 0) {
       member.sync(Integer.MAX_VALUE);
       collect();
       moved = true;
     }
-    if (!heldAppliers.contains(member.id) && member.unapplied() > 0) {
+    if (!blockedAppliers.contains(member.id) && member.unapplied() > 0) {
       member.apply(Integer.MAX_VALUE);
       moved = true;
     }
     moved |= member.readLog();
-    if (servesSnapshots && !member.snapshotsWanted.isEmpty()) {
-      offerSnapshot(member, member.snapshotsWanted.removeFirst());
+    if (servesSnapshots && !member.snapshotRequests.isEmpty()) {
+      offerSnapshot(member, member.snapshotRequests.removeFirst());
       moved = true;
     }
     return moved;

@@ -3,11 +3,11 @@ package io.kvorum.raft.simulation;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
+import io.kvorum.raft.InitialState;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.StartState;
 import io.kvorum.raft.log.RecoveredLog;
 
 /// Dispatches simulation events to all invariant checkers.
@@ -18,7 +18,7 @@ final class Checkers {
   private final LogChecker logs;
   private final CommitChecker commits;
   private final MembershipChecker memberships;
-  private final LeaderStabilityChecker reachability;
+  private final LeaderStabilityChecker leaderStability;
   private final DiskHangInjector hangs;
   private final CoverageDetector coverageDetector;
 
@@ -29,7 +29,7 @@ final class Checkers {
     this.logs = new LogChecker(world, commits, checkMode);
     this.elections = new ElectionChecker(commits);
     this.memberships = new MembershipChecker(world);
-    this.reachability = new LeaderStabilityChecker(world);
+    this.leaderStability = new LeaderStabilityChecker(world);
     this.hangs = new DiskHangInjector(world);
     this.coverageDetector = new CoverageDetector(world);
   }
@@ -50,79 +50,79 @@ final class Checkers {
     return hangs;
   }
 
-  CoverageDetector situations() {
+  CoverageDetector coverageDetector() {
     return coverageDetector;
   }
 
-  void recovered(Host host, RecoveredLog recovered, StartState start) {
-    logs.recovered(host, recovered, start);
-    coverageDetector.recovered(host, recovered);
+  void onRecovered(Host host, RecoveredLog recovered, InitialState start) {
+    logs.onRecovered(host, recovered, start);
+    coverageDetector.onRecovered(host, recovered);
   }
 
-  void started(MemberProcess process) {
-    memberships.configured(process);
-    stepped(process, new Input.Tick());
+  void onStarted(MemberProcess process) {
+    memberships.onConfigured(process);
+    onStepped(process, new Input.Tick());
   }
 
-  void drained(MemberProcess process, Ready ready) {
-    commits.drained(process, ready);
+  void onDrained(MemberProcess process, Ready ready) {
+    commits.onDrained(process, ready);
   }
 
   /// A message is being sent.
-  void sent(MemberProcess process, Envelope envelope) {
+  void onSent(MemberProcess process, Envelope envelope) {
     if (checkMode == CheckMode.EVERYTHING) {
-      elections.sent(process, envelope);
-      logs.sent(process, envelope);
+      elections.onSent(process, envelope);
+      logs.onSent(process, envelope);
     }
-    coverageDetector.sent(process, envelope);
+    coverageDetector.onSent(process, envelope);
   }
 
   /// A command was submitted to storage.
-  void issued(MemberProcess process, Persist command) {
-    coverageDetector.issued(process, command);
-    logs.issued(process, command);
+  void onIssued(MemberProcess process, Persist command) {
+    coverageDetector.onIssued(process, command);
+    logs.onIssued(process, command);
   }
 
   /// Storage has reported that everything up to `sequence` is durable.
-  void persisted(MemberProcess process, long sequence) {
-    logs.persisted(process, sequence);
+  void onPersisted(MemberProcess process, long sequence) {
+    logs.onPersisted(process, sequence);
   }
 
   /// The core has processed an input, and the resulting work is done.
-  void stepped(MemberProcess process, Input input) {
+  void onStepped(MemberProcess process, Input input) {
     Ready.RoleChange now = process.core.currentRole();
     if (!now.equals(process.observedState.role)) {
-      elections.changed(process, now);
-      coverageDetector.changed(process, now, input);
+      elections.onRoleChanged(process, now);
+      coverageDetector.onRoleChanged(process, now, input);
       if (now.role() == RoleKind.LEADER) {
-        process.observedState.ledFrom = process.core.lastIndex();
+        process.observedState.leadershipStartIndex = process.core.lastIndex();
         memberships.checkIntersections();
       }
       process.observedState.role = now;
     }
     if (input instanceof Input.ConfigurationApplied) {
-      elections.reconfigured(process, now);
+      elections.onReconfigured(process, now);
     }
-    reachability.stepped(process, input);
+    leaderStability.onStepped(process, input);
     if (input instanceof Input.Tick) {
       hangs.check();
     }
-    coverageDetector.stepped(process, input);
+    coverageDetector.onStepped(process, input);
     process.observedState.commitIndex = process.core.commitIndex();
   }
 
-  void applied(MemberProcess process, Entry entry) {
-    commits.applied(process);
-    world.clients().applied(process, entry);
+  void onApplied(MemberProcess process, Entry entry) {
+    commits.onApplied(process);
+    world.clients().onApplied(process, entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
-      coverageDetector.reconfigured(process);
-      memberships.configured(process);
+      coverageDetector.onReconfigured(process);
+      memberships.onConfigured(process);
     }
   }
 
   /// A snapshot has replaced the state of a process.
-  void installed(MemberProcess process) {
-    commits.installed(process);
-    memberships.configured(process);
+  void onInstalled(MemberProcess process) {
+    commits.onInstalled(process);
+    memberships.onConfigured(process);
   }
 }

@@ -23,13 +23,13 @@ final class Clients {
     boolean isRejected;
     long appliedIndex;
 
-    Put(MemberProcess at) {
-      this.roleThen = at.core.currentRole().role();
+    Put(MemberProcess process) {
+      this.roleThen = process.core.currentRole().role();
     }
   }
 
   /// A read that waits for its index.
-  private record Read(MemberProcess at, long requiredIndex) {}
+  private record Read(MemberProcess process, long requiredIndex) {}
 
   private final World world;
   private final RandomGenerator random;
@@ -49,38 +49,38 @@ final class Clients {
     return ++lastToken;
   }
 
-  void act() {
+  void sendRandomRequest() {
     List<MemberProcess> running = world.running();
     if (running.isEmpty()) {
       return;
     }
-    MemberProcess at = running.get(random.nextInt(running.size()));
+    MemberProcess process = running.get(random.nextInt(running.size()));
     if (random.nextInt(3) == 0) {
-      read(at);
+      read(process);
     } else {
-      put(at);
+      put(process);
     }
   }
 
   /// Proposes a put, and returns its token.
-  long put(MemberProcess at) {
+  long put(MemberProcess process) {
     long token = nextToken();
-    puts.put(token, new Put(at));
-    at.step(new Input.Propose(token, payload(token)));
+    puts.put(token, new Put(process));
+    process.step(new Input.Propose(token, payload(token)));
     return token;
   }
 
   /// Starts a read and returns its token.
-  long read(MemberProcess at) {
+  long read(MemberProcess process) {
     long token = nextToken();
-    reads.put(token, new Read(at, acknowledgedIndex));
-    at.step(new Input.ReadIndex(token));
+    reads.put(token, new Read(process, acknowledgedIndex));
+    process.step(new Input.ReadIndex(token));
     return token;
   }
 
   private ByteString payload(long token) {
     int padding = random.nextInt(8) == 0 ? random.nextInt(400) : random.nextInt(24);
-    if (world.isFaulty(Fault.HUGE_ENTRY, random, 200)) {
+    if (world.shouldInject(Fault.HUGE_ENTRY, random, 200)) {
       padding = HUGE_BYTES;
     }
     ByteBuffer bytes = ByteBuffer.allocate(KvState.PUT_BYTES + padding);
@@ -98,12 +98,12 @@ final class Clients {
     return put != null && put.isRejected;
   }
 
-  boolean isUndecided(long readToken) {
+  boolean isReadPending(long readToken) {
     return reads.containsKey(readToken);
   }
 
   /// Records that a member applied a put. Only the first member to apply an entry matters.
-  void applied(MemberProcess process, Entry entry) {
+  void onApplied(MemberProcess process, Entry entry) {
     acknowledgedIndex = Math.max(acknowledgedIndex, entry.index());
     if (entry.payload().size() < KvState.PUT_BYTES) {
       return;
@@ -135,32 +135,33 @@ final class Clients {
           put.appliedIndex == 0, "raft-I19", "%s came after the put was applied", rejected);
       put.isRejected = true;
     }
-    cover(rejected.rejection());
+    recordCoverage(rejected.rejection());
   }
 
-  private void cover(ProposalRejection rejection) {
+  private void recordCoverage(ProposalRejection rejection) {
     switch (rejection) {
       case UNCOMMITTED_LIMIT -> world.coverage().hit(CoveragePoint.UNCOMMITTED_LIMIT_HIT);
-      case CHANGE_PENDING -> world.coverage().hit(CoveragePoint.CHANGE_REFUSED_AS_PENDING);
-      case CHANGE_ILLEGAL -> world.coverage().hit(CoveragePoint.CHANGE_REFUSED_AS_ILLEGAL);
-      case TRANSFERRING -> world.coverage().hit(CoveragePoint.REFUSED_WHILE_TRANSFERRING);
-      case TRANSFER_TARGET -> world.coverage().hit(CoveragePoint.TRANSFER_REFUSED);
+      case CONF_CHANGE_PENDING ->
+          world.coverage().hit(CoveragePoint.CONF_CHANGE_REJECTED_WHILE_PENDING);
+      case INVALID_CONF_CHANGE -> world.coverage().hit(CoveragePoint.INVALID_CONF_CHANGE_REJECTED);
+      case TRANSFERRING -> world.coverage().hit(CoveragePoint.REJECTED_DURING_TRANSFER);
+      case INVALID_TRANSFER_TARGET -> world.coverage().hit(CoveragePoint.TRANSFER_REJECTED);
       case NO_LEADER, NOT_LEADER, STOPPED -> {}
     }
   }
 
-  void readDecided(MemberProcess process, ReadIndexResult verdict) {
-    Read read = reads.remove(verdict.token());
+  void onReadResult(MemberProcess process, ReadIndexResult result) {
+    Read read = reads.remove(result.token());
     SimulationFailureException.check(
-        read != null && read.at().equals(process),
+        read != null && read.process().equals(process),
         "raft-I18",
         "%s reports %s, but has no such read",
         process,
-        verdict);
+        result);
     if (read == null) {
       return;
     }
-    switch (verdict) {
+    switch (result) {
       case ReadIndexResult.Aborted _ -> world.coverage().hit(CoveragePoint.READ_ABORTED);
       case ReadIndexResult.Confirmed(var token, var index) -> {
         SimulationFailureException.check(
@@ -172,15 +173,15 @@ final class Clients {
             index,
             read.requiredIndex());
         acknowledgedIndex = Math.max(acknowledgedIndex, index);
-        coverConfirmed(process);
+        recordReadCoverage(process);
       }
     }
   }
 
-  private void coverConfirmed(MemberProcess process) {
+  private void recordReadCoverage(MemberProcess process) {
     boolean isLeader = process.core.currentRole().role() == RoleKind.LEADER;
     if (isLeader) {
-      world.checkers().situations().readConfirmed();
+      world.checkers().coverageDetector().onReadConfirmed();
     }
     world
         .coverage()

@@ -18,7 +18,7 @@ import java.util.Arrays;
 final class CommitChecker {
   private final World world;
   private final CheckMode checkMode;
-  private long committedTo = 1;
+  private long committedIndex = 1;
   // Slot i belongs to index i.
   private long[] terms = new long[1024];
   private long[] hashes = new long[1024];
@@ -32,19 +32,19 @@ final class CommitChecker {
     hashes[1] = LogImage.bootstrapHash(new EntryId(1, 1));
   }
 
-  long committedTo() {
-    return committedTo;
+  long committedIndex() {
+    return committedIndex;
   }
 
   /// The hash of the committed log up to `index`.
   long hashAt(long index) {
-    return index <= committedTo ? hashes[(int) index] : 0;
+    return index <= committedIndex ? hashes[(int) index] : 0;
   }
 
   /// Checks raft-I6 and raft-R6, and raft-I8 when an entry is committed for the first time.
-  void stepped(MemberProcess process, Input input) {
+  void onStepped(MemberProcess process, Input input) {
     long commit = process.core.commitIndex();
-    if (commit == process.observedState.commitIndex && commit <= committedTo) {
+    if (commit == process.observedState.commitIndex && commit <= committedIndex) {
       return;
     }
     SimulationFailureException.check(
@@ -64,7 +64,7 @@ final class CommitChecker {
           process,
           commit);
     }
-    if (commit > committedTo) {
+    if (commit > committedIndex) {
       RoleChange leadership = leadership(process);
       SimulationFailureException.check(
           leadership.role() == RoleKind.LEADER || checkMode == CheckMode.CONSEQUENCES,
@@ -72,7 +72,7 @@ final class CommitChecker {
           "%s commits %d, the leaders only %d",
           process,
           commit,
-          committedTo);
+          committedIndex);
       extend(process, leadership.term(), commit);
     }
   }
@@ -104,7 +104,7 @@ final class CommitChecker {
     Configuration configuration = leader.configuration();
     SimulationFailureException.check(
         checkMode == CheckMode.CONSEQUENCES
-            || Quorum.of(configuration).hasQuorum(member -> holds(member, model, commit)),
+            || Quorum.of(configuration).hasQuorum(member -> containsEntry(member, model, commit)),
         "raft-I8",
         "%s commits %d, which no quorum of %s holds durably",
         leader,
@@ -112,20 +112,21 @@ final class CommitChecker {
         configuration);
     ensureCapacity(commit);
     SimulationFailureException.check(
-        model.baseIndex() > committedTo || model.hashAt(committedTo) == hashAt(committedTo),
+        model.baseIndex() > committedIndex
+            || model.hashAt(committedIndex) == hashAt(committedIndex),
         "raft-I5",
         "%s commits %d in a log that differs from what was committed before",
         leader,
         commit);
-    for (long index = committedTo + 1; index <= commit; index++) {
+    for (long index = committedIndex + 1; index <= commit; index++) {
       terms[(int) index] = model.termAt(index);
       hashes[(int) index] = model.hashAt(index);
       leaderTerms[(int) index] = term;
     }
-    committedTo = commit;
+    committedIndex = commit;
   }
 
-  private boolean holds(MemberId member, LogImage model, long index) {
+  private boolean containsEntry(MemberId member, LogImage model, long index) {
     LogImage durable = world.host(member).durable;
     return durable.baseIndex() > index
         || (durable.covers(index) && durable.hashAt(index) == model.hashAt(index));
@@ -143,26 +144,26 @@ final class CommitChecker {
 
   /// raft-I4: a new leader has every entry committed in earlier terms, on disk or in an in-flight
   /// write.
-  void requireComplete(MemberProcess leader) {
+  void requireLeaderCompleteness(MemberProcess leader) {
     long term = leader.core.currentRole().term();
-    long required = committedTo;
+    long required = committedIndex;
     while (leaderTerms[(int) required] >= term) {
       required--;
     }
     EntryId committed = new EntryId(terms[(int) required], required);
     SimulationFailureException.check(
-        CoreProbe.holds(leader.core, committed),
+        CoreProbe.containsEntry(leader.core, committed),
         "raft-I4",
         "%s leads term %d with a log to %s, committed before was %s",
         leader,
         term,
-        CoreProbe.last(leader.core),
+        CoreProbe.lastEntryId(leader.core),
         committed);
   }
 
   /// raft-R12: entries are delivered without gaps, only once locally durable, and never while a
   /// snapshot install is pending.
-  void drained(MemberProcess process, Ready ready) {
+  void onDrained(MemberProcess process, Ready ready) {
     if (ready.install().isPresent()) {
       process.observedState.lastDelivered = ready.install().get().id().index();
     }
@@ -186,7 +187,7 @@ final class CommitChecker {
   }
 
   /// raft-I5: all members apply the same log, and have the same state at the same index.
-  void applied(MemberProcess process) {
+  void onApplied(MemberProcess process) {
     KvState state = process.state();
     long index = state.appliedIndex();
     SimulationFailureException.check(
@@ -198,20 +199,20 @@ final class CommitChecker {
         process.observedState.nextToApply);
     process.observedState.nextToApply = index + 1;
     SimulationFailureException.check(
-        index <= committedTo && state.prefixHash() == hashAt(index),
+        index <= committedIndex && state.prefixHash() == hashAt(index),
         "raft-I5",
         "%s applies %s, but another entry is committed",
         process,
         state.applied());
-    requireContents(process);
+    requireSameState(process);
   }
 
-  void installed(MemberProcess process) {
+  void onInstalled(MemberProcess process) {
     process.observedState.nextToApply = process.state().appliedIndex() + 1;
-    requireContents(process);
+    requireSameState(process);
   }
 
-  private void requireContents(MemberProcess process) {
+  private void requireSameState(MemberProcess process) {
     int index = (int) process.state().appliedIndex();
     long hash = process.state().contentHash();
     SimulationFailureException.check(

@@ -9,23 +9,23 @@ import java.util.Map;
 final class Coverage {
   private final Map<CoveragePoint, Long> counts = new EnumMap<>(CoveragePoint.class);
 
-  void hit(CoveragePoint situation) {
-    counts.merge(situation, 1L, Long::sum);
+  void hit(CoveragePoint point) {
+    counts.merge(point, 1L, Long::sum);
   }
 
-  long of(CoveragePoint situation) {
-    return counts.getOrDefault(situation, 0L);
+  long of(CoveragePoint point) {
+    return counts.getOrDefault(point, 0L);
   }
 
   void add(Coverage other) {
-    other.counts.forEach((situation, count) -> counts.merge(situation, count, Long::sum));
+    other.counts.forEach((point, count) -> counts.merge(point, count, Long::sum));
   }
 
-  List<CoveragePoint> neverSeen() {
+  List<CoveragePoint> uncovered() {
     List<CoveragePoint> missing = new ArrayList<>();
-    for (CoveragePoint situation : CoveragePoint.values()) {
-      if (of(situation) == 0) {
-        missing.add(situation);
+    for (CoveragePoint point : CoveragePoint.values()) {
+      if (of(point) == 0) {
+        missing.add(point);
       }
     }
     return missing;

@@ -24,7 +24,7 @@ import java.util.Set;
 final class CoverageDetector {
   private final World world;
   private final Map<Long, Configuration> lastConfigurations = new HashMap<>();
-  private final Map<Long, EntryId> offeredBefore = new HashMap<>();
+  private final Map<Long, EntryId> previousOffers = new HashMap<>();
   private final Map<Long, Transfer> transfers = new HashMap<>();
   private final Set<Round> lostRounds = new HashSet<>();
   private boolean isReadConfirmed;
@@ -48,11 +48,11 @@ final class CoverageDetector {
     this.world = world;
   }
 
-  private void hit(CoveragePoint situation) {
-    world.coverage().hit(situation);
+  private void hit(CoveragePoint point) {
+    world.coverage().hit(point);
   }
 
-  void recovered(Host host, RecoveredLog recovered) {
+  void onRecovered(Host host, RecoveredLog recovered) {
     long stored = host.durable.commitIndex();
     if (host.flushed.appliedIndex() > stored) {
       hit(CoveragePoint.RESTARTED_BEYOND_STORED_COMMIT);
@@ -61,7 +61,7 @@ final class CoverageDetector {
     }
   }
 
-  void issued(MemberProcess process, Persist command) {
+  void onIssued(MemberProcess process, Persist command) {
     if (command.entries().isEmpty()) {
       return;
     }
@@ -79,7 +79,7 @@ final class CoverageDetector {
     }
   }
 
-  private boolean isHeldByQuorum(MemberProcess process, EntryId id) {
+  private boolean isStoredByQuorum(MemberProcess process, EntryId id) {
     return Quorum.of(process.configuration())
         .hasQuorum(
             member -> {
@@ -88,7 +88,7 @@ final class CoverageDetector {
             });
   }
 
-  void sent(MemberProcess process, Envelope envelope) {
+  void onSent(MemberProcess process, Envelope envelope) {
     switch (envelope.message()) {
       case RaftMessage.VoteReply(var response, _) -> {
         if (response == Response.GRANTED && !process.configuration().isVoter(process.id())) {
@@ -113,7 +113,7 @@ final class CoverageDetector {
       case RaftMessage.Heartbeat _,
           RaftMessage.SnapshotOffer _,
           RaftMessage.AppendReply.Matched _,
-          RaftMessage.AppendReply.Outdated _,
+          RaftMessage.AppendReply.StaleTerm _,
           RaftMessage.HeartbeatReply _,
           RaftMessage.PreVoteRequest _,
           RaftMessage.PreVoteReply _,
@@ -121,20 +121,20 @@ final class CoverageDetector {
           RaftMessage.TimeoutNow _,
           RaftMessage.ForwardedTransfer _,
           RaftMessage.ForwardedProposal _,
-          RaftMessage.ForwardedProposalRefused _,
+          RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexRequest _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRefused _ -> {}
+          RaftMessage.ReadIndexRejected _ -> {}
     }
   }
 
-  void changed(MemberProcess process, RoleChange now, Input input) {
+  void onRoleChanged(MemberProcess process, RoleChange now, Input input) {
     RoleChange before = process.observedState.role;
     boolean isSameTerm = now.term() == before.term();
     switch (now.role()) {
       case LEADER -> {
         hit(CoveragePoint.ELECTION_WON);
-        newLeader(process, now);
+        onNewLeader(process, now);
       }
       case CANDIDATE -> {
         if (before.role() == RoleKind.CANDIDATE && !isSameTerm) {
@@ -147,7 +147,7 @@ final class CoverageDetector {
         }
         if ((before.role() == RoleKind.CANDIDATE || before.role() == RoleKind.PRE_CANDIDATE)
             && now.leader().isPresent()) {
-          hit(CoveragePoint.CANDIDATE_FELL_BACK);
+          hit(CoveragePoint.CANDIDATE_BECAME_FOLLOWER);
         }
         if (before.role() == RoleKind.LEADER) {
           onSteppedDown(isSameTerm, input);
@@ -161,7 +161,7 @@ final class CoverageDetector {
     }
   }
 
-  private void newLeader(MemberProcess process, RoleChange now) {
+  private void onNewLeader(MemberProcess process, RoleChange now) {
     for (MemberProcess other : world.running()) {
       if (!other.equals(process) && other.observedState.role.role() == RoleKind.LEADER) {
         hit(CoveragePoint.TWO_LEADERS_ALIVE);
@@ -171,7 +171,7 @@ final class CoverageDetector {
       hit(CoveragePoint.LEADER_CHANGED_IN_JOINT);
     }
     if (process.transferTerm == now.term()) {
-      hit(CoveragePoint.TRANSFER_DONE);
+      hit(CoveragePoint.TRANSFER_COMPLETED);
     }
   }
 
@@ -183,12 +183,12 @@ final class CoverageDetector {
       hit(CoveragePoint.LEADER_REMOVED_ITSELF);
     }
     if (input instanceof Input.Received(var envelope)
-        && envelope.message() instanceof RaftMessage.AppendReply.Outdated) {
-      hit(CoveragePoint.OUTDATED_LEADER_FREED);
+        && envelope.message() instanceof RaftMessage.AppendReply.StaleTerm) {
+      hit(CoveragePoint.STALE_LEADER_STEPPED_DOWN);
     }
   }
 
-  void stepped(MemberProcess process, Input input) {
+  void onStepped(MemberProcess process, Input input) {
     long commit = process.core.commitIndex();
     if (process.core.currentRole().role() == RoleKind.LEADER
         && commit > process.observedState.commitIndex) {
@@ -202,34 +202,34 @@ final class CoverageDetector {
       }
     }
     if (process.core.currentRole().role() == RoleKind.LEADER
-        && commit + 1 < process.observedState.ledFrom) {
-      uncommittedBefore(process, commit + 1);
+        && commit + 1 < process.observedState.leadershipStartIndex) {
+      detectUncommittedEarlierTerm(process, commit + 1);
     }
     if (process.observedState.lastDelivered < Math.min(commit, process.host.durable.lastIndex())
         && process.issued.baseIndex() <= process.state().appliedIndex()) {
       hit(CoveragePoint.APPLY_THROTTLED);
     }
-    transferring(process, input);
+    trackTransfer(process, input);
     if (input instanceof Input.Received(var envelope)) {
-      received(process, envelope);
+      onReceived(process, envelope);
       isReadConfirmed = false;
     } else if (input instanceof Input.ReadIndex
         && process.observedState.role.role() == RoleKind.LEADER
-        && process.observedState.commitIndex < process.observedState.ledFrom) {
+        && process.observedState.commitIndex < process.observedState.leadershipStartIndex) {
       hit(CoveragePoint.READ_BEFORE_OWN_COMMIT);
     }
   }
 
   /// A majority has an entry from an earlier term that is not yet committed (Raft figure 8).
-  private void uncommittedBefore(MemberProcess process, long index) {
+  private void detectUncommittedEarlierTerm(MemberProcess process, long index) {
     if (process.issued.covers(index)
-        && isHeldByQuorum(process, new EntryId(process.issued.termAt(index), index))) {
-      hit(CoveragePoint.EARLIER_TERM_HELD_BY_MAJORITY);
+        && isStoredByQuorum(process, new EntryId(process.issued.termAt(index), index))) {
+      hit(CoveragePoint.EARLIER_TERM_ON_MAJORITY);
     }
   }
 
   /// A message was lost.
-  void lost(Envelope envelope) {
+  void onMessageLost(Envelope envelope) {
     switch (envelope.message()) {
       case RaftMessage.Heartbeat(_, var round) ->
           lostRounds.add(new Round(envelope.from(), envelope.to(), envelope.term(), round));
@@ -246,19 +246,19 @@ final class CoverageDetector {
           RaftMessage.VoteReply _,
           RaftMessage.TimeoutNow _,
           RaftMessage.ForwardedTransfer _,
-          RaftMessage.ForwardedProposalRefused _,
+          RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRefused _ -> {}
+          RaftMessage.ReadIndexRejected _ -> {}
     }
   }
 
   /// A leader has confirmed a read in the current step.
-  void readConfirmed() {
+  void onReadConfirmed() {
     isReadConfirmed = true;
   }
 
   /// Tracks a transfer from the request until the leader abandons it.
-  private void transferring(MemberProcess process, Input input) {
+  private void trackTransfer(MemberProcess process, Input input) {
     long id = process.id().value();
     RoleChange role = process.core.currentRole();
     Transfer pending = transfers.get(id);
@@ -293,7 +293,7 @@ final class CoverageDetector {
     }
   }
 
-  private void received(MemberProcess process, Envelope envelope) {
+  private void onReceived(MemberProcess process, Envelope envelope) {
     RoleChange role = process.core.currentRole();
     switch (envelope.message()) {
       case RaftMessage.VoteRequest(_, _, var cause) -> {
@@ -305,8 +305,8 @@ final class CoverageDetector {
       case RaftMessage.PreVoteRequest(var last, _) -> {
         if (CoreProbe.isInLeaderLease(process.core)) {
           hit(CoveragePoint.PRE_VOTE_IGNORED_FOR_LIVE_LEADER);
-        } else if (last.compareTo(CoreProbe.last(process.core)) < 0) {
-          hit(CoveragePoint.PRE_VOTE_REFUSED_BY_LOG);
+        } else if (last.compareTo(CoreProbe.lastEntryId(process.core)) < 0) {
+          hit(CoveragePoint.PRE_VOTE_REJECTED_FOR_STALE_LOG);
         }
         learned(process);
       }
@@ -332,7 +332,7 @@ final class CoverageDetector {
           hit(CoveragePoint.APPEND_WHILE_INSTALLING);
         }
       }
-      case RaftMessage.SnapshotOffer(var offered) -> offered(process, offered.id());
+      case RaftMessage.SnapshotOffer(var offered) -> onSnapshotOffered(process, offered.id());
       case RaftMessage.AppendReply.Matched(var matchIndex) -> {
         PeerProgress known = process.core.progress().get(envelope.from());
         if (known != null && envelope.term() == role.term() && matchIndex < known.matchIndex()) {
@@ -348,27 +348,27 @@ final class CoverageDetector {
         }
       }
       case RaftMessage.HeartbeatReply(var round, _) -> {
-        Round answered = new Round(process.id(), envelope.from(), envelope.term(), round);
-        if (isReadConfirmed && lostRounds.contains(answered)) {
+        Round responded = new Round(process.id(), envelope.from(), envelope.term(), round);
+        if (isReadConfirmed && lostRounds.contains(responded)) {
           hit(CoveragePoint.READ_ROUND_REPEATED);
         }
       }
       case RaftMessage.Heartbeat _,
-          RaftMessage.AppendReply.Outdated _,
+          RaftMessage.AppendReply.StaleTerm _,
           RaftMessage.ForwardedTransfer _,
           RaftMessage.ForwardedProposal _,
-          RaftMessage.ForwardedProposalRefused _,
+          RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexRequest _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRefused _ -> {}
+          RaftMessage.ReadIndexRejected _ -> {}
     }
   }
 
-  private void offered(MemberProcess process, EntryId snapshot) {
+  private void onSnapshotOffered(MemberProcess process, EntryId snapshot) {
     if (!CoreProbe.isInstalling(process.core) || !CoreProbe.base(process.core).equals(snapshot)) {
       return;
     }
-    EntryId before = offeredBefore.put(process.id().value(), snapshot);
+    EntryId before = previousOffers.put(process.id().value(), snapshot);
     if (before != null
         && before.index() < snapshot.index()
         && process.state().appliedIndex() < before.index()) {
@@ -383,7 +383,7 @@ final class CoverageDetector {
   }
 
   /// A configuration entry was applied.
-  void reconfigured(MemberProcess process) {
+  void onReconfigured(MemberProcess process) {
     Configuration now = process.state().configuration();
     Configuration before = lastConfigurations.put(process.id().value(), now);
     if (before == null || before.equals(now)) {

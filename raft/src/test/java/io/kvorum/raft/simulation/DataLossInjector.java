@@ -1,7 +1,7 @@
 package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.log.FaultyFiles;
-import io.kvorum.raft.log.LostSector;
+import io.kvorum.raft.log.SectorLossInjector;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
@@ -23,12 +23,12 @@ final class DataLossInjector {
 
   /// Stops a member and flips a bit in its log.
   void flipBit() {
-    Host host = victim();
+    Host host = pickVictim();
     if (host == null) {
       return;
     }
     world.processes().powerOff(host);
-    host.isDamaged = true;
+    host.isCorrupted = true;
     try {
       List<String> segments = new ArrayList<>();
       for (String name : host.files.list()) {
@@ -44,15 +44,15 @@ final class DataLossInjector {
   }
 
   /// Stops a member and zeros a synced sector of its log.
-  void loseSector() {
-    Host host = victim();
+  void zeroSector() {
+    Host host = pickVictim();
     if (host == null) {
       return;
     }
     world.processes().powerOff(host);
     try {
-      host.hasLostSector = LostSector.lose(host.files, random);
-      host.isDamaged = host.hasLostSector;
+      host.hasLostSector = SectorLossInjector.inject(host.files, random);
+      host.isCorrupted = host.hasLostSector;
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
@@ -60,21 +60,21 @@ final class DataLossInjector {
 
   /// Deletes the log directory but keeps the state machine's.
   void wipe() {
-    Host host = victim();
+    Host host = pickVictim();
     if (host != null) {
       world.processes().powerOff(host);
-      host.isDamaged = true;
+      host.isCorrupted = true;
       host.files = new FaultyFiles();
     }
   }
 
   /// Returns a host whose loss leaves a quorum of every current and possible configuration.
-  private @Nullable Host victim() {
+  private @Nullable Host pickVictim() {
     Host host = world.hosts().get(random.nextInt(world.hosts().size()));
-    return host.process().isPresent() && !host.isDamaged && isDispensable(host.id) ? host : null;
+    return host.process().isPresent() && !host.isCorrupted && isSafeToLose(host.id) ? host : null;
   }
 
-  private boolean isDispensable(MemberId candidate) {
+  private boolean isSafeToLose(MemberId candidate) {
     if (world.isChangePending()) {
       return false;
     }
@@ -86,7 +86,7 @@ final class DataLossInjector {
     for (Configuration configuration : configurations) {
       if (!configuration.isEmpty()
           && !Quorum.of(configuration)
-              .hasQuorum(member -> !member.equals(candidate) && !world.host(member).isDamaged)) {
+              .hasQuorum(member -> !member.equals(candidate) && !world.host(member).isCorrupted)) {
         return false;
       }
     }

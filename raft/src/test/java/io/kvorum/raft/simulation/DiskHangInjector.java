@@ -33,7 +33,7 @@ final class DiskHangInjector {
 
   /// Whether the leader received a new entry early in the hang. An idle follower cannot detect a
   /// hung disk.
-  private boolean isNoticeable;
+  private boolean isDetectable;
 
   DiskHangInjector(World world) {
     this.world = world;
@@ -64,7 +64,7 @@ final class DiskHangInjector {
         case STATE_STORE_HANGS -> victim.stateBlockedUntilMicros = endMicros;
       }
     }
-    isNoticeable = false;
+    isDetectable = false;
     hang =
         new Hang(
             victims.stream().map(victim -> victim.id).toList(),
@@ -76,44 +76,47 @@ final class DiskHangInjector {
 
   /// Called after every tick of any member.
   void check() {
-    Hang now = hang;
-    if (now == null || world.isLivenessPhase() || ageMicros(now) >= HANG_TIMEOUTS * timeoutMicros) {
+    Hang current = hang;
+    if (current == null
+        || world.isLivenessPhase()
+        || ageMicros(current) >= HANG_TIMEOUTS * timeoutMicros) {
       return;
     }
-    if (ageMicros(now) < timeoutMicros / 4) {
-      isNoticeable = now.leader().core.lastIndex() > now.lastIndex();
+    if (ageMicros(current) < timeoutMicros / 4) {
+      isDetectable = current.leader().core.lastIndex() > current.lastIndex();
     }
     boolean hasHealthyQuorum =
-        Quorum.of(now.leader().configuration()).hasQuorum(id -> !now.victims().contains(id));
-    if (hasHealthyQuorum && now.victims().contains(now.leader().id())) {
-      requireHealthyLeader(now);
-    } else if (isNoticeable) {
-      requireSameLeader(now);
+        Quorum.of(current.leader().configuration())
+            .hasQuorum(id -> !current.victims().contains(id));
+    if (hasHealthyQuorum && current.victims().contains(current.leader().id())) {
+      requireHealthyLeader(current);
+    } else if (isDetectable) {
+      requireSameLeader(current);
     }
   }
 
-  private void requireHealthyLeader(Hang now) {
-    if (isNoticeable && ageMicros(now) >= TRANSFER_TIMEOUTS * timeoutMicros) {
+  private void requireHealthyLeader(Hang current) {
+    if (isDetectable && ageMicros(current) >= TRANSFER_TIMEOUTS * timeoutMicros) {
       SimulationFailureException.check(
-          leader().filter(leader -> !now.victims().contains(leader.id())).isPresent(),
+          leader().filter(leader -> !current.victims().contains(leader.id())).isPresent(),
           "raft-I26",
           "no healthy member leads, although only the disks of %s are stalled",
-          now.victims());
+          current.victims());
     }
   }
 
-  private static void requireSameLeader(Hang now) {
-    var role = now.leader().core.currentRole();
+  private static void requireSameLeader(Hang current) {
+    var role = current.leader().core.currentRole();
     SimulationFailureException.check(
-        role.role() == RoleKind.LEADER && role.term() == now.term(),
+        role.role() == RoleKind.LEADER && role.term() == current.term(),
         "raft-I26",
         "%s has needlessly lost the leadership while the disks of %s are stalled",
-        now.leader(),
-        now.victims());
+        current.leader(),
+        current.victims());
   }
 
-  private long ageMicros(Hang now) {
-    return world.nowMicros() - now.startMicros();
+  private long ageMicros(Hang current) {
+    return world.nowMicros() - current.startMicros();
   }
 
   private Optional<MemberProcess> leader() {

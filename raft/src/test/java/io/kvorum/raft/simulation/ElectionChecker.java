@@ -1,10 +1,10 @@
 package io.kvorum.raft.simulation;
 
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.Ready.RoleChange;
 import io.kvorum.raft.RoleKind;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.HashMap;
@@ -18,13 +18,13 @@ final class ElectionChecker {
 
   private final CommitChecker commits;
   private final Map<Long, Leadership> leaders = new HashMap<>();
-  private final Map<Ballot, MemberId> votes = new HashMap<>();
+  private final Map<TermAndVote, MemberId> votes = new HashMap<>();
 
   ElectionChecker(CommitChecker commits) {
     this.commits = commits;
   }
 
-  void changed(MemberProcess process, RoleChange now) {
+  void onRoleChanged(MemberProcess process, RoleChange now) {
     SimulationFailureException.check(
         now.term() >= process.observedState.role.term(),
         "raft-I10",
@@ -44,28 +44,28 @@ final class ElectionChecker {
         process.configuration());
     if (now.role() != RoleKind.LEADER) {
       SimulationFailureException.check(
-          !process.knowsOfUnappliedChange(),
+          !process.hasUnappliedChange(),
           "raft-I16",
           "%s campaigns, but knows of a change that it has not applied",
           process);
       return;
     }
     Leadership leadership = new Leadership(process.id(), process.boot);
-    Leadership known = leaders.putIfAbsent(now.term(), leadership);
+    Leadership previous = leaders.putIfAbsent(now.term(), leadership);
     SimulationFailureException.check(
-        known == null || known.equals(leadership),
+        previous == null || previous.equals(leadership),
         "raft-I1",
         "term %d is led by %s and %s",
         now.term(),
-        known == null ? leadership : known,
+        previous == null ? leadership : previous,
         leadership);
-    if (known == null) {
-      commits.requireComplete(process);
+    if (previous == null) {
+      commits.requireLeaderCompleteness(process);
     }
   }
 
   /// raft-I21: a leader that has applied its own removal or demotion no longer leads.
-  void reconfigured(MemberProcess process, RoleChange now) {
+  void onReconfigured(MemberProcess process, RoleChange now) {
     SimulationFailureException.check(
         now.role() != RoleKind.LEADER || process.configuration().isVoter(process.id()),
         "raft-I21",
@@ -74,9 +74,9 @@ final class ElectionChecker {
         process.configuration());
   }
 
-  void sent(MemberProcess process, Envelope envelope) {
+  void onSent(MemberProcess process, Envelope envelope) {
     long allowed = process.core.currentRole().term();
-    Ballot durable = process.host.durable.ballot();
+    TermAndVote durable = process.host.durable.termAndVote();
     long term = envelope.term();
     switch (envelope.message()) {
       case RaftMessage.VoteRequest _ -> requireVote(process, term, process.id());
@@ -97,22 +97,22 @@ final class ElectionChecker {
       }
       case RaftMessage.AppendReply.Matched _, RaftMessage.AppendReply.Conflict _ ->
           requireTerm(process, durable, term);
-      case RaftMessage.FromLeader _,
+      case RaftMessage.LeaderMessage _,
           RaftMessage.HeartbeatReply _,
-          RaftMessage.AppendReply.Outdated _,
+          RaftMessage.AppendReply.StaleTerm _,
           RaftMessage.TimeoutNow _,
           RaftMessage.ForwardedTransfer _,
           RaftMessage.ForwardedProposal _,
-          RaftMessage.ForwardedProposalRefused _,
+          RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexRequest _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRefused _ -> {}
+          RaftMessage.ReadIndexRejected _ -> {}
     }
     SimulationFailureException.check(
         term <= allowed, "raft-I12", "%s in term %d sends %s", process, allowed, envelope);
   }
 
-  private static void requireTerm(MemberProcess process, Ballot durable, long term) {
+  private static void requireTerm(MemberProcess process, TermAndVote durable, long term) {
     SimulationFailureException.check(
         durable.term() >= term,
         "raft-I11",
@@ -123,22 +123,23 @@ final class ElectionChecker {
   }
 
   private void requireVote(MemberProcess process, long term, MemberId candidate) {
-    Ballot durable = process.host.durable.ballot();
+    TermAndVote durable = process.host.durable.termAndVote();
     SimulationFailureException.check(
-        durable.term() > term || durable.equals(new Ballot(term, Optional.of(candidate))),
+        durable.term() > term || durable.equals(new TermAndVote(term, Optional.of(candidate))),
         "raft-I11",
         "%s sends a vote for %s in term %d, but durable is %s",
         process,
         candidate,
         term,
         durable);
-    MemberId known = votes.putIfAbsent(new Ballot(term, Optional.of(process.id())), candidate);
+    MemberId previous =
+        votes.putIfAbsent(new TermAndVote(term, Optional.of(process.id())), candidate);
     SimulationFailureException.check(
-        known == null || known.equals(candidate),
+        previous == null || previous.equals(candidate),
         "raft-I10",
         "%s votes for %s and %s in term %d",
         process,
-        known == null ? candidate : known,
+        previous == null ? candidate : previous,
         candidate,
         term);
   }

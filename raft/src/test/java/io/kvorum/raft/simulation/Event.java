@@ -15,7 +15,7 @@ sealed interface Event {
   record Tick(MemberProcess process) implements ProcessEvent {}
 
   /// The in-flight disk write has completed.
-  record DiskDone(MemberProcess process) implements ProcessEvent {}
+  record WriteCompleted(MemberProcess process) implements ProcessEvent {}
 
   record Apply(MemberProcess process) implements ProcessEvent {}
 
@@ -24,7 +24,7 @@ sealed interface Event {
 
   record ReadLog(MemberProcess process, LogRead read) implements ProcessEvent {}
 
-  record TakeCheckpoint(MemberProcess process, SnapshotRequest wanted) implements ProcessEvent {}
+  record TakeCheckpoint(MemberProcess process, SnapshotRequest request) implements ProcessEvent {}
 
   /// Nothing is listening at the address of `peer` anymore.
   record PeerDown(MemberProcess process, MemberId peer) implements ProcessEvent {}
@@ -46,5 +46,5 @@ sealed interface Event {
   record InjectFault(Fault fault) implements Event {}
 
   /// Heals the partition with this ID.
-  record Heal(long cut) implements Event {}
+  record Heal(long partitionId) implements Event {}
 }

@@ -21,7 +21,7 @@ final class EventQueue {
     return nowMicros;
   }
 
-  void after(long delayMicros, Event event) {
+  void schedule(long delayMicros, Event event) {
     due.add(new ScheduledEvent(nowMicros + Math.max(0, delayMicros), order++, event));
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.raft.simulation;
 /// A fault type that each seed enables or disables (spec/raft.md §4.1).
 enum Fault {
   /// Members' clocks run between half and double speed.
-  CLOCK_RATE,
+  CLOCK_DRIFT,
   /// A member is paused and receives its backlog on resume.
   PAUSE,
   /// After a pause, a member gets all the ticks that it has missed.
@@ -17,7 +17,7 @@ enum Fault {
   /// A directed link is blocked for a while, then delivers its backlog.
   CLOG,
   /// A link accepts only a limited number of messages at a time.
-  NARROW_LINK,
+  LIMITED_LINK_CAPACITY,
   /// Partitions the network: one isolated member, halves, random groups, one direction, or a
   /// bridge.
   PARTITION,
@@ -38,7 +38,7 @@ enum Fault {
   /// The log or the state store makes no progress for a while.
   DISK_STALL,
   SHORT_WRITE,
-  FORCE_FAILURE,
+  FSYNC_FAILURE,
   DISK_FULL,
   /// A bit flips in a durable log. A quorum is always left intact.
   BIT_ROT,

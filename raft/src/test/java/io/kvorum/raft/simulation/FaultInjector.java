@@ -17,7 +17,7 @@ final class FaultInjector {
   private final RandomGenerator random;
   private final Operator operator;
   private final DataLossInjector dataLossInjector;
-  private long cuts;
+  private long partitionCount;
 
   FaultInjector(World world, RandomGenerator random) {
     this.world = world;
@@ -28,14 +28,14 @@ final class FaultInjector {
 
   /// Schedules the first fault of each type.
   void begin() {
-    for (Fault fault : world.profile().faultGapMicros().keySet()) {
+    for (Fault fault : world.profile().faultIntervalMicros().keySet()) {
       scheduleNext(fault);
     }
   }
 
   private void scheduleNext(Fault fault) {
-    long gap = world.profile().faultGapMicros().getOrDefault(fault, Long.MAX_VALUE / 1_000);
-    world.after(1 + World.exponential(random, gap), new Event.InjectFault(fault));
+    long gap = world.profile().faultIntervalMicros().getOrDefault(fault, Long.MAX_VALUE / 1_000);
+    world.schedule(1 + World.exponential(random, gap), new Event.InjectFault(fault));
   }
 
   void inject(Fault fault) {
@@ -44,41 +44,46 @@ final class FaultInjector {
     }
     scheduleNext(fault);
     switch (fault) {
-      case CLOCK_RATE ->
-          anyHost().tickMicros =
+      case CLOCK_DRIFT ->
+          randomHost().tickMicros =
               Math.round(Profile.TICK_MICROS * (0.5 + 1.5 * random.nextDouble()));
-      case PAUSE -> running().ifPresent(this::pause);
-      case REPLAY -> world.network().replayOld();
+      case PAUSE -> pickRunningProcess().ifPresent(this::pause);
+      case REPLAY -> world.network().replayOldMessage();
       case CLOG ->
-          world.network().clog(anyHost().id, anyHost().id, world.nowMicros() + timeouts(3));
+          world.network().clog(randomHost().id, randomHost().id, world.nowMicros() + timeouts(3));
       case PARTITION -> partition();
-      case UNREACHABLE -> running().ifPresent(one -> reportUnreachable(one, anyHost().id));
-      case KILL -> running().ifPresent(this::kill);
-      case POWER_LOSS -> running().ifPresent(one -> world.processes().powerOff(one.host));
+      case UNREACHABLE ->
+          pickRunningProcess().ifPresent(one -> reportUnreachable(one, randomHost().id));
+      case KILL -> pickRunningProcess().ifPresent(this::kill);
+      case POWER_LOSS ->
+          pickRunningProcess().ifPresent(one -> world.processes().powerOff(one.host));
       case BLACKOUT -> world.running().forEach(one -> world.processes().powerOff(one.host));
-      case EFFECT_CRASH -> running().ifPresent(one -> one.crashAfterEffects(random.nextInt(1, 20)));
-      case IO_CRASH -> running().ifPresent(one -> one.crashAfterFileSteps(random.nextInt(1, 8)));
+      case EFFECT_CRASH ->
+          pickRunningProcess().ifPresent(one -> one.crashAfterEffects(random.nextInt(1, 20)));
+      case IO_CRASH ->
+          pickRunningProcess().ifPresent(one -> one.crashAfterFileSteps(random.nextInt(1, 8)));
       case DISK_STALL -> stallDisk();
       case SHORT_WRITE ->
-          running().ifPresent(one -> one.host.files.limitWrites(512 * random.nextInt(1, 4)));
-      case FORCE_FAILURE -> running().ifPresent(FaultInjector::failForce);
-      case DISK_FULL -> running().ifPresent(this::fill);
+          pickRunningProcess()
+              .ifPresent(one -> one.host.files.limitWriteSize(512 * random.nextInt(1, 4)));
+      case FSYNC_FAILURE -> pickRunningProcess().ifPresent(FaultInjector::failFsync);
+      case DISK_FULL -> pickRunningProcess().ifPresent(this::fillDisk);
       case BIT_ROT -> {
         if (world.profile().preset() == Profile.Preset.LOST_SECTORS) {
-          dataLossInjector.loseSector();
+          dataLossInjector.zeroSector();
         } else {
           dataLossInjector.flipBit();
         }
       }
       case WIPE -> dataLossInjector.wipe();
-      case MEMBERSHIP -> operator.act();
-      case COMPACTION -> running().ifPresent(MemberProcess::flush);
-      case TRANSFER -> running().ifPresent(this::transfer);
+      case MEMBERSHIP -> operator.changeMembership();
+      case COMPACTION -> pickRunningProcess().ifPresent(MemberProcess::flush);
+      case TRANSFER -> pickRunningProcess().ifPresent(this::transfer);
       case TICK_BURST,
           LOSS,
           DUPLICATION,
           REORDERING,
-          NARROW_LINK,
+          LIMITED_LINK_CAPACITY,
           RECOVERY_CRASH,
           SLOW_STREAM,
           STREAM_ABORT,
@@ -88,13 +93,13 @@ final class FaultInjector {
     }
   }
 
-  private Host anyHost() {
+  private Host randomHost() {
     return world.hosts().get(random.nextInt(world.hosts().size()));
   }
 
   /// Picks a running process, choosing a leader half the time because faults there are the most
   /// disruptive.
-  private Optional<MemberProcess> running() {
+  private Optional<MemberProcess> pickRunningProcess() {
     List<MemberProcess> running = world.running();
     if (random.nextBoolean()) {
       List<MemberProcess> leading =
@@ -115,16 +120,16 @@ final class FaultInjector {
     if (world.profile().preset() == Profile.Preset.HUNG_DISK) {
       world.checkers().hangs().inject(random);
     } else if (random.nextInt(4) == 0) {
-      anyHost().stateBlockedUntilMicros = world.nowMicros() + timeouts(2);
+      randomHost().stateBlockedUntilMicros = world.nowMicros() + timeouts(2);
     } else {
-      anyHost().stalledUntilMicros = world.nowMicros() + timeouts(2);
+      randomHost().stalledUntilMicros = world.nowMicros() + timeouts(2);
     }
   }
 
   private void reportUnreachable(MemberProcess process, MemberId peer) {
     process.step(new Input.PeerUnreachable(peer));
     if (random.nextInt(4) == 0) {
-      world.after(0, new Event.PeerDown(process, peer));
+      world.schedule(0, new Event.PeerDown(process, peer));
     }
   }
 
@@ -147,13 +152,13 @@ final class FaultInjector {
 
   /// Fails one fsync and lets the next succeed, because the kernel marks the pages clean after a
   /// failure.
-  private static void failForce(MemberProcess process) {
+  private static void failFsync(MemberProcess process) {
     FaultyFiles files = process.host.files;
     files.setHook(
         (operation, _) -> {
           if (operation == Operation.FORCE) {
             files.setHook((_, _) -> {});
-            files.loseForces();
+            files.ignoreSubsequentSyncs();
             throw new IOException("the disk fails to force");
           }
         });
@@ -168,7 +173,7 @@ final class FaultInjector {
         });
   }
 
-  private void fill(MemberProcess process) {
+  private void fillDisk(MemberProcess process) {
     process.host.files.setUsableBytes(0);
     if (random.nextBoolean()) {
       failNext(process, Operation.CREATE);
@@ -176,7 +181,7 @@ final class FaultInjector {
   }
 
   private void transfer(MemberProcess process) {
-    process.step(new Input.TransferLeadership(world.clients().nextToken(), anyHost().id));
+    process.step(new Input.TransferLeadership(world.clients().nextToken(), randomHost().id));
   }
 
   private void partition() {
@@ -186,47 +191,48 @@ final class FaultInjector {
     List<MemberId> ids = new ArrayList<>();
     world.hosts().forEach(host -> ids.add(host.id));
     switch (random.nextInt(5)) {
-      case 0 -> isolate(running().map(MemberProcess::id).orElse(ids.getFirst()), ids);
+      case 0 -> isolate(pickRunningProcess().map(MemberProcess::id).orElse(ids.getFirst()), ids);
       case 1 -> split(ids, ids.size() / 2);
       case 2 -> split(ids, random.nextInt(ids.size() + 1));
       case 3 -> {
         MemberId to = ids.get(random.nextInt(ids.size()));
-        ids.forEach(from -> cutSometimes(from, to));
+        ids.forEach(from -> maybeCut(from, to));
       }
       default -> bridge(ids);
     }
-    cuts++;
-    world.after(timeouts(3) + Profile.TICK_MICROS, new Event.Heal(cuts));
+    partitionCount++;
+    world.schedule(timeouts(3) + Profile.TICK_MICROS, new Event.Heal(partitionCount));
   }
 
-  void heal(long cut) {
-    if (cut == cuts && !world.isLivenessPhase()) {
+  void heal(long partitionId) {
+    if (partitionId == partitionCount && !world.isLivenessPhase()) {
       world.network().healCuts();
     }
   }
 
-  private void cutSometimes(MemberId from, MemberId to) {
+  private void maybeCut(MemberId from, MemberId to) {
     if (random.nextBoolean()) {
       world.network().cut(from, to);
     }
   }
 
-  private void cutBoth(MemberId one, MemberId other) {
+  private void cutBothDirections(MemberId one, MemberId other) {
     if (!one.equals(other)) {
       world.network().cut(one, other);
       world.network().cut(other, one);
     }
   }
 
-  private void isolate(MemberId alone, List<MemberId> ids) {
-    ids.forEach(other -> cutBoth(alone, other));
+  private void isolate(MemberId isolated, List<MemberId> ids) {
+    ids.forEach(other -> cutBothDirections(isolated, other));
   }
 
   private void split(List<MemberId> ids, int firstGroup) {
     for (int i = 0; i < ids.size(); i++) {
       for (int j = i + 1; j < ids.size(); j++) {
-        if ((i + cuts) % ids.size() < firstGroup != (j + cuts) % ids.size() < firstGroup) {
-          cutBoth(ids.get(i), ids.get(j));
+        if ((i + partitionCount) % ids.size() < firstGroup
+            != (j + partitionCount) % ids.size() < firstGroup) {
+          cutBothDirections(ids.get(i), ids.get(j));
         }
       }
     }
@@ -238,7 +244,7 @@ final class FaultInjector {
     for (int i = 0; i < ids.size(); i++) {
       for (int j = i + 1; j < ids.size(); j++) {
         if (i != middle && j != middle && (i + j) % 2 == 1) {
-          cutBoth(ids.get(i), ids.get(j));
+          cutBothDirections(ids.get(i), ids.get(j));
         }
       }
     }

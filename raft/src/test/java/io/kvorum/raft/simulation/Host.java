@@ -39,7 +39,7 @@ final class Host {
   long pausedUntilMicros;
 
   /// Events that arrived while the member was paused.
-  final Deque<Event> waiting = new ArrayDeque<>();
+  final Deque<Event> deferredEvents = new ArrayDeque<>();
 
   /// No write to the log completes before this time.
   long stalledUntilMicros;
@@ -54,10 +54,10 @@ final class Host {
   boolean isLost;
 
   /// The member was removed and has stopped permanently because the others no longer need it.
-  boolean hasLeft;
+  boolean isRetired;
 
   /// The log was deliberately corrupted, so startup may fail.
-  boolean isDamaged;
+  boolean isCorrupted;
 
   /// The log has provably lost a synced sector, so startup must fail.
   boolean hasLostSector;

@@ -80,7 +80,7 @@ final class KvState {
     prefixHash = LogImage.hashAfter(prefixHash, entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       Configuration before = configuration;
-      configuration = ChangeEncoding.applyTo(before, ChangeEncoding.decode(entry.payload()));
+      configuration = ConfigChangeCodec.applyTo(before, ConfigChangeCodec.decode(entry.payload()));
       for (MemberId member : before.members()) {
         removedMembers |= configuration.members().contains(member) ? 0 : 1L << member.value();
       }

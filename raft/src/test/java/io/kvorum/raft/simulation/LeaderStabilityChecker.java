@@ -14,8 +14,8 @@ final class LeaderStabilityChecker {
   /// How long links must have worked before a leader can rely on them.
   private static final int GRACE_TIMEOUTS = 3;
 
-  /// @param reached the quorum, including the leader
-  private record StableLeader(MemberProcess leader, long term, List<MemberId> reached) {}
+  /// @param quorum the quorum, including the leader
+  private record StableLeader(MemberProcess leader, long term, List<MemberId> quorum) {}
 
   private final World world;
   private final long graceMicros;
@@ -31,7 +31,7 @@ final class LeaderStabilityChecker {
     this.graceMicros = GRACE_TIMEOUTS * timeoutTicks * Profile.TICK_MICROS;
   }
 
-  void stepped(MemberProcess process, Input input) {
+  void onStepped(MemberProcess process, Input input) {
     if (!world.profile().requiresStableLeader()) {
       return;
     }
@@ -45,23 +45,23 @@ final class LeaderStabilityChecker {
     }
     StableLeader now = stableLeader;
     if (now != null && now.leader().equals(process)) {
-      requireLeading(now);
+      requireStillLeader(now);
     }
     if (input instanceof Input.Tick && process.core.currentRole().role() == RoleKind.LEADER) {
       findStableQuorum(process);
     }
   }
 
-  private void requireLeading(StableLeader now) {
+  private void requireStillLeader(StableLeader now) {
     RoleChange role = now.leader().core.currentRole();
     boolean stillLeads = role.role() == RoleKind.LEADER && role.term() == now.term();
     SimulationFailureException.check(
-        stillLeads || !areConnected(now.leader(), now.reached(), 0),
+        stillLeads || !areConnected(now.leader(), now.quorum(), 0),
         "raft-I24",
         "%s no longer leads term %d, although it reaches %s",
         now.leader(),
         now.term(),
-        now.reached());
+        now.quorum());
     if (!stillLeads) {
       stableLeader = null;
     }
@@ -71,19 +71,19 @@ final class LeaderStabilityChecker {
   /// reach it, since that would end its term (raft-T2).
   private void findStableQuorum(MemberProcess leader) {
     long term = leader.core.currentRole().term();
-    List<MemberId> reached =
+    List<MemberId> quorum =
         leader.configuration().members().stream()
             .filter(member -> areConnected(leader, List.of(member), graceMicros))
             .toList();
-    boolean isSure =
-        Quorum.of(leader.configuration()).hasQuorum(reached::contains)
+    boolean isStable =
+        Quorum.of(leader.configuration()).hasQuorum(quorum::contains)
             && world.running().stream().allMatch(other -> other.core.currentRole().term() <= term)
-            && reached.stream().allMatch(member -> follows(member, leader));
-    if (isSure) {
-      if (reached.size() < leader.configuration().members().size()) {
-        world.coverage().hit(CoveragePoint.LEADER_SURE_ALTHOUGH_CUT);
+            && quorum.stream().allMatch(member -> follows(member, leader));
+    if (isStable) {
+      if (quorum.size() < leader.configuration().members().size()) {
+        world.coverage().hit(CoveragePoint.LEADER_STABLE_DURING_PARTITION);
       }
-      stableLeader = new StableLeader(leader, term, reached);
+      stableLeader = new StableLeader(leader, term, quorum);
     } else if (stableLeader != null && stableLeader.leader().equals(leader)) {
       stableLeader = null;
     }

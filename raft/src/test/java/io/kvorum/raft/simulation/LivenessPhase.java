@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
 /// configuration is running and connected, and must converge within a deadline (raft-I24,
 /// spec/raft.md §4.2).
 final class LivenessPhase {
-  private static final int SETTLE_TIMEOUTS = 20;
+  private static final int CONVERGENCE_TIMEOUTS = 20;
   private static final int STABLE_TIMEOUTS = 10;
 
   /// A leadership transfer requested before this phase can still complete within this time.
@@ -29,16 +29,16 @@ final class LivenessPhase {
   private final World world;
   private final RandomGenerator random;
   private final long timeoutMicros;
-  private final TreeSet<MemberId> core = new TreeSet<>();
+  private final TreeSet<MemberId> liveMembers = new TreeSet<>();
 
   /// The members of the converged group and the latest put of each.
-  private final Map<MemberProcess, Long> settled = new LinkedHashMap<>();
+  private final Map<MemberProcess, Long> converged = new LinkedHashMap<>();
 
   private final List<Long> reads = new ArrayList<>();
   private long deadlineMicros;
   private long undisturbedMicros;
   private long stableUntilMicros;
-  private long settledTerm;
+  private long convergedTerm;
   private long nextCheckMicros;
 
   LivenessPhase(World world, RandomGenerator random) {
@@ -55,28 +55,30 @@ final class LivenessPhase {
     world.network().healCuts();
     List<Configuration> configurations = world.possibleConfigurations();
     for (Configuration configuration : configurations) {
-      core.addAll(configuration.members());
+      liveMembers.addAll(configuration.members());
     }
-    core.removeIf(member -> isGone(world.host(member)));
+    liveMembers.removeIf(member -> isPermanentlyDown(world.host(member)));
     if (!isQuorumOf(configurations)) {
       return false;
     }
     excludeSomeMembers(configurations);
     for (Host host : world.hosts()) {
-      if (core.contains(host.id)) {
-        revive(host);
+      if (liveMembers.contains(host.id)) {
+        restoreHost(host);
       } else {
-        core.forEach(member -> separate(host.id, member));
+        liveMembers.forEach(member -> partition(host.id, member));
       }
     }
     undisturbedMicros = world.nowMicros() + TRANSFER_TIMEOUTS * timeoutMicros;
     deadlineMicros =
-        world.nowMicros() + SETTLE_TIMEOUTS * timeoutMicros + CATCH_UP_TICKS * Profile.TICK_MICROS;
+        world.nowMicros()
+            + CONVERGENCE_TIMEOUTS * timeoutMicros
+            + CATCH_UP_TICKS * Profile.TICK_MICROS;
     return true;
   }
 
-  private static boolean isGone(Host host) {
-    return host.isLost || host.isDamaged || host.hasLeft;
+  private static boolean isPermanentlyDown(Host host) {
+    return host.isLost || host.isCorrupted || host.isRetired;
   }
 
   private boolean isQuorumOf(List<Configuration> configurations) {
@@ -84,30 +86,31 @@ final class LivenessPhase {
         .allMatch(
             configuration ->
                 Quorum.of(configuration)
-                    .hasQuorum(member -> core.contains(member) || world.host(member).hasLeft));
+                    .hasQuorum(
+                        member -> liveMembers.contains(member) || world.host(member).isRetired));
   }
 
   private void excludeSomeMembers(List<Configuration> configurations) {
-    for (MemberId member : List.copyOf(core)) {
+    for (MemberId member : List.copyOf(liveMembers)) {
       if (random.nextInt(3) == 0) {
-        core.remove(member);
+        liveMembers.remove(member);
         if (isQuorumOf(configurations)) {
-          world.coverage().hit(CoveragePoint.SETTLED_WITH_PART_OF_THE_GROUP);
+          world.coverage().hit(CoveragePoint.CONVERGED_WITH_SUBSET);
         } else {
-          core.add(member);
+          liveMembers.add(member);
         }
       }
     }
   }
 
-  private void separate(MemberId outside, MemberId inside) {
+  private void partition(MemberId outside, MemberId inside) {
     world.network().cut(outside, inside);
     world.network().cut(inside, outside);
   }
 
-  private void revive(Host host) {
+  private void restoreHost(Host host) {
     host.pausedUntilMicros = 0;
-    world.after(0, new Event.Resume(host));
+    world.schedule(0, new Event.Resume(host));
     host.stalledUntilMicros = 0;
     host.slowUntilMicros = 0;
     host.stateBlockedUntilMicros = 0;
@@ -121,69 +124,69 @@ final class LivenessPhase {
   }
 
   /// Whether the group has converged and remained stable. Fails after the deadline.
-  boolean isOver() {
+  boolean isFinished() {
     if (world.nowMicros() < nextCheckMicros) {
       return false;
     }
     nextCheckMicros = world.nowMicros() + Profile.TICK_MICROS;
-    if (!settled.keySet().stream().allMatch(world::isRunning)) {
+    if (!converged.keySet().stream().allMatch(world::isRunning)) {
       restartWait();
     }
-    if (world.running().stream().anyMatch(this::isStalledInCore)) {
+    if (world.running().stream().anyMatch(this::isStalledLiveMember)) {
       undisturbedMicros = world.nowMicros() + TRANSFER_TIMEOUTS * timeoutMicros; // raft-H3
     }
-    String missing = missing();
+    String problem = convergenceProblem();
     if (stableUntilMicros == 0) {
-      if (missing.isEmpty() && world.nowMicros() >= undisturbedMicros) {
-        settled();
+      if (problem.isEmpty() && world.nowMicros() >= undisturbedMicros) {
+        onConverged();
       }
     } else {
-      settled.replaceAll(this::retryIfRejected);
+      converged.replaceAll(this::retryIfRejected);
       SimulationFailureException.check(
-          leader().map(one -> one.observedState.role.term()).orElse(0L) == settledTerm,
+          leader().map(one -> one.observedState.role.term()).orElse(0L) == convergedTerm,
           "raft-I24",
           "the term %d ends in the calm: %s",
-          settledTerm,
-          missing);
-      if (missing.isEmpty() && world.nowMicros() > stableUntilMicros) {
-        requireService();
-        world.coverage().hit(CoveragePoint.SETTLED);
+          convergedTerm,
+          problem);
+      if (problem.isEmpty() && world.nowMicros() > stableUntilMicros) {
+        requireAvailability();
+        world.coverage().hit(CoveragePoint.CONVERGED);
         return true;
       }
     }
     SimulationFailureException.check(
-        world.nowMicros() < deadlineMicros, "raft-I24", "not settled in the calm: %s", missing);
+        world.nowMicros() < deadlineMicros, "raft-I24", "not settled in the calm: %s", problem);
     return false;
   }
 
-  private boolean isStalledInCore(MemberProcess process) {
-    return core.contains(process.id())
+  private boolean isStalledLiveMember(MemberProcess process) {
+    return liveMembers.contains(process.id())
         && process.core.diskLatencyTicks() * Profile.TICK_MICROS >= timeoutMicros;
   }
 
   /// Restarts the wait for convergence after a process died in this phase, which happens when an
   /// earlier disk error surfaces late.
   private void restartWait() {
-    settled.clear();
+    converged.clear();
     reads.clear();
     stableUntilMicros = 0;
-    deadlineMicros = world.nowMicros() + SETTLE_TIMEOUTS * timeoutMicros;
+    deadlineMicros = world.nowMicros() + CONVERGENCE_TIMEOUTS * timeoutMicros;
   }
 
-  private void settled() {
-    settledTerm = leader().orElseThrow().observedState.role.term();
+  private void onConverged() {
+    convergedTerm = leader().orElseThrow().observedState.role.term();
     stableUntilMicros = world.nowMicros() + STABLE_TIMEOUTS * timeoutMicros;
-    deadlineMicros = stableUntilMicros + SETTLE_TIMEOUTS * timeoutMicros;
+    deadlineMicros = stableUntilMicros + CONVERGENCE_TIMEOUTS * timeoutMicros;
     var members = leader().orElseThrow().configuration().members();
-    for (MemberId outside : core) {
+    for (MemberId outside : liveMembers) {
       if (!members.contains(outside)) { // its peers would reject it (raft-M11)
-        members.forEach(member -> separate(outside, member));
+        members.forEach(member -> partition(outside, member));
       }
     }
     for (MemberId member : members) {
-      if (core.contains(member)) {
+      if (liveMembers.contains(member)) {
         MemberProcess process = world.host(member).process().orElseThrow();
-        settled.put(process, world.clients().put(process));
+        converged.put(process, world.clients().put(process));
         reads.add(world.clients().read(process));
       }
     }
@@ -194,8 +197,8 @@ final class LivenessPhase {
     return world.clients().isRejected(token) ? world.clients().put(process) : token;
   }
 
-  private void requireService() {
-    settled.forEach(
+  private void requireAvailability() {
+    converged.forEach(
         (process, token) ->
             SimulationFailureException.check(
                 world.clients().isApplied(token),
@@ -205,13 +208,13 @@ final class LivenessPhase {
                 token));
     for (long token : reads) {
       SimulationFailureException.check(
-          !world.clients().isUndecided(token), "raft-I24", "read %d has no verdict", token);
+          !world.clients().isReadPending(token), "raft-I24", "read %d has no verdict", token);
     }
   }
 
   private Optional<MemberProcess> leader() {
     MemberProcess found = null;
-    for (MemberId member : core) {
+    for (MemberId member : liveMembers) {
       MemberProcess process = world.host(member).process().orElse(null);
       if (process != null
           && process.core.currentRole().role() == RoleKind.LEADER
@@ -224,7 +227,7 @@ final class LivenessPhase {
   }
 
   /// Describes why the group has not converged, or returns an empty string if it has.
-  private String missing() {
+  private String convergenceProblem() {
     Optional<MemberProcess> leader = leader();
     if (leader.isEmpty()) {
       return "nobody leads";
@@ -234,7 +237,7 @@ final class LivenessPhase {
       return "the joint configuration is not left";
     }
     for (MemberId member : configuration.members()) {
-      if (!core.contains(member)) {
+      if (!liveMembers.contains(member)) {
         continue;
       }
       MemberProcess process = world.host(member).process().orElse(null);

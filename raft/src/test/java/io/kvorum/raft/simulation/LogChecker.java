@@ -1,14 +1,14 @@
 package io.kvorum.raft.simulation;
 
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.CoreProbe;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
+import io.kvorum.raft.InitialState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.RaftMessage.AppendReply;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.StartState;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
 import java.util.HashMap;
@@ -27,11 +27,11 @@ final class LogChecker {
   private final Map<EntryId, Long> prefixes = new HashMap<>();
 
   /// How often each follower has made a leader probe further back.
-  private final Map<Probing, Probes> probes = new HashMap<>();
+  private final Map<ProbeKey, ProbeStats> probes = new HashMap<>();
 
-  private record Probing(MemberId follower, long term) {}
+  private record ProbeKey(MemberId follower, long term) {}
 
-  private static final class Probes {
+  private static final class ProbeStats {
     int count;
     long lowest = Long.MAX_VALUE;
   }
@@ -42,15 +42,15 @@ final class LogChecker {
     this.commits = commits;
   }
 
-  void issued(MemberProcess process, Persist command) {
+  void onIssued(MemberProcess process, Persist command) {
     LogImage issued = process.issued;
     long oldLast = issued.lastIndex();
     if (!command.entries().isEmpty()) {
       requireLegalTruncation(process, command.entries().getFirst().index());
     }
-    Ballot before = issued.ballot();
+    TermAndVote before = issued.termAndVote();
     issued.apply(command, commits::hashAt);
-    requireMonotonicBallot(process, before, issued.ballot());
+    requireMonotonicTermAndVote(process, before, issued.termAndVote());
     for (Entry entry : command.entries()) {
       requireMatch(process, entry);
     }
@@ -76,7 +76,8 @@ final class LogChecker {
         first);
   }
 
-  private static void requireMonotonicBallot(MemberProcess process, Ballot before, Ballot after) {
+  private static void requireMonotonicTermAndVote(
+      MemberProcess process, TermAndVote before, TermAndVote after) {
     boolean isKept =
         after.term() > before.term()
             || (after.term() == before.term()
@@ -110,7 +111,7 @@ final class LogChecker {
       return;
     }
     int changes = 0;
-    long first = Math.max(commits.committedTo(), issued.baseIndex()) + 1;
+    long first = Math.max(commits.committedIndex(), issued.baseIndex()) + 1;
     for (long index = first; index <= issued.lastIndex(); index++) {
       changes += issued.isConfigurationAt(index) ? 1 : 0;
     }
@@ -118,7 +119,7 @@ final class LogChecker {
         changes <= 1, "raft-I17", "%s has %d uncommitted changes", process, changes);
   }
 
-  void persisted(MemberProcess process, long sequence) {
+  void onPersisted(MemberProcess process, long sequence) {
     LogImage durable = process.host.durable;
     while (!process.unsynced.isEmpty() && process.unsynced.getFirst().sequence() <= sequence) {
       durable.apply(process.unsynced.removeFirst(), commits::hashAt);
@@ -131,8 +132,8 @@ final class LogChecker {
     if (envelope.term() <= world.lastFaultPhaseTerm()) {
       return; // appends that were late, repeated or lost prove nothing
     }
-    Probes probed =
-        probes.computeIfAbsent(new Probing(follower.id(), envelope.term()), _ -> new Probes());
+    ProbeStats probed =
+        probes.computeIfAbsent(new ProbeKey(follower.id(), envelope.term()), _ -> new ProbeStats());
     if (rejectedIndex < probed.lowest) {
       probed.lowest = rejectedIndex;
       probed.count++;
@@ -154,7 +155,7 @@ final class LogChecker {
 
   /// raft-I11, raft-I13: acknowledged entries are on the disk, and equal to those of the term's
   /// leader.
-  void sent(MemberProcess process, Envelope envelope) {
+  void onSent(MemberProcess process, Envelope envelope) {
     if (envelope.message() instanceof AppendReply.Conflict(var rejectedIndex, _)) {
       onAppendRejected(process, envelope, rejectedIndex);
       return;
@@ -163,7 +164,7 @@ final class LogChecker {
       return;
     }
     LogImage durable = process.host.durable;
-    if (durable.ballot().term() != envelope.term()) {
+    if (durable.termAndVote().term() != envelope.term()) {
       return; // a reply to a stale leader
     }
     SimulationFailureException.check(
@@ -181,7 +182,7 @@ final class LogChecker {
           && durable.covers(index)) {
         EntryId acknowledged = new EntryId(durable.termAt(index), index);
         SimulationFailureException.check(
-            CoreProbe.holds(leader.core, acknowledged),
+            CoreProbe.containsEntry(leader.core, acknowledged),
             "raft-I13",
             "%s acknowledges %s, which %s does not have",
             process,
@@ -193,21 +194,21 @@ final class LogChecker {
 
   /// raft-I9, raft-I22: recovery finds everything that was durable, plus possibly some complete
   /// later commands.
-  void recovered(Host host, RecoveredLog recovered, StartState start) {
+  void onRecovered(Host host, RecoveredLog recovered, InitialState start) {
     LogImage image = host.durable;
     long durableCommit = image.commitIndex();
     List<Persist> inFlight = host.abandoned;
     int taken = 0;
-    while (!image.isAt(recovered.last(), recovered.hardState().ballot())) {
+    while (!image.matchesRecovered(recovered.last(), recovered.hardState().termAndVote())) {
       SimulationFailureException.check(
           taken < inFlight.size() || checkMode == CheckMode.CONSEQUENCES,
           "raft-I22",
           "%s recovers %s and %s, but durable were %s and %s",
           host,
           recovered.last(),
-          recovered.hardState().ballot(),
+          recovered.hardState().termAndVote(),
           host.durable.last(),
-          host.durable.ballot());
+          host.durable.termAndVote());
       if (taken == inFlight.size()) {
         break; // the rule is violated; later checks catch the consequences
       }
@@ -230,7 +231,7 @@ final class LogChecker {
     }
   }
 
-  private static void requireEntries(Host host, StartState start) {
+  private static void requireEntries(Host host, InitialState start) {
     LogImage image = host.durable;
     long index = start.applied().index();
     long hash = host.flushed.prefixHash();

@@ -1,11 +1,11 @@
 package io.kvorum.raft.simulation;
 
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.TermAndVote;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.LongUnaryOperator;
@@ -17,9 +17,9 @@ final class LogImage {
   // Slot i belongs to index baseIndex + i; slot 0 is the base itself.
   private long[] terms = new long[256];
   private long[] hashes = new long[256];
-  private boolean[] areConfigurations = new boolean[256];
+  private boolean[] isConfigEntry = new boolean[256];
   private int size = 1;
-  private Ballot ballot;
+  private TermAndVote termAndVote;
   private long commitIndex;
 
   /// Creates a log that contains only the bootstrap marker.
@@ -27,7 +27,7 @@ final class LogImage {
     baseIndex = bootstrapId.index();
     terms[0] = bootstrapId.term();
     hashes[0] = bootstrapHash(bootstrapId);
-    ballot = new Ballot(bootstrapId.term(), Optional.empty());
+    termAndVote = new TermAndVote(bootstrapId.term(), Optional.empty());
     commitIndex = bootstrapId.index();
   }
 
@@ -35,9 +35,9 @@ final class LogImage {
     baseIndex = other.baseIndex;
     terms = other.terms.clone();
     hashes = other.hashes.clone();
-    areConfigurations = other.areConfigurations.clone();
+    isConfigEntry = other.isConfigEntry.clone();
     size = other.size;
-    ballot = other.ballot;
+    termAndVote = other.termAndVote;
     commitIndex = other.commitIndex;
   }
 
@@ -68,8 +68,8 @@ final class LogImage {
     return new EntryId(terms[size - 1], lastIndex());
   }
 
-  Ballot ballot() {
-    return ballot;
+  TermAndVote termAndVote() {
+    return termAndVote;
   }
 
   long commitIndex() {
@@ -89,7 +89,7 @@ final class LogImage {
   }
 
   boolean isConfigurationAt(long index) {
-    return areConfigurations[slot(index)];
+    return isConfigEntry[slot(index)];
   }
 
   /// How many different terms its entries have. Entries of one term are consecutive.
@@ -102,10 +102,10 @@ final class LogImage {
   }
 
   /// Whether the image has the same last entry, term and vote as a recovered log.
-  boolean isAt(EntryId recoveredLast, Ballot recoveredBallot) {
+  boolean matchesRecovered(EntryId recoveredLast, TermAndVote recoveredTermAndVote) {
     return lastIndex() == recoveredLast.index()
         && terms[size - 1] == recoveredLast.term()
-        && ballot.equals(recoveredBallot);
+        && termAndVote.equals(recoveredTermAndVote);
   }
 
   /// @param prefixHash returns the hash of everything up to a marker that replaces the log
@@ -118,7 +118,7 @@ final class LogImage {
         baseIndex = id.index();
         terms[0] = id.term();
         hashes[0] = prefixHash.applyAsLong(id.index());
-        areConfigurations[0] = false;
+        isConfigEntry[0] = false;
         size = 1;
       }
     }
@@ -137,7 +137,7 @@ final class LogImage {
         .hardState()
         .ifPresent(
             state -> {
-              ballot = state.ballot();
+              termAndVote = state.termAndVote();
               commitIndex = state.commitIndex();
             });
   }
@@ -146,11 +146,11 @@ final class LogImage {
     if (size == terms.length) {
       terms = Arrays.copyOf(terms, size * 2);
       hashes = Arrays.copyOf(hashes, size * 2);
-      areConfigurations = Arrays.copyOf(areConfigurations, size * 2);
+      isConfigEntry = Arrays.copyOf(isConfigEntry, size * 2);
     }
     terms[size] = entry.term();
     hashes[size] = hashAfter(hashes[size - 1], entry);
-    areConfigurations[size] = entry.kind() == EntryKind.CONFIGURATION;
+    isConfigEntry[size] = entry.kind() == EntryKind.CONFIGURATION;
     size++;
   }
 

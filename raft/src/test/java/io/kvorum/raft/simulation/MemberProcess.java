@@ -107,7 +107,7 @@ final class MemberProcess {
 
   /// Whether the core knows of a committed but unapplied change or snapshot. Storage may not yet
   /// have received that change, or the truncation of an earlier one.
-  boolean knowsOfUnappliedChange() {
+  boolean hasUnappliedChange() {
     long applied = state.appliedIndex();
     return CoreProbe.base(core).index() > applied
         || CoreProbe.entriesInMemory(core).stream()
@@ -131,18 +131,18 @@ final class MemberProcess {
   /// Steps the core and processes its output, unless more inputs are to be batched.
   void step(Input input) {
     core.step(input);
-    world.checkers().commits().stepped(this, input); // before a crash can hide it
-    if (world.joinsBatch()) {
-      world.checkers().stepped(this, input);
+    world.checkers().commits().onStepped(this, input); // before a crash can hide it
+    if (world.shouldBatch()) {
+      world.checkers().onStepped(this, input);
       return;
     }
     processReady();
-    world.checkers().stepped(this, input);
+    world.checkers().onStepped(this, input);
   }
 
   void processReady() {
     for (Ready ready = core.drain(); !ready.isEmpty(); ready = core.drain()) {
-      world.checkers().drained(this, ready);
+      world.checkers().onDrained(this, ready);
       for (Envelope envelope : ready.messages()) {
         effect();
         send(envelope);
@@ -156,21 +156,21 @@ final class MemberProcess {
         applyQueue.addLast(new ApplyTask.ApplyEntry(entry));
       }
       scheduleApply();
-      for (Ready.ReadIndexResult verdict : ready.reads()) {
-        world.clients().readDecided(this, verdict);
+      for (Ready.ReadIndexResult result : ready.reads()) {
+        world.clients().onReadResult(this, result);
       }
-      for (Ready.RejectedProposal refused : ready.rejections()) {
-        world.clients().onRejected(refused);
+      for (Ready.RejectedProposal rejected : ready.rejections()) {
+        world.clients().onRejected(rejected);
       }
-      for (Ready.SnapshotRequest wanted : ready.snapshotRequests()) {
-        world.after(world.checkpointMicros(), new Event.TakeCheckpoint(this, wanted));
+      for (Ready.SnapshotRequest request : ready.snapshotRequests()) {
+        world.schedule(world.checkpointMicros(), new Event.TakeCheckpoint(this, request));
       }
       for (Ready.LogRead read : ready.logReads()) {
-        world.after(world.diskMicros(host), new Event.ReadLog(this, read));
+        world.schedule(world.diskMicros(host), new Event.ReadLog(this, read));
       }
-      if (ready.dropLogTo().isPresent()) {
+      if (ready.compactLogTo().isPresent()) {
         effect();
-        logQueue.addLast(new LogTask.Drop(ready.dropLogTo().getAsLong()));
+        logQueue.addLast(new LogTask.Drop(ready.compactLogTo().getAsLong()));
         scheduleWrite();
       }
     }
@@ -184,7 +184,7 @@ final class MemberProcess {
   }
 
   private void send(Envelope envelope) {
-    world.checkers().sent(this, envelope);
+    world.checkers().onSent(this, envelope);
     if (state.hasRemoved(envelope.to())) {
       return; // members keep no connections to a removed member
     }
@@ -196,7 +196,7 @@ final class MemberProcess {
   }
 
   private void write(Persist command) {
-    world.checkers().issued(this, command);
+    world.checkers().onIssued(this, command);
     unsynced.addLast(command);
     logQueue.addLast(new LogTask.Write(command));
     scheduleWrite();
@@ -213,36 +213,36 @@ final class MemberProcess {
     }
     if (writing.isEmpty() && logQueue.peekFirst() instanceof LogTask.Drop(var index)) {
       logQueue.removeFirst();
-      onDisk(() -> log.dropPrefix(index));
-      world.coverage().hit(CoveragePoint.PREFIX_DROPPED);
+      runDiskOperation(() -> log.dropPrefix(index));
+      world.coverage().hit(CoveragePoint.LOG_COMPACTED);
       scheduleWrite();
     } else if (!writing.isEmpty()) {
-      world.after(world.diskMicros(host), new Event.DiskDone(this));
+      world.schedule(world.diskMicros(host), new Event.WriteCompleted(this));
     }
   }
 
   /// Completes the in-flight write, making its commands durable.
-  void diskDone() {
+  void completeWrite() {
     if (world.nowMicros() < host.stalledUntilMicros) {
-      world.after(world.diskMicros(host), new Event.DiskDone(this));
+      world.schedule(world.diskMicros(host), new Event.WriteCompleted(this));
       return;
     }
-    onDisk(() -> log.append(writing));
+    runDiskOperation(() -> log.append(writing));
     long sequence = writing.getLast().sequence();
     writing.clear();
-    world.checkers().persisted(this, sequence);
+    world.checkers().onPersisted(this, sequence);
     effect();
     step(new Input.Persisted(sequence));
     scheduleWrite();
   }
 
-  private interface DiskWork {
+  private interface DiskOperation {
     void run() throws IOException;
   }
 
   /// A crash in a file operation crashes the process, even during segment preallocation. Any other
   /// failure poisons the log, and the process exits (raft-W8).
-  private void onDisk(DiskWork work) {
+  private void runDiskOperation(DiskOperation work) {
     boolean hasFailed = false;
     try {
       work.run();
@@ -300,7 +300,7 @@ final class MemberProcess {
     }
     step(new Input.Stop());
     processReady();
-    onDisk(log::close);
+    runDiskOperation(log::close);
     return true;
   }
 
@@ -312,14 +312,14 @@ final class MemberProcess {
       entries = List.of();
     }
     world.coverage().hit(CoveragePoint.LOG_READ);
-    step(new Input.LogReadDone(read, entries));
+    step(new Input.LogReadCompleted(read, entries));
   }
 
-  void takeCheckpoint(Ready.SnapshotRequest wanted) {
-    if (state.appliedIndex() >= wanted.minIndex()) {
+  void takeCheckpoint(Ready.SnapshotRequest request) {
+    if (state.appliedIndex() >= request.minIndex()) {
       Snapshot snapshot = Snapshot.of(state());
-      world.streams().keep(this, snapshot);
-      step(new Input.SnapshotReady(wanted.peer(), wanted.term(), snapshot.marker()));
+      world.streams().retainCheckpoint(this, snapshot);
+      step(new Input.SnapshotReady(request.peer(), request.term(), snapshot.marker()));
     }
   }
 
@@ -337,7 +337,7 @@ final class MemberProcess {
   private void scheduleApply() {
     if (!isApplying && !applyQueue.isEmpty()) {
       isApplying = true;
-      world.after(world.applyMicros(), new Event.Apply(this));
+      world.schedule(world.applyMicros(), new Event.Apply(this));
     }
   }
 
@@ -345,7 +345,7 @@ final class MemberProcess {
   void apply(int limit) {
     long blockedMicros = host.stateBlockedUntilMicros - world.nowMicros();
     if (blockedMicros > 0) {
-      world.after(blockedMicros, new Event.Apply(this));
+      world.schedule(blockedMicros, new Event.Apply(this));
       isStateStoreBlocked = true;
       step(new Input.StateStoreBlocked());
       return;
@@ -373,12 +373,12 @@ final class MemberProcess {
     state = Objects.requireNonNull(snapshot).state().copy();
     world.coverage().hit(CoveragePoint.SNAPSHOT_INSTALLED);
     configuration = state.configuration();
-    world.checkers().installed(this);
+    world.checkers().onInstalled(this);
   }
 
   private void applyEntry(Entry entry) {
     state.apply(entry);
-    world.checkers().applied(this, entry);
+    world.checkers().onApplied(this, entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       effect();
       configuration = state.configuration();

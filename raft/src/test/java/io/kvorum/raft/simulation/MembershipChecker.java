@@ -20,11 +20,11 @@ import java.util.TreeSet;
 final class MembershipChecker {
   private record Pair(Configuration first, Configuration second) {}
 
-  private record Proposed(long index, ConfigChange change) {}
+  private record ProposedChange(long index, ConfigChange change) {}
 
   private final World world;
   private final TreeMap<Long, Configuration> byIndex = new TreeMap<>();
-  private final List<Proposed> proposed = new ArrayList<>();
+  private final List<ProposedChange> proposed = new ArrayList<>();
   private final Map<Pair, Boolean> intersections = new HashMap<>();
 
   MembershipChecker(World world) {
@@ -38,41 +38,41 @@ final class MembershipChecker {
   }
 
   /// Records that a leader is about to propose a change, which gets this index unless rejected.
-  void proposed(long index, ConfigChange change) {
-    proposed.add(new Proposed(index, change));
+  void onProposed(long index, ConfigChange change) {
+    proposed.add(new ProposedChange(index, change));
   }
 
   /// The configurations that can follow the latest one. The change may be in a core, a log, an
   /// in-flight write or a message. None was proposed before the latest one took effect (raft-M3).
-  List<Configuration> possible() {
+  List<Configuration> possibleSuccessors() {
     List<Configuration> possible = new ArrayList<>();
-    for (Proposed one : proposed) {
+    for (ProposedChange one : proposed) {
       if (one.index > byIndex.lastKey()) {
-        possible.add(ChangeEncoding.applyTo(latest(), one.change));
+        possible.add(ConfigChangeCodec.applyTo(latest(), one.change));
       }
     }
     return possible;
   }
 
   /// Checks a process's active configuration after it applies an entry.
-  void configured(MemberProcess process) {
+  void onConfigured(MemberProcess process) {
     long index = process.state().appliedIndex();
     Configuration configuration = process.state().configuration();
     if (index == 0) {
       return;
     }
-    Map.Entry<Long, Configuration> known = byIndex.floorEntry(index);
-    if (known.getKey() == index || index < byIndex.lastKey()) {
+    Map.Entry<Long, Configuration> previous = byIndex.floorEntry(index);
+    if (previous.getKey() == index || index < byIndex.lastKey()) {
       SimulationFailureException.check(
-          known.getValue().equals(configuration),
+          previous.getValue().equals(configuration),
           "raft-I15",
           "%s has %s at %d, but another member had %s",
           process,
           configuration,
           index,
-          known.getValue());
-    } else if (!known.getValue().equals(configuration)) {
-      requireLegalStep(process, known.getValue(), configuration);
+          previous.getValue());
+    } else if (!previous.getValue().equals(configuration)) {
+      requireLegalStep(process, previous.getValue(), configuration);
       byIndex.put(index, configuration);
       checkIntersections();
     }
@@ -102,7 +102,7 @@ final class MembershipChecker {
     List<Configuration> electable = new ArrayList<>();
     for (MemberProcess process : world.running()) {
       Configuration configuration = process.configuration();
-      if (!electable.contains(configuration) && mayBeElected(process, configuration)) {
+      if (!electable.contains(configuration) && isElectable(process, configuration)) {
         electable.add(configuration);
       }
     }
@@ -120,8 +120,8 @@ final class MembershipChecker {
     }
   }
 
-  private boolean mayBeElected(MemberProcess process, Configuration configuration) {
-    if (!configuration.isVoter(process.id()) || process.knowsOfUnappliedChange()) {
+  private boolean isElectable(MemberProcess process, Configuration configuration) {
+    if (!configuration.isVoter(process.id()) || process.hasUnappliedChange()) {
       return false;
     }
     EntryId last = process.issued.last();
@@ -129,7 +129,7 @@ final class MembershipChecker {
         .hasQuorum(
             member ->
                 !world.host(member).isLost
-                    && !world.host(member).hasLeft
+                    && !world.host(member).isRetired
                     && world.host(member).durable.last().compareTo(last) <= 0);
   }
 

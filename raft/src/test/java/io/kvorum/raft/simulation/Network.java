@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
 /// Forwarded proposals are never duplicated, because the transport delivers them at most once
 /// (raft-B2).
 final class Network {
-  private static final int OLD_MESSAGES = 64;
+  private static final int REPLAY_BUFFER_SIZE = 64;
   private static final long RELIABLE_DELAY_MICROS = 20;
 
   /// An upper bound on the hosts in any run.
@@ -24,8 +24,8 @@ final class Network {
   private final long[][] cloggedUntil = new long[MAX_HOSTS][MAX_HOSTS];
   private final long[][] connectedSince = new long[MAX_HOSTS][MAX_HOSTS];
   private final int[][] inFlight = new int[MAX_HOSTS][MAX_HOSTS];
-  private final Envelope[] old = new Envelope[OLD_MESSAGES];
-  private int oldCount;
+  private final Envelope[] replayBuffer = new Envelope[REPLAY_BUFFER_SIZE];
+  private int replayCount;
   private int lossPercent;
   private int duplicatePercent;
   private int capacity = Integer.MAX_VALUE;
@@ -38,29 +38,29 @@ final class Network {
     Profile profile = world.profile();
     lossPercent = profile.has(Fault.LOSS) ? random.nextInt(1, random.nextBoolean() ? 10 : 50) : 0;
     duplicatePercent = profile.has(Fault.DUPLICATION) ? random.nextInt(1, 30) : 0;
-    capacity = profile.has(Fault.NARROW_LINK) ? random.nextInt(1, 40) : Integer.MAX_VALUE;
+    capacity = profile.has(Fault.LIMITED_LINK_CAPACITY) ? random.nextInt(1, 40) : Integer.MAX_VALUE;
     isHeavyTailed = profile.has(Fault.REORDERING);
   }
 
   void send(Envelope envelope) {
     if (random.nextInt(100) < lossPercent) {
-      lost(envelope);
+      onLost(envelope);
       return;
     }
     int from = slot(envelope.from());
     int to = slot(envelope.to());
     if (inFlight[from][to] >= capacity) {
-      lost(envelope);
-      world.connectionBroke(envelope.from(), envelope.to());
+      onLost(envelope);
+      world.onConnectionLost(envelope.from(), envelope.to());
       return;
     }
     schedule(envelope);
-    if (isRepeatable(envelope)) {
+    if (canDuplicate(envelope)) {
       if (duplicatePercent > 0 && random.nextInt(100) < duplicatePercent) {
         schedule(envelope);
       }
       if (random.nextInt(16) == 0) {
-        old[oldCount++ % OLD_MESSAGES] = envelope;
+        replayBuffer[replayCount++ % REPLAY_BUFFER_SIZE] = envelope;
       }
     }
   }
@@ -69,11 +69,11 @@ final class Network {
     int from = slot(envelope.from());
     int to = slot(envelope.to());
     inFlight[from][to]++;
-    long heldUp = Math.max(0, cloggedUntil[from][to] - world.nowMicros());
-    world.after(heldUp + delayMicros(), new Event.Deliver(envelope, world.nowMicros()));
+    long blocked = Math.max(0, cloggedUntil[from][to] - world.nowMicros());
+    world.schedule(blocked + delayMicros(), new Event.Deliver(envelope, world.nowMicros()));
   }
 
-  private static boolean isRepeatable(Envelope envelope) {
+  private static boolean canDuplicate(Envelope envelope) {
     return !(envelope.message() instanceof RaftMessage.ForwardedProposal);
   }
 
@@ -90,19 +90,19 @@ final class Network {
   }
 
   /// A message has reached the end of its link. Returns whether it is delivered.
-  boolean arrives(Envelope envelope, long sentMicros) {
+  boolean onArrival(Envelope envelope, long sentMicros) {
     int from = slot(envelope.from());
     int to = slot(envelope.to());
     inFlight[from][to]--;
     if (isCut[from][to] || sentMicros < reliableSinceMicros) {
-      lost(envelope);
+      onLost(envelope);
       return false;
     }
     return true;
   }
 
-  private void lost(Envelope envelope) {
-    world.checkers().situations().lost(envelope);
+  private void onLost(Envelope envelope) {
+    world.checkers().coverageDetector().onMessageLost(envelope);
   }
 
   boolean isCut(MemberId from, MemberId to) {
@@ -126,9 +126,9 @@ final class Network {
   }
 
   /// Sends an old message again.
-  void replayOld() {
-    if (oldCount > 0) {
-      schedule(old[random.nextInt(Math.min(oldCount, OLD_MESSAGES))]);
+  void replayOldMessage() {
+    if (replayCount > 0) {
+      schedule(replayBuffer[random.nextInt(Math.min(replayCount, REPLAY_BUFFER_SIZE))]);
     }
   }
 

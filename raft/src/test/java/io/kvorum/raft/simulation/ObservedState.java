@@ -15,7 +15,7 @@ final class ObservedState {
   long lastDelivered;
 
   /// The first index of the current leadership, if this process leads.
-  long ledFrom;
+  long leadershipStartIndex;
 
   ObservedState(RaftCore core) {
     role = core.currentRole();

@@ -29,7 +29,7 @@ final class Operator {
     this.random = random;
   }
 
-  void act() {
+  void changeMembership() {
     Optional<MemberProcess> leader =
         world.running().stream()
             .filter(one -> one.core.currentRole().role() == RoleKind.LEADER)
@@ -37,59 +37,59 @@ final class Operator {
     if (leader.isEmpty()) {
       return;
     }
-    Configuration now = leader.get().configuration();
-    ConfigChange change = random.nextInt(10) == 0 ? illegalChange(now) : legalChange(now);
+    Configuration current = leader.get().configuration();
+    ConfigChange change = random.nextInt(10) == 0 ? invalidChange(current) : validChange(current);
     Configuration next =
-        switch (ConfigChanger.apply(now, change)) {
+        switch (ConfigChanger.apply(current, change)) {
           case ConfigChanger.Outcome.Changed(var changed) -> changed;
-          case ConfigChanger.Outcome.Illegal _ -> now;
+          case ConfigChanger.Outcome.Invalid _ -> current;
         };
-    if (isAlive(next)) {
-      world.checkers().memberships().proposed(leader.get().core.lastIndex() + 1, change);
+    if (hasLiveQuorum(next)) {
+      world.checkers().memberships().onProposed(leader.get().core.lastIndex() + 1, change);
       leader
           .get()
           .step(
-              new Input.ProposeChange(
-                  world.clients().nextToken(), change, ChangeEncoding.encode(change)));
-      transferToDepartingMember(leader.get(), now, next);
+              new Input.ProposeConfigChange(
+                  world.clients().nextToken(), change, ConfigChangeCodec.encode(change)));
+      transferToDepartingMember(leader.get(), current, next);
     }
   }
 
   /// Starts a transfer to a member that stops being a voter before it is told to campaign.
   private void transferToDepartingMember(
-      MemberProcess leader, Configuration now, Configuration next) {
-    for (MemberId voter : now.voters()) {
-      if (!next.voters().contains(voter) && world.isFaulty(Fault.TRANSFER, random, 1)) {
+      MemberProcess leader, Configuration current, Configuration next) {
+    for (MemberId voter : current.voters()) {
+      if (!next.voters().contains(voter) && world.shouldInject(Fault.TRANSFER, random, 1)) {
         leader.step(new Input.TransferLeadership(world.clients().nextToken(), voter));
       }
     }
   }
 
-  private boolean isAlive(Configuration configuration) {
-    return Quorum.of(configuration).hasQuorum(member -> !world.host(member).isDamaged);
+  private boolean hasLiveQuorum(Configuration configuration) {
+    return Quorum.of(configuration).hasQuorum(member -> !world.host(member).isCorrupted);
   }
 
-  private ConfigChange illegalChange(Configuration now) {
-    if (now.isJoint() || random.nextBoolean()) {
-      MemberId twice = now.voters().first();
+  private ConfigChange invalidChange(Configuration current) {
+    if (current.isJoint() || random.nextBoolean()) {
+      MemberId twice = current.voters().first();
       return new Alter(
           List.of(new Step.AddLearner(twice), new Step.AddVoter(twice)), Transition.AUTOMATIC);
     }
     return new LeaveJoint();
   }
 
-  private ConfigChange legalChange(Configuration now) {
-    if (now.isJoint()) {
+  private ConfigChange validChange(Configuration current) {
+    if (current.isJoint()) {
       return new LeaveJoint();
     }
     if (world.profile().preset() == Profile.Preset.SHRINKING) {
-      return new Alter(List.of(shrinkingStep(now)), Transition.AUTOMATIC);
+      return new Alter(List.of(shrinkingStep(current)), Transition.AUTOMATIC);
     }
-    List<MemberId> members = new ArrayList<>(now.members());
+    List<MemberId> members = new ArrayList<>(current.members());
     List<Step> steps = new ArrayList<>();
     int wanted = random.nextInt(3) == 0 ? random.nextInt(2, 4) : 1;
     for (int i = 0; i < wanted && !members.isEmpty(); i++) {
-      steps.add(step(now, members));
+      steps.add(step(current, members));
     }
     Transition transition =
         switch (random.nextInt(3)) {
@@ -101,21 +101,21 @@ final class Operator {
   }
 
   /// Removes voters until one is left, occasionally adding one so that removals can continue.
-  private Step shrinkingStep(Configuration now) {
-    List<MemberId> voters = List.copyOf(now.voters());
+  private Step shrinkingStep(Configuration current) {
+    List<MemberId> voters = List.copyOf(current.voters());
     boolean mayGrow = voters.size() < 3 && world.canAddHost();
     return voters.size() > 1 && !(mayGrow && random.nextInt(3) == 0)
         ? new Step.Remove(voters.get(random.nextInt(voters.size())))
-        : new Step.AddVoter(mayGrow ? world.addBlankHost().id : voters.getFirst());
+        : new Step.AddVoter(mayGrow ? world.addEmptyHost().id : voters.getFirst());
   }
 
-  private Step step(Configuration now, List<MemberId> members) {
-    if (random.nextInt(3) == 0 && now.members().size() < MAX_MEMBERS && world.canAddHost()) {
-      MemberId added = world.addBlankHost().id;
+  private Step step(Configuration current, List<MemberId> members) {
+    if (random.nextInt(3) == 0 && current.members().size() < MAX_MEMBERS && world.canAddHost()) {
+      MemberId added = world.addEmptyHost().id;
       return random.nextInt(3) == 0 ? new Step.AddVoter(added) : new Step.AddLearner(added);
     }
     MemberId member = members.remove(random.nextInt(members.size()));
-    if (world.host(member).isDamaged) {
+    if (world.host(member).isCorrupted) {
       return new Step.Remove(member);
     }
     return switch (random.nextInt(4)) {

@@ -5,14 +5,14 @@ import java.util.Optional;
 /// The result of a run.
 ///
 /// @param traceHash equal for two runs with the same events
-/// @param last the last events, and a line for each member
+/// @param recentEvents the last events, and a line for each member
 record Outcome(
     Scenario scenario,
     long events,
     long traceHash,
     Coverage coverage,
     Optional<Failure> failure,
-    String last) {
+    String recentEvents) {
 
   /// A failure of the run.
   ///
@@ -25,7 +25,7 @@ record Outcome(
     failure.ifPresent(
         it ->
             text.append(it.invariant()).append(": ").append(it.cause().getMessage()).append('\n'));
-    text.append("reproduce: ").append(scenario.command()).append('\n').append(last);
+    text.append("reproduce: ").append(scenario.command()).append('\n').append(recentEvents);
     return text.toString();
   }
 }

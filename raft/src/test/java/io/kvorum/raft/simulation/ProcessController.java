@@ -1,7 +1,7 @@
 package io.kvorum.raft.simulation;
 
+import io.kvorum.raft.InitialState;
 import io.kvorum.raft.RaftCore;
-import io.kvorum.raft.StartState;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.log.OpenedLog;
@@ -9,7 +9,7 @@ import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import io.kvorum.raft.node.AppliedState;
-import io.kvorum.raft.node.StartStateLoader;
+import io.kvorum.raft.node.InitialStateLoader;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -25,7 +25,7 @@ final class ProcessController {
   }
 
   /// Handles a process that died mid-step.
-  void died(MemberProcess process) {
+  void onDied(MemberProcess process) {
     if (world.isRunning(process)) {
       if (losesPower()) {
         powerOff(process.host);
@@ -41,39 +41,39 @@ final class ProcessController {
 
   /// Kills the process. The page cache survives.
   void kill(Host host) {
-    tear(host);
+    tearPendingWrite(host);
     host.files = host.files.afterKill();
-    goDown(host);
+    takeDown(host);
   }
 
   /// Simulates a power loss, discarding unsynced data.
   void powerOff(Host host) {
-    tear(host);
+    tearPendingWrite(host);
     host.files = host.files.afterPowerLoss(random);
-    goDown(host);
+    takeDown(host);
   }
 
-  private void tear(Host host) {
+  private void tearPendingWrite(Host host) {
     if (random.nextBoolean()) {
       host.process().ifPresent(process -> process.tearWrite(random.nextInt(1, 8)));
     }
   }
 
-  private void goDown(Host host) {
+  private void takeDown(Host host) {
     host.clearProcess();
     notifyPeers(host);
     long ticks = random.nextInt(4) == 0 ? 60 : 4;
-    world.after(World.exponential(random, ticks * Profile.TICK_MICROS), new Event.Restart(host));
+    world.schedule(World.exponential(random, ticks * Profile.TICK_MICROS), new Event.Restart(host));
   }
 
   /// The kernel closes the process's connections and refuses new ones. Peers do not always notice,
   /// since a powered-off machine sends nothing.
-  private void notifyPeers(Host gone) {
+  private void notifyPeers(Host downHost) {
     if (world.profile().has(Fault.UNREACHABLE) && !world.isLivenessPhase()) {
       for (MemberProcess process : world.running()) {
         if (random.nextBoolean()) {
           long micros = World.exponential(random, world.profile().timings().networkMicros());
-          world.after(micros, new Event.PeerDown(process, gone.id));
+          world.schedule(micros, new Event.PeerDown(process, downHost.id));
         }
       }
     }
@@ -83,16 +83,16 @@ final class ProcessController {
     if (host.process().isPresent() && host.process().get().stopCleanly()) {
       world.coverage().hit(CoveragePoint.RESTARTED_AFTER_CLEAN_STOP);
       host.files = host.files.afterKill();
-      goDown(host);
+      takeDown(host);
     }
   }
 
   /// Permanently stops a removed member.
-  void leave(Host host) {
-    host.hasLeft = true;
+  void retire(Host host) {
+    host.isRetired = true;
     host.files.crash();
     host.clearProcess();
-    world.coverage().hit(CoveragePoint.REMOVED_MEMBER_LEFT);
+    world.coverage().hit(CoveragePoint.REMOVED_MEMBER_STOPPED);
   }
 
   /// Permanently takes a host out of service.
@@ -103,12 +103,12 @@ final class ProcessController {
   }
 
   void start(Host host) {
-    if (host.isLost || host.hasLeft || host.process().isPresent()) {
+    if (host.isLost || host.isRetired || host.process().isPresent()) {
       return;
     }
     host.boots++;
-    host.files.setHook(this::watchRecovery);
-    if (world.isFaulty(Fault.RECOVERY_CRASH, random, 4)) {
+    host.files.setHook(this::onRecoveryOperation);
+    if (world.shouldInject(Fault.RECOVERY_CRASH, random, 4)) {
       host.files.crashAtStep(random.nextInt(1, 30));
     }
     try {
@@ -116,7 +116,7 @@ final class ProcessController {
     } catch (FaultyFiles.CrashedException _) {
       world.coverage().hit(CoveragePoint.CRASH_IN_RECOVERY);
       host.files = losesPower() ? host.files.afterPowerLoss(random) : host.files.afterKill();
-      goDown(host);
+      takeDown(host);
     } catch (UnusableLogException failure) {
       onStartFailed(host, failure);
     } catch (IOException e) {
@@ -124,23 +124,23 @@ final class ProcessController {
     }
   }
 
-  private void watchRecovery(Operation operation, String name) {
+  private void onRecoveryOperation(Operation operation, String name) {
     if (operation == Operation.CREATE && name.startsWith("rewrite")) {
       world.coverage().hit(CoveragePoint.UNSYNCED_TAIL_REWRITTEN);
     } else if (operation == Operation.CREATE && name.startsWith("torn-")) {
-      world.coverage().hit(CoveragePoint.TORN_TAIL_CUT);
+      world.coverage().hit(CoveragePoint.TORN_TAIL_TRUNCATED);
     }
   }
 
   private void onStartFailed(Host host, UnusableLogException failure) {
     SimulationFailureException.check(
-        host.isDamaged, "raft-W10", "%s refuses a healthy log: %s", host, failure);
+        host.isCorrupted, "raft-W10", "%s refuses a healthy log: %s", host, failure);
     world
         .coverage()
         .hit(
             failure.reason() == Reason.MISSING
-                ? CoveragePoint.WIPED_REFUSED
-                : CoveragePoint.CORRUPTION_REFUSED);
+                ? CoveragePoint.WIPED_LOG_REJECTED
+                : CoveragePoint.CORRUPT_LOG_REJECTED);
     decommission(host);
   }
 
@@ -177,8 +177,8 @@ final class ProcessController {
     for (MemberProcess other : world.running()) {
       if (other != started) {
         long micros = World.exponential(random, world.profile().timings().networkMicros());
-        world.after(micros, new Event.PeerConnected(started, other.host.id));
-        world.after(micros, new Event.PeerConnected(other, started.host.id));
+        world.schedule(micros, new Event.PeerConnected(started, other.host.id));
+        world.schedule(micros, new Event.PeerConnected(other, started.host.id));
       }
     }
   }
@@ -190,12 +190,12 @@ final class ProcessController {
         "%s takes the loss of a synced sector for an interrupted write",
         host);
     KvState state = host.flushed.copy();
-    StartState start =
-        StartStateLoader.load(
+    InitialState start =
+        InitialStateLoader.load(
             openedLog.log(),
             openedLog.recovered(),
             new AppliedState(state.applied(), state.configuration()));
-    world.checkers().recovered(host, openedLog.recovered(), start);
+    world.checkers().onRecovered(host, openedLog.recovered(), start);
     RaftCore core =
         new RaftCore(
             host.id,
@@ -204,14 +204,14 @@ final class ProcessController {
             new SplittableRandom(LogImage.mix(random.nextLong(), host.id.value())));
     MemberProcess process = new MemberProcess(world, host, core, openedLog.log(), state);
     host.setProcess(process);
-    world.checkers().started(process);
-    world.after(random.nextLong(host.tickMicros), new Event.Tick(process));
-    world.after(world.flushMicros(), new Event.Flush(process));
+    world.checkers().onStarted(process);
+    world.schedule(random.nextLong(host.tickMicros), new Event.Tick(process));
+    world.schedule(world.flushMicros(), new Event.Flush(process));
     connect(process);
     try {
       process.processReady();
     } catch (MemberProcess.ProcessDiedException died) {
-      died(died.process);
+      onDied(died.process);
     }
   }
 }

@@ -10,23 +10,23 @@ import java.util.random.RandomGenerator;
 
 /// The parameters derived from a seed: the group, its limits, and the faults and their rates.
 ///
-/// @param faultGapMicros mean time between two faults of an enabled type
+/// @param faultIntervalMicros mean time between two faults of an enabled type
 /// @param segmentBytes log segment capacity
 record Profile(
     Preset preset,
     int voters,
     int learners,
     RaftOptions options,
-    Map<Fault, Long> faultGapMicros,
+    Map<Fault, Long> faultIntervalMicros,
     Timings timings,
     int segmentBytes) {
   static final long TICK_MICROS = 1_000;
 
   /// One in this many swarm profiles has partitions as its only fault.
-  private static final int ONE_IN_ONLY_CUT = 20;
+  private static final int PARTITION_ONLY_ONE_IN = 20;
 
   Profile {
-    faultGapMicros = new EnumMap<>(faultGapMicros);
+    faultIntervalMicros = new EnumMap<>(faultIntervalMicros);
   }
 
   /// A family of profiles.
@@ -60,15 +60,16 @@ record Profile(
     }
   }
 
-  /// Derives the profile for `seed`, without the faults in `off` and with at most `maxVoters`
-  /// initial voters.
-  static Profile draw(long seed, Preset preset, Set<Fault> off, int maxVoters) {
+  /// Derives the profile for `seed`, without the faults in `disabledFaults` and with at most
+  /// `maxVoters` initial voters.
+  static Profile fromSeed(long seed, Preset preset, Set<Fault> disabledFaults, int maxVoters) {
     SplittableRandom random = new SplittableRandom(seed);
     Set<Fault> on = faults(preset, random);
-    if (preset == Preset.SWARM && Math.floorMod(LogImage.mix(seed, 3), ONE_IN_ONLY_CUT) == 0) {
+    if (preset == Preset.SWARM
+        && Math.floorMod(LogImage.mix(seed, 3), PARTITION_ONLY_ONE_IN) == 0) {
       on = EnumSet.of(Fault.PARTITION);
     }
-    on.removeAll(off);
+    on.removeAll(disabledFaults);
     Map<Fault, Long> gaps = new EnumMap<>(Fault.class);
     long busiest = logUniform(random, 3, 80);
     for (Fault fault : Fault.values()) {
@@ -79,7 +80,7 @@ record Profile(
     }
     int voters = Math.min(maxVoters, random.nextInt(1, preset == Preset.SHRINKING ? 4 : 8));
     int learners = random.nextInt(3) == 0 ? random.nextInt(1, 4) : 0;
-    Timings timings = pace(preset, random);
+    Timings timings = randomTimings(preset, random);
     if (preset == Preset.SHRINKING || EnumSet.of(Fault.PARTITION).containsAll(on)) {
       timings = timings.withQuietClients();
     }
@@ -94,12 +95,12 @@ record Profile(
   }
 
   boolean has(Fault fault) {
-    return faultGapMicros.containsKey(fault);
+    return faultIntervalMicros.containsKey(fault);
   }
 
   /// Whether a leader that can reach a quorum must keep its term (spec/raft.md §4.2).
   boolean requiresStableLeader() {
-    return EnumSet.of(Fault.PARTITION).containsAll(faultGapMicros.keySet())
+    return EnumSet.of(Fault.PARTITION).containsAll(faultIntervalMicros.keySet())
         && options.election().preVote()
         && options.election().checkQuorum();
   }
@@ -121,7 +122,7 @@ record Profile(
               Fault.BLACKOUT,
               Fault.EFFECT_CRASH,
               Fault.IO_CRASH,
-              Fault.FORCE_FAILURE,
+              Fault.FSYNC_FAILURE,
               Fault.DISK_STALL,
               Fault.PARTITION,
               Fault.COMPACTION,
@@ -142,7 +143,7 @@ record Profile(
     };
   }
 
-  private static Timings pace(Preset preset, RandomGenerator random) {
+  private static Timings randomTimings(Preset preset, RandomGenerator random) {
     if (preset == Preset.HUNG_DISK) {
       return new Timings(logUniform(random, 20, 200), logUniform(random, 10, 200), 50, 20_000, 500);
     }
@@ -158,13 +159,13 @@ record Profile(
   private static RaftOptions options(Preset preset, RandomGenerator random) {
     boolean checksLiveness = preset == Preset.PARTIAL_CONNECTIVITY || preset == Preset.HUNG_DISK;
     boolean isChecked = checksLiveness || random.nextInt(5) > 0;
-    boolean isPreVoted = checksLiveness || random.nextInt(5) > 0;
+    boolean preVote = checksLiveness || random.nextInt(5) > 0;
     int timeout = random.nextInt(preset == Preset.HUNG_DISK ? 10 : 3, 21);
     // With tiny appends, followers lag too far behind the clients to take over in time.
     long appendBytes = logUniform(random, preset == Preset.HUNG_DISK ? 1 << 10 : 1, 1 << 20);
     return new RaftOptions(
         new RaftOptions.Election(
-            timeout, random.nextInt(1, Math.max(2, timeout / 3)), isPreVoted, isChecked),
+            timeout, random.nextInt(1, Math.max(2, timeout / 3)), preVote, isChecked),
         new RaftOptions.Replication(
             appendBytes, (int) logUniform(random, 1, 512), appendBytes * logUniform(random, 1, 64)),
         new RaftOptions.Limits(
@@ -173,7 +174,7 @@ record Profile(
             (int) logUniform(random, 2, 1_000),
             random.nextInt(1, 9),
             logUniform(random, 100, 1 << 20)),
-        new RaftOptions.Tail(
+        new RaftOptions.Retention(
             (int) logUniform(random, 1, 1_000) - 1, logUniform(random, 1, 1 << 16)));
   }
 

@@ -8,21 +8,22 @@ import java.util.stream.Collectors;
 /// The inputs that determine a run.
 ///
 /// @param variation selects a different event schedule for the same profile; 0 is the seed's own
-/// @param off fault types that are disabled regardless of the seed
+/// @param disabledFaults fault types that are disabled regardless of the seed
 /// @param maxVoters the maximum number of initial voters
 /// @param steps the number of events before faults stop
 record Scenario(
     long seed,
     int variation,
     Profile.Preset preset,
-    Set<Fault> off,
+    Set<Fault> disabledFaults,
     int maxVoters,
     CheckMode checkMode,
     long steps) {
   static final int MAX_VOTERS = 7;
 
   Scenario {
-    off = off.isEmpty() ? EnumSet.noneOf(Fault.class) : EnumSet.copyOf(off);
+    disabledFaults =
+        disabledFaults.isEmpty() ? EnumSet.noneOf(Fault.class) : EnumSet.copyOf(disabledFaults);
   }
 
   static Scenario swarm(long seed, long steps) {
@@ -31,25 +32,25 @@ record Scenario(
   }
 
   Profile profile() {
-    return Profile.draw(seed, preset, off, maxVoters);
+    return Profile.fromSeed(seed, preset, disabledFaults, maxVoters);
   }
 
   Scenario without(Fault fault) {
-    Set<Fault> more = EnumSet.copyOf(off);
+    Set<Fault> more = EnumSet.copyOf(disabledFaults);
     more.add(fault);
     return new Scenario(seed, variation, preset, more, maxVoters, checkMode, steps);
   }
 
   Scenario withVoters(int voters) {
-    return new Scenario(seed, variation, preset, off, voters, checkMode, steps);
+    return new Scenario(seed, variation, preset, disabledFaults, voters, checkMode, steps);
   }
 
-  Scenario withSteps(long fewer) {
-    return new Scenario(seed, variation, preset, off, maxVoters, checkMode, fewer);
+  Scenario withSteps(long newSteps) {
+    return new Scenario(seed, variation, preset, disabledFaults, maxVoters, checkMode, newSteps);
   }
 
-  Scenario varied(int other) {
-    return new Scenario(seed, other, preset, off, maxVoters, checkMode, steps);
+  Scenario withVariation(int newVariation) {
+    return new Scenario(seed, newVariation, preset, disabledFaults, maxVoters, checkMode, steps);
   }
 
   /// The seed from which all events are drawn.
@@ -71,8 +72,9 @@ record Scenario(
     if (checkMode != CheckMode.EVERYTHING) {
       line.append(" --judge ").append(checkMode.name().toLowerCase(Locale.ROOT));
     }
-    if (!off.isEmpty()) {
-      line.append(" --off ").append(off.stream().map(Fault::name).collect(Collectors.joining(",")));
+    if (!disabledFaults.isEmpty()) {
+      line.append(" --off ")
+          .append(disabledFaults.stream().map(Fault::name).collect(Collectors.joining(",")));
     }
     return line.toString();
   }

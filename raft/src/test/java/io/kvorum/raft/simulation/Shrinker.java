@@ -29,7 +29,7 @@ final class Shrinker {
 
   Scenario shrink(Outcome failed) {
     String invariant = failed.failure().orElseThrow().invariant();
-    Scenario smallest = cut(failed);
+    Scenario smallest = truncateAtFailure(failed);
     Optional<Scenario> smaller = Optional.of(smallest);
     while (smaller.isPresent()) {
       smallest = smaller.get();
@@ -37,19 +37,20 @@ final class Shrinker {
       smaller =
           candidates(smallest).stream()
               .flatMap(
-                  candidate -> IntStream.rangeClosed(0, VARIATIONS).mapToObj(candidate::varied))
+                  candidate ->
+                      IntStream.rangeClosed(0, VARIATIONS).mapToObj(candidate::withVariation))
               .map(simulation)
               .filter(
                   outcome ->
                       outcome.failure().filter(it -> it.invariant().equals(invariant)).isPresent())
-              .map(Shrinker::cut)
+              .map(Shrinker::truncateAtFailure)
               .findFirst();
     }
     return smallest;
   }
 
   /// Drops the steps after the failure.
-  private static Scenario cut(Outcome failed) {
+  private static Scenario truncateAtFailure(Outcome failed) {
     Scenario scenario = failed.scenario();
     return scenario.withSteps(Math.min(scenario.steps(), failed.events()));
   }
@@ -65,7 +66,7 @@ final class Shrinker {
       candidates.add(scenario.withSteps(scenario.steps() / 2));
       candidates.add(scenario.withSteps(scenario.steps() * 9 / 10));
     }
-    for (Fault fault : scenario.profile().faultGapMicros().keySet()) {
+    for (Fault fault : scenario.profile().faultIntervalMicros().keySet()) {
       candidates.add(scenario.without(fault));
     }
     return candidates;

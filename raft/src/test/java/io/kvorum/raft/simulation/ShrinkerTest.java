@@ -11,24 +11,25 @@ class ShrinkerTest {
   private static final Scenario LARGE = Scenario.swarm(seedWith(Fault.PARTITION), 20_000);
 
   @Test
-  void failureOfOneFaultAndSomeSteps_shrunk_needsOnlyThese() {
+  void failureNeedingOneFault_shrunk_keepsOnlyThatFaultAndSteps() {
     Shrinker shrinker = new Shrinker(ShrinkerTest::partitionedFor700Steps, _ -> {});
 
     Scenario smallest = shrinker.shrink(partitionedFor700Steps(LARGE));
 
-    assertThat(smallest.profile().faultGapMicros().keySet()).isEqualTo(EnumSet.of(Fault.PARTITION));
+    assertThat(smallest.profile().faultIntervalMicros().keySet())
+        .isEqualTo(EnumSet.of(Fault.PARTITION));
     assertThat(smallest.steps()).isEqualTo(700);
     assertThat(smallest.maxVoters()).isEqualTo(1);
   }
 
   @Test
-  void failureOnlyInOtherVariations_isFoundThere() {
+  void failureOnlyInOtherVariations_isStillFound() {
     Shrinker shrinker = new Shrinker(ShrinkerTest::onlyInSomeVariations, _ -> {});
 
     Scenario smallest = shrinker.shrink(onlyInSomeVariations(LARGE));
 
     assertThat(smallest.variation()).isEqualTo(7);
-    assertThat(smallest.profile().faultGapMicros()).isEmpty();
+    assertThat(smallest.profile().faultIntervalMicros()).isEmpty();
   }
 
   @Test
@@ -52,13 +53,14 @@ class ShrinkerTest {
     return outcome(scenario, scenario.steps(), fails ? Optional.of("raft-I1") : Optional.empty());
   }
 
-  private static Outcome outcome(Scenario scenario, long events, Optional<String> broken) {
+  private static Outcome outcome(
+      Scenario scenario, long events, Optional<String> violatedInvariant) {
     return new Outcome(
         scenario,
         events,
         0,
         new Coverage(),
-        broken.map(
+        violatedInvariant.map(
             invariant ->
                 new Outcome.Failure(invariant, new SimulationFailureException(invariant, "found"))),
         "");

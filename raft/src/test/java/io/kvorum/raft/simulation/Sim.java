@@ -21,10 +21,10 @@ final class Sim {
   }
 
   /// Exits with 0 if no invariant was broken.
-  public static void main(String[] words) throws IOException {
+  public static void main(String[] args) throws IOException {
     SimArguments arguments;
     try {
-      arguments = SimArguments.parse(words);
+      arguments = SimArguments.parse(args);
     } catch (IllegalArgumentException misuse) {
       System.err.println("sim: " + misuse.getMessage());
       System.exit(USAGE_ERROR);
@@ -57,25 +57,25 @@ final class Sim {
     long startNanos = System.nanoTime();
     long startCpuNanos = cpuNanos();
     long endNanos = startNanos + arguments.seconds() * 1_000_000_000L;
-    Campaign campaign = new Campaign(arguments.findings());
-    campaign.run(
+    SeedRunner seedRunner = new SeedRunner(arguments.maxFailures());
+    seedRunner.run(
         arguments.base(),
         arguments::scenario,
-        () -> campaign.seeds() < arguments.seeds() && System.nanoTime() < endNanos);
-    Totals totals =
-        new Totals(
-            campaign, (System.nanoTime() - startNanos) / 1e9, (cpuNanos() - startCpuNanos) / 1e9);
-    for (Outcome failed : campaign.failures()) {
+        () -> seedRunner.seeds() < arguments.seeds() && System.nanoTime() < endNanos);
+    RunSummary runSummary =
+        new RunSummary(
+            seedRunner, (System.nanoTime() - startNanos) / 1e9, (cpuNanos() - startCpuNanos) / 1e9);
+    for (Outcome failed : seedRunner.failures()) {
       Outcome.Failure failure = failed.failure().orElseThrow();
       out.println(failure.cause().getMessage());
       out.println("  reproduce: " + failed.scenario().command());
     }
-    out.println(totals.summary());
+    out.println(runSummary.summary());
     Optional<Path> ledger = arguments.ledger();
     if (ledger.isPresent()) {
-      totals.appendTo(ledger.get(), arguments.commit());
+      runSummary.appendTo(ledger.get(), arguments.commit());
     }
-    return campaign.failures().isEmpty();
+    return seedRunner.failures().isEmpty();
   }
 
   private static long cpuNanos() {

@@ -12,51 +12,51 @@ import java.util.Set;
 
 /// The arguments of `raft/sim`; its `--help` explains each.
 ///
-/// @param findings the run stops after this many failures
+/// @param maxFailures the run stops after this many failures
 /// @param base new seeds are derived from this one
 /// @param commit the commit that the ledger names
 record SimArguments(
     OptionalLong seed,
     int variation,
     Profile.Preset preset,
-    Set<Fault> off,
+    Set<Fault> disabledFaults,
     int maxVoters,
     CheckMode checkMode,
     long steps,
     long seconds,
     long seeds,
     long base,
-    int findings,
+    int maxFailures,
     OptionalInt traceEvents,
     boolean isShrinking,
     Optional<Path> ledger,
     String commit) {
   private static final long DEFAULT_SECONDS = 60;
   private static final long DEFAULT_STEPS = 20_000;
-  private static final int DEFAULT_FINDINGS = 20;
+  private static final int DEFAULT_MAX_FAILURES = 20;
 
   Scenario scenario(long oneSeed) {
-    return new Scenario(oneSeed, variation, preset, off, maxVoters, checkMode, steps);
+    return new Scenario(oneSeed, variation, preset, disabledFaults, maxVoters, checkMode, steps);
   }
 
   /// @throws IllegalArgumentException with a message that says what is wrong
-  static SimArguments parse(String[] words) {
+  static SimArguments parse(String[] args) {
     OptionalLong seed = OptionalLong.empty();
     int variation = 0;
     Profile.Preset preset = Profile.Preset.SWARM;
-    Set<Fault> off = EnumSet.noneOf(Fault.class);
+    Set<Fault> disabledFaults = EnumSet.noneOf(Fault.class);
     int maxVoters = Scenario.MAX_VOTERS;
     long steps = DEFAULT_STEPS;
     OptionalLong seconds = OptionalLong.empty();
     OptionalLong seeds = OptionalLong.empty();
     long base = 1;
-    int findings = DEFAULT_FINDINGS;
+    int maxFailures = DEFAULT_MAX_FAILURES;
     CheckMode checkMode = CheckMode.EVERYTHING;
     OptionalInt trace = OptionalInt.empty();
     boolean isShrinking = false;
     Optional<Path> ledger = Optional.empty();
     String commit = "unknown";
-    for (Iterator<String> rest = List.of(words).iterator(); rest.hasNext(); ) {
+    for (Iterator<String> rest = List.of(args).iterator(); rest.hasNext(); ) {
       String option = rest.next();
       if (option.equals("--shrink")) {
         isShrinking = true;
@@ -72,14 +72,14 @@ record SimArguments(
         case "--profile" -> preset = Profile.Preset.valueOf(name(value));
         case "--off" -> {
           for (String fault : value.split(",", -1)) {
-            off.add(Fault.valueOf(name(fault)));
+            disabledFaults.add(Fault.valueOf(name(fault)));
           }
         }
         case "--voters" -> maxVoters = (int) number(value);
         case "--steps" -> steps = number(value);
         case "--seconds" -> seconds = OptionalLong.of(number(value));
         case "--seeds" -> seeds = OptionalLong.of(number(value));
-        case "--findings" -> findings = (int) number(value);
+        case "--findings" -> maxFailures = (int) number(value);
         case "--judge" -> checkMode = CheckMode.valueOf(name(value));
         case "--base" -> base = number(value);
         case "--trace" -> trace = OptionalInt.of((int) number(value));
@@ -93,27 +93,27 @@ record SimArguments(
         seed,
         variation,
         preset,
-        off,
+        disabledFaults,
         maxVoters,
         checkMode,
         steps,
         seconds.orElse(defaultSeconds),
         seeds.orElse(Long.MAX_VALUE),
         base,
-        findings,
+        maxFailures,
         trace,
         isShrinking,
         ledger,
         commit);
   }
 
-  private static long number(String word) {
-    return word.startsWith("0x")
-        ? Long.parseUnsignedLong(word.substring(2), 16)
-        : Long.parseLong(word);
+  private static long number(String arg) {
+    return arg.startsWith("0x")
+        ? Long.parseUnsignedLong(arg.substring(2), 16)
+        : Long.parseLong(arg);
   }
 
-  private static String name(String word) {
-    return word.toUpperCase(Locale.ROOT).replace('-', '_');
+  private static String name(String arg) {
+    return arg.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 }

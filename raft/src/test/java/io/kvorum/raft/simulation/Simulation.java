@@ -53,12 +53,12 @@ final class Simulation {
       failure = Optional.of(new Outcome.Failure("exception", broken));
     }
     return new Outcome(
-        scenario, trace.events(), trace.hash(), world.coverage(), failure, lastState());
+        scenario, trace.events(), trace.hash(), world.coverage(), failure, describeHosts());
   }
 
   private void runFaultPhase() {
     faults.begin();
-    world.after(Profile.TICK_MICROS, new Event.ClientAction());
+    world.schedule(Profile.TICK_MICROS, new Event.ClientAction());
     while (trace.events() < scenario.steps()) {
       next();
     }
@@ -69,7 +69,7 @@ final class Simulation {
     if (!livenessPhase.begin()) {
       return;
     }
-    while (!livenessPhase.isOver()) {
+    while (!livenessPhase.isFinished()) {
       next();
     }
   }
@@ -80,7 +80,7 @@ final class Simulation {
     try {
       execute(event);
     } catch (MemberProcess.ProcessDiedException died) {
-      world.processes().died(died.process);
+      world.processes().onDied(died.process);
     }
   }
 
@@ -96,15 +96,16 @@ final class Simulation {
       case Event.Deliver deliver -> deliver(deliver);
       case Event.StreamEnd(var stream) -> {
         if (!deferIfPaused(world.host(stream.offer().to()), event)) {
-          world.streams().end(stream);
+          world.streams().complete(stream);
         }
       }
       case Event.Restart(var host) -> world.processes().start(host);
       case Event.Resume(var host) -> resume(host);
       case Event.ClientAction _ -> {
         if (!world.isLivenessPhase()) {
-          world.after(World.exponential(random, world.profile().timings().clientMicros()), event);
-          world.clients().act();
+          world.schedule(
+              World.exponential(random, world.profile().timings().clientMicros()), event);
+          world.clients().sendRandomRequest();
         }
       }
       case Event.InjectFault(var fault) -> faults.inject(fault);
@@ -118,54 +119,54 @@ final class Simulation {
     if (left <= 0) {
       return false;
     }
-    if (host.waiting.isEmpty()) {
-      world.after(left, new Event.Resume(host));
+    if (host.deferredEvents.isEmpty()) {
+      world.schedule(left, new Event.Resume(host));
     }
-    host.waiting.addLast(event);
+    host.deferredEvents.addLast(event);
     return true;
   }
 
   private void resume(Host host) {
     long left = host.pausedUntilMicros - world.nowMicros();
     if (left > 0) {
-      world.after(left, new Event.Resume(host));
+      world.schedule(left, new Event.Resume(host));
       return;
     }
-    host.waiting.forEach(event -> world.after(0, event));
-    host.waiting.clear();
+    host.deferredEvents.forEach(event -> world.schedule(0, event));
+    host.deferredEvents.clear();
   }
 
   private void execute(MemberProcess process, Event.ProcessEvent event) {
     switch (event) {
       case Event.Tick _ -> tick(process);
-      case Event.DiskDone _ -> process.diskDone();
+      case Event.WriteCompleted _ -> process.completeWrite();
       case Event.Apply _ -> process.apply(random.nextInt(1, 32));
       case Event.Flush _ -> {
-        world.after(world.flushMicros(), event);
+        world.schedule(world.flushMicros(), event);
         process.flush();
       }
       case Event.ReadLog(_, var read) -> process.readLog(read);
-      case Event.PeerDown(_, var peer) -> peerGone(process, peer);
+      case Event.PeerDown(_, var peer) -> onPeerDown(process, peer);
       case Event.PeerConnected(_, var peer) -> process.step(new Input.PeerConnected(peer));
       case Event.TakeCheckpoint(_, var wanted) -> process.takeCheckpoint(wanted);
     }
   }
 
-  private void peerGone(MemberProcess process, MemberId peer) {
+  private void onPeerDown(MemberProcess process, MemberId peer) {
     if (process.core.currentRole().leader().filter(peer::equals).isPresent()) {
       world
           .coverage()
           .hit(
               world.host(peer).process().isPresent()
-                  ? CoveragePoint.LEADER_THOUGHT_GONE_BY_MISTAKE
-                  : CoveragePoint.LEADER_SEEN_TO_BE_GONE);
+                  ? CoveragePoint.LEADER_FALSELY_REPORTED_DOWN
+                  : CoveragePoint.LEADER_REPORTED_DOWN);
     }
     process.step(new Input.PeerDown(peer));
   }
 
   private void tick(MemberProcess process) {
     Host host = process.host;
-    world.after(host.tickMicros, new Event.Tick(process));
+    world.schedule(host.tickMicros, new Event.Tick(process));
     long missed = (world.nowMicros() - process.lastTickMicros) / host.tickMicros;
     process.lastTickMicros = world.nowMicros();
     if (missed > 2 && !world.isLivenessPhase() && world.profile().has(Fault.TICK_BURST)) {
@@ -175,7 +176,7 @@ final class Simulation {
     }
     process.step(new Input.Tick());
     if (process.canExit()) {
-      world.processes().leave(host);
+      world.processes().retire(host);
     }
   }
 
@@ -184,7 +185,7 @@ final class Simulation {
     if (host.process().isPresent() && deferIfPaused(host, event)) {
       return;
     }
-    if (world.network().arrives(event.envelope(), event.sentMicros())
+    if (world.network().onArrival(event.envelope(), event.sentMicros())
         && host.process().isPresent()
         && !host.process().get().state().hasRemoved(event.envelope().from())) {
       MemberProcess process = host.process().get();
@@ -193,12 +194,12 @@ final class Simulation {
     }
   }
 
-  private String lastState() {
+  private String describeHosts() {
     StringBuilder text = new StringBuilder("world: ");
     Profile profile = world.profile();
     text.append(profile.options()).append('\n').append(profile.timings());
     text.append(" segments of ").append(profile.segmentBytes()).append(" bytes, faults ");
-    text.append(profile.faultGapMicros().keySet()).append('\n');
+    text.append(profile.faultIntervalMicros().keySet()).append('\n');
     trace.appendTo(text);
     for (Host host : world.hosts()) {
       text.append(line(host)).append('\n');
@@ -210,7 +211,7 @@ final class Simulation {
     String log =
         "durable %s to %s commit %d, flushed %s"
             .formatted(
-                host.durable.ballot(),
+                host.durable.termAndVote(),
                 host.durable.last(),
                 host.durable.commitIndex(),
                 host.flushed.applied());
@@ -228,6 +229,6 @@ final class Simulation {
                         log))
         .orElse(
             "%s %s; %s"
-                .formatted(host, host.isLost ? "lost" : host.hasLeft ? "gone" : "down", log));
+                .formatted(host, host.isLost ? "lost" : host.isRetired ? "gone" : "down", log));
   }
 }

@@ -16,7 +16,7 @@ class SimulationIT {
   private static final long STEPS = 20_000;
 
   /// Enough events to hit every coverage point, for all seeds tried so far.
-  private static final long ENOUGH_EVENTS = 20_000_000;
+  private static final long FULL_COVERAGE_EVENTS = 20_000_000;
 
   /// Seeds that have exposed bugs.
   private static final List<Long> REGRESSIONS =
@@ -31,40 +31,41 @@ class SimulationIT {
           0xeb99a7122d56beddL); // a commit in a message of an earlier term was ignored
 
   @Test
-  void randomScenarios_simulated_breakNoInvariantAndReachEverySituation() {
-    Campaign campaign = new Campaign();
+  void randomScenarios_violateNoInvariantAndHitEveryCoveragePoint() {
+    SeedRunner seedRunner = new SeedRunner();
 
-    campaign.run(BASE, seed -> Scenario.swarm(seed, STEPS), () -> campaign.seeds() < SEEDS);
+    seedRunner.run(BASE, seed -> Scenario.swarm(seed, STEPS), () -> seedRunner.seeds() < SEEDS);
 
-    assertNothingFound(campaign);
-    if (campaign.events() >= ENOUGH_EVENTS) {
-      assertThat(campaign.coverage().neverSeen()).isEmpty();
+    assertNoFailures(seedRunner);
+    if (seedRunner.events() >= FULL_COVERAGE_EVENTS) {
+      assertThat(seedRunner.coverage().uncovered()).isEmpty();
     }
   }
 
   @Test
   @Tag("slow")
-  void eachPreset_someSeeds_holdInvariants() {
-    Campaign campaign = new Campaign();
+  void eachPreset_violatesNoInvariant() {
+    SeedRunner seedRunner = new SeedRunner();
 
-    campaign.run(BASE, seed -> of(Preset.SLOW_DISK, seed), () -> campaign.seeds() < 20);
-    campaign.run(BASE, seed -> of(Preset.PARTIAL_CONNECTIVITY, seed), () -> campaign.seeds() < 40);
-    campaign.run(BASE, seed -> of(Preset.SHRINKING, seed), () -> campaign.seeds() < 80);
-    campaign.run(BASE, seed -> of(Preset.LOST_SECTORS, seed), () -> campaign.seeds() < 100);
-    campaign.run(BASE, seed -> of(Preset.HUNG_DISK, seed), () -> campaign.seeds() < 120);
+    seedRunner.run(BASE, seed -> of(Preset.SLOW_DISK, seed), () -> seedRunner.seeds() < 20);
+    seedRunner.run(
+        BASE, seed -> of(Preset.PARTIAL_CONNECTIVITY, seed), () -> seedRunner.seeds() < 40);
+    seedRunner.run(BASE, seed -> of(Preset.SHRINKING, seed), () -> seedRunner.seeds() < 80);
+    seedRunner.run(BASE, seed -> of(Preset.LOST_SECTORS, seed), () -> seedRunner.seeds() < 100);
+    seedRunner.run(BASE, seed -> of(Preset.HUNG_DISK, seed), () -> seedRunner.seeds() < 120);
 
-    assertNothingFound(campaign);
+    assertNoFailures(seedRunner);
   }
 
   @Test
-  void seedsThatOnceFailed_runAgain_breakNoInvariant() {
-    Campaign campaign = new Campaign();
+  void regressionSeeds_violateNoInvariant() {
+    SeedRunner seedRunner = new SeedRunner();
 
     for (long seed : REGRESSIONS) {
-      campaign.add(Simulation.run(Scenario.swarm(seed, STEPS)));
+      seedRunner.add(Simulation.run(Scenario.swarm(seed, STEPS)));
     }
 
-    assertNothingFound(campaign);
+    assertNoFailures(seedRunner);
   }
 
   @Test
@@ -83,7 +84,7 @@ class SimulationIT {
         seed, 0, preset, Set.of(), Scenario.MAX_VOTERS, CheckMode.EVERYTHING, STEPS);
   }
 
-  private static void assertNothingFound(Campaign campaign) {
-    assertThat(campaign.failures().stream().map(Outcome::report)).isEmpty();
+  private static void assertNoFailures(SeedRunner seedRunner) {
+    assertThat(seedRunner.failures().stream().map(Outcome::report)).isEmpty();
   }
 }

@@ -27,7 +27,7 @@ final class SnapshotStreams {
   }
 
   /// Keeps a checkpoint until its stream begins.
-  void keep(MemberProcess owner, Snapshot snapshot) {
+  void retainCheckpoint(MemberProcess owner, Snapshot snapshot) {
     checkpoints.add(new Checkpoint(owner, snapshot));
     if (checkpoints.size() > MAX_CHECKPOINTS) {
       checkpoints.removeFirst();
@@ -49,7 +49,8 @@ final class SnapshotStreams {
     open.add(stream);
     world.coverage().hit(CoveragePoint.SNAPSHOT_SENT);
     long mean = world.profile().has(Fault.SLOW_STREAM) ? 40 : 2;
-    world.after(World.exponential(random, mean * Profile.TICK_MICROS), new Event.StreamEnd(stream));
+    world.schedule(
+        World.exponential(random, mean * Profile.TICK_MICROS), new Event.StreamEnd(stream));
   }
 
   /// The lowest index that the sender's log must keep for its outgoing snapshots.
@@ -63,11 +64,11 @@ final class SnapshotStreams {
     return pinned;
   }
 
-  void end(SnapshotStream stream) {
+  void complete(SnapshotStream stream) {
     open.remove(stream);
-    boolean isDelivered = isUnbroken(stream) && deliver(stream);
+    boolean isDelivered = isIntact(stream) && deliver(stream);
     if (world.isRunning(stream.sender())) {
-      boolean isReportLost = world.isFaulty(Fault.STREAM_ABORT, random, 5);
+      boolean isReportLost = world.shouldInject(Fault.STREAM_ABORT, random, 5);
       stream
           .sender()
           .step(
@@ -78,17 +79,17 @@ final class SnapshotStreams {
     }
   }
 
-  private boolean isUnbroken(SnapshotStream stream) {
+  private boolean isIntact(SnapshotStream stream) {
     if (stream.receiver().isEmpty()
         || !world.isRunning(stream.receiver().get())
         || world.network().isCut(stream.offer().from(), stream.offer().to())) {
       return false;
     }
-    if (world.isFaulty(Fault.STREAM_ABORT, random, 4)) {
+    if (world.shouldInject(Fault.STREAM_ABORT, random, 4)) {
       world.coverage().hit(CoveragePoint.SNAPSHOT_ABORTED);
       return false;
     }
-    if (world.isFaulty(Fault.STREAM_CORRUPTION, random, 3)) {
+    if (world.shouldInject(Fault.STREAM_CORRUPTION, random, 3)) {
       world.coverage().hit(CoveragePoint.SNAPSHOT_CORRUPT);
       return false;
     }
@@ -101,7 +102,7 @@ final class SnapshotStreams {
     host.snapshots.put(stream.snapshot().index(), stream.snapshot());
     long index = stream.snapshot().index();
     if (index <= receiver.core.commitIndex()) {
-      world.coverage().hit(CoveragePoint.SNAPSHOT_IGNORED_AS_OLD);
+      world.coverage().hit(CoveragePoint.STALE_SNAPSHOT_IGNORED);
     } else if (receiver.issued.covers(index)
         && receiver.issued.termAt(index) == stream.snapshot().marker().id().term()) {
       world.coverage().hit(CoveragePoint.SNAPSHOT_FAST_FORWARDED);
@@ -109,7 +110,7 @@ final class SnapshotStreams {
     try {
       receiver.step(new Input.Received(stream.offer()));
     } catch (MemberProcess.ProcessDiedException died) {
-      world.processes().died(died.process);
+      world.processes().onDied(died.process);
       return false;
     }
     return true;

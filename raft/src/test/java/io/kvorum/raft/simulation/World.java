@@ -60,12 +60,12 @@ final class World {
   private Host addHost(SnapshotMarker bootstrapMarker) {
     Host host = new Host(new MemberId(hosts.size() + 1L), bootstrapMarker, profile.segmentBytes());
     hosts.add(host);
-    after(0, new Event.Restart(host));
+    schedule(0, new Event.Restart(host));
     return host;
   }
 
   /// Adds a host whose member has no configuration yet.
-  Host addBlankHost() {
+  Host addEmptyHost() {
     return addHost(new SnapshotMarker(EntryId.NONE, Configuration.EMPTY));
   }
 
@@ -149,18 +149,18 @@ final class World {
   /// Returns the latest configuration, the active configurations of its members, and all that can
   /// follow it.
   List<Configuration> possibleConfigurations() {
-    Configuration newest = checkers.memberships().latest();
+    Configuration latest = checkers.memberships().latest();
     Set<Configuration> possible = new LinkedHashSet<>();
-    possible.add(newest);
+    possible.add(latest);
     for (Host host : hosts) {
-      if (newest.members().contains(host.id) && !host.flushed.configuration().isEmpty()) {
+      if (latest.members().contains(host.id) && !host.flushed.configuration().isEmpty()) {
         possible.add(host.flushed.configuration());
         host.process().ifPresent(process -> possible.add(process.configuration()));
       }
     }
-    possible.addAll(checkers.memberships().possible());
+    possible.addAll(checkers.memberships().possibleSuccessors());
     for (Configuration configuration : List.copyOf(possible)) {
-      possible.add(ChangeEncoding.applyTo(configuration, new LeaveJoint()));
+      possible.add(ConfigChangeCodec.applyTo(configuration, new LeaveJoint()));
     }
     return List.copyOf(possible);
   }
@@ -169,8 +169,8 @@ final class World {
     return eventQueue.nowMicros();
   }
 
-  void after(long delayMicros, Event event) {
-    eventQueue.after(delayMicros, event);
+  void schedule(long delayMicros, Event event) {
+    eventQueue.schedule(delayMicros, event);
   }
 
   /// Whether fault injection has stopped.
@@ -189,19 +189,19 @@ final class World {
     for (Host host : hosts) {
       long term = host.process().map(it -> it.core.currentRole().term()).orElse(0L);
       lastFaultPhaseTerm =
-          Math.max(lastFaultPhaseTerm, Math.max(term, host.durable.ballot().term()));
+          Math.max(lastFaultPhaseTerm, Math.max(term, host.durable.termAndVote().term()));
     }
     network.becomeReliable();
   }
 
   /// Returns true with probability 1/`oneIn` if the fault type is enabled.
-  boolean isFaulty(Fault fault, RandomGenerator random, int oneIn) {
+  boolean shouldInject(Fault fault, RandomGenerator random, int oneIn) {
     return profile.has(fault) && !isLivenessPhase && random.nextInt(oneIn) == 0;
   }
 
   /// Whether the input that was just stepped shares its drain with the next one.
-  boolean joinsBatch() {
-    return isFaulty(Fault.BATCHING, batching, 4);
+  boolean shouldBatch() {
+    return shouldInject(Fault.BATCHING, batching, 4);
   }
 
   long diskMicros(Host host) {
@@ -225,7 +225,7 @@ final class World {
   }
 
   /// Notifies the sender that the connection between two hosts broke.
-  void connectionBroke(MemberId from, MemberId to) {
+  void onConnectionLost(MemberId from, MemberId to) {
     host(from).process().ifPresent(process -> process.core.step(new Input.PeerUnreachable(to)));
   }
 

@@ -91,7 +91,7 @@ class IncomingFilesTest {
   }
 
   @Test
-  void fileBeforeIsNotDurableYet_nextOneArrives_butIsNotSynced() throws Exception {
+  void previousFileNotYetDurable_nextFileIsWrittenButNotSynced() throws Exception {
     Queue<Runnable> waiting = new LinkedBlockingQueue<>();
     IncomingFiles slow = new IncomingFiles(disk, BEGIN, waiting::add);
     receive(slow, 0);
@@ -132,7 +132,7 @@ class IncomingFilesTest {
   }
 
   @Test
-  void fileEndsEarly_withTheRightChecksum_isRejected() throws IOException {
+  void truncatedFile_withMatchingChecksum_isRejected() throws IOException {
     files.write(chunk(0, 0, 700));
 
     assertThatThrownBy(() -> files.finishFile(end(0, 700)))

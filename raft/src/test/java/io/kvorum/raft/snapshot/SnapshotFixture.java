@@ -40,10 +40,10 @@ public final class SnapshotFixture implements AutoCloseable {
           Duration.ofSeconds(60),
           Duration.ofNanos(1));
 
-  public final SnapshotDirectory atSender;
-  public final SnapshotDirectory atReceiver;
-  public final FakeStateMachine sending = new FakeStateMachine();
-  public final FakeStateMachine receiving = new FakeStateMachine();
+  public final SnapshotDirectory senderDirectory;
+  public final SnapshotDirectory receiverDirectory;
+  public final FakeStateMachine senderState = new FakeStateMachine();
+  public final FakeStateMachine receiverState = new FakeStateMachine();
   public final SnapshotReceiver receiver;
   final OutgoingSnapshotRegistry outgoing;
   public final SnapshotSender sender;
@@ -63,17 +63,19 @@ public final class SnapshotFixture implements AutoCloseable {
 
   SnapshotFixture(Path directory, SnapshotConnector network, SnapshotLimits limits)
       throws IOException {
-    atSender = SnapshotDirectory.open(directory.resolve("sender"));
-    atReceiver = SnapshotDirectory.open(directory.resolve("receiver"));
+    senderDirectory = SnapshotDirectory.open(directory.resolve("sender"));
+    receiverDirectory = SnapshotDirectory.open(directory.resolve("receiver"));
     receiver =
         new SnapshotReceiver(
             RECEIVER,
-            atReceiver,
-            receiving,
+            receiverDirectory,
+            receiverState,
             offer -> !isCoreBusy && offered.add(offer),
             SnapshotTransferListener.NONE,
             System::nanoTime);
-    outgoing = new OutgoingSnapshotRegistry(SENDER, 3, atSender, sending, limits, System::nanoTime);
+    outgoing =
+        new OutgoingSnapshotRegistry(
+            SENDER, 3, senderDirectory, senderState, limits, System::nanoTime);
     sender =
         new SnapshotSender(
             outgoing,
@@ -172,11 +174,11 @@ public final class SnapshotFixture implements AutoCloseable {
 
   /// Asserts that the receiver has exactly the sender's files and that its core was notified.
   public void assertDelivered() throws InterruptedException {
-    SnapshotMarker marker = sending.marker;
+    SnapshotMarker marker = senderState.marker;
     assertThat(next(offered)).isEqualTo(offerOf(marker));
-    Map<String, byte[]> arrived = contents(atReceiver.received(marker.id()).orElseThrow());
-    assertThat(arrived.keySet()).isEqualTo(sending.files.keySet());
-    arrived.forEach((name, bytes) -> assertThat(bytes).isEqualTo(sending.files.get(name)));
+    Map<String, byte[]> arrived = contents(receiverDirectory.received(marker.id()).orElseThrow());
+    assertThat(arrived.keySet()).isEqualTo(senderState.files.keySet());
+    arrived.forEach((name, bytes) -> assertThat(bytes).isEqualTo(senderState.files.get(name)));
   }
 
   static Map<String, byte[]> contents(Path directory) {

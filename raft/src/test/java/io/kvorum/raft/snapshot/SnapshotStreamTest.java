@@ -48,27 +48,27 @@ class SnapshotStreamTest {
       Map.of("CURRENT", bytes(250), "empty", new byte[0], "table-1.sst", bytes(7));
 
   @TempDir private Path directory;
-  private final MemoryConnections network = new MemoryConnections();
-  private SnapshotFixture members;
+  private final InMemoryConnections network = new InMemoryConnections();
+  private SnapshotFixture fixture;
 
   @BeforeEach
   void open() throws IOException {
-    members = new SnapshotFixture(directory, _ -> network.connect(members.receiver));
-    members.sending.advanceTo(9, STATE);
+    fixture = new SnapshotFixture(directory, _ -> network.connect(fixture.receiver));
+    fixture.senderState.advanceTo(9, STATE);
   }
 
   @AfterEach
   void close() {
-    members.close();
+    fixture.close();
   }
 
   @Test
   void snapshot_streamed_isCompleteBeforeCoreIsNotified() throws Exception {
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
-    members.assertDelivered();
-    while (!members.outgoing(directory).isEmpty()
-        || members.outgoing.pinnedIndex() != Long.MAX_VALUE) {
+    fixture.assertDelivered();
+    while (!fixture.outgoing(directory).isEmpty()
+        || fixture.outgoing.pinnedIndex() != Long.MAX_VALUE) {
       Thread.onSpinWait(); // wait for the sent snapshot to be released
     }
   }
@@ -76,19 +76,19 @@ class SnapshotStreamTest {
   @Test
   void connectionBreaks_afterEachMessage_nextAttemptResumesAtMissingFiles() throws Exception {
     for (int broken = 0; broken < MESSAGES; broken++) {
-      members.sending.advanceTo(10 + broken, STATE);
+      fixture.senderState.advanceTo(10 + broken, STATE);
       network.breakAfter(broken);
-      assertThat(members.deliver())
+      assertThat(fixture.deliver())
           .as("disconnected after %d messages", broken)
           .isEqualTo(Delivery.FAILED);
-      assertThat(members.offered).isEmpty();
-      assertThat(members.outgoing.pinnedIndex()).isEqualTo(10 + broken);
+      assertThat(fixture.offered).isEmpty();
+      assertThat(fixture.outgoing.pinnedIndex()).isEqualTo(10 + broken);
       int complete = broken < 5 ? 0 : broken < 6 ? 1 : 2;
 
       network.breakAfter(Integer.MAX_VALUE);
-      assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+      assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
-      members.assertDelivered();
+      fixture.assertDelivered();
       int[] messagesOfFiles = {4, 1, 2};
       int expected = 1;
       for (int file = complete; file < messagesOfFiles.length; file++) {
@@ -96,7 +96,7 @@ class SnapshotStreamTest {
       }
       assertThat(network.messages()).as("after %d", broken).isEqualTo(expected);
     }
-    assertThat(members.sending.checkpoints.get())
+    assertThat(fixture.senderState.checkpoints.get())
         .as("each checkpoint is reused on retry")
         .isEqualTo(MESSAGES);
   }
@@ -134,96 +134,96 @@ class SnapshotStreamTest {
 
   @ParameterizedTest
   @MethodSource("corruptions")
-  void corruptStream_neverReachesCore(UnaryOperator<SnapshotMessage> damage) throws Exception {
-    network.change(damage);
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
-    assertThat(members.offered).isEmpty();
-    assertThat(members.atReceiver.received()).isEmpty();
+  void corruptStream_neverReachesCore(UnaryOperator<SnapshotMessage> corruption) throws Exception {
+    network.setTransformer(corruption);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.offered).isEmpty();
+    assertThat(fixture.receiverDirectory.received()).isEmpty();
 
-    network.change(message -> message);
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+    network.setTransformer(message -> message);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
-    members.assertDelivered();
+    fixture.assertDelivered();
   }
 
   @Test
   void filesComplete_stateMismatch_nextAttemptStartsOver() throws Exception {
-    members.receiving.isFailing = true;
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
-    assertThat(members.offered).isEmpty();
+    fixture.receiverState.isFailing = true;
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.offered).isEmpty();
 
-    members.receiving.isFailing = false;
+    fixture.receiverState.isFailing = false;
     network.breakAfter(Integer.MAX_VALUE);
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
     assertThat(network.messages()).isEqualTo(MESSAGES);
-    members.assertDelivered();
+    fixture.assertDelivered();
   }
 
   @Test
-  void coreIsBusy_offerRejected_comesAgainWithoutItsFiles() throws Exception {
-    members.isCoreBusy = true;
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
+  void coreBusy_offerRejected_isRetriedWithoutResendingFiles() throws Exception {
+    fixture.isCoreBusy = true;
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
 
-    members.isCoreBusy = false;
+    fixture.isCoreBusy = false;
     network.breakAfter(Integer.MAX_VALUE);
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
     assertThat(network.messages()).as("only the offer is sent").isEqualTo(1);
-    members.assertDelivered();
+    fixture.assertDelivered();
   }
 
   @Test
   void receiverIsAhead_streamed_getsOfferWithoutFiles() throws Exception {
-    members.receiving.marker = markerOf(9);
+    fixture.receiverState.marker = markerOf(9);
 
-    assertThat(members.deliver()).isEqualTo(Delivery.DELIVERED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 
-    assertThat(next(members.offered)).isEqualTo(offerOf(markerOf(9)));
-    assertThat(members.atReceiver.received()).isEmpty();
+    assertThat(next(fixture.offered)).isEqualTo(offerOf(markerOf(9)));
+    assertThat(fixture.receiverDirectory.received()).isEmpty();
   }
 
   @Test
-  void laterSnapshot_streamedAfterABrokenOne_replacesItsFiles() throws Exception {
+  void newerSnapshot_afterInterruptedOne_replacesItsFiles() throws Exception {
     network.breakAfter(5); // the first file is complete
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
-    while (!Files.exists(members.atReceiver.incoming())
-        || !names(members.atReceiver.incoming()).equals(List.of("CURRENT"))) {
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    while (!Files.exists(fixture.receiverDirectory.incoming())
+        || !names(fixture.receiverDirectory.incoming()).equals(List.of("CURRENT"))) {
       Thread.onSpinWait();
     }
-    members.sending.advanceTo(20, Map.of("CURRENT", bytes(3)));
+    fixture.senderState.advanceTo(20, Map.of("CURRENT", bytes(3)));
     network.breakAfter(Integer.MAX_VALUE);
 
-    members.sender.requestSnapshot(
+    fixture.sender.requestSnapshot(
         new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 20));
-    members.sender.offer(offerOf(next(members.ready)));
+    fixture.sender.offer(offerOf(next(fixture.ready)));
 
-    assertThat(next(members.results)).isEqualTo(Delivery.DELIVERED);
-    members.assertDelivered();
+    assertThat(next(fixture.results)).isEqualTo(Delivery.DELIVERED);
+    fixture.assertDelivered();
   }
 
   @Test
-  void offerWithoutACheckpoint_made_isReportedAsFailed() throws Exception {
-    members.sender.offer(offerOf(markerOf(4)));
+  void offerWithoutCheckpoint_isReportedAsFailed() throws Exception {
+    fixture.sender.offer(offerOf(markerOf(4)));
 
-    assertThat(next(members.results)).isEqualTo(Delivery.FAILED);
+    assertThat(next(fixture.results)).isEqualTo(Delivery.FAILED);
   }
 
   @Test
   void checkpointFails_isRetriedOnNextRequest() throws Exception {
-    members.sending.isFailing = true;
-    members.sender.requestSnapshot(
+    fixture.senderState.isFailing = true;
+    fixture.sender.requestSnapshot(
         new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
-    while (members.sending.checkpoints.get() == 0) {
+    while (fixture.senderState.checkpoints.get() == 0) {
       Thread.onSpinWait();
     }
-    members.sending.isFailing = false;
+    fixture.senderState.isFailing = false;
 
     SnapshotMarker marker = null;
     while (marker == null) {
-      members.sender.requestSnapshot(
+      fixture.sender.requestSnapshot(
           new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
-      marker = members.ready.poll(10, TimeUnit.MILLISECONDS);
+      marker = fixture.ready.poll(10, TimeUnit.MILLISECONDS);
     }
 
     assertThat(marker).isEqualTo(markerOf(9));
@@ -231,19 +231,19 @@ class SnapshotStreamTest {
 
   @Test
   void senderCloses_streamInProgress_isReportedAsFailed() throws Exception {
-    members.sender.requestSnapshot(
+    fixture.sender.requestSnapshot(
         new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
-    SnapshotMarker marker = next(members.ready);
-    network.change(message -> message instanceof FileEnd ? stop(message) : message);
+    SnapshotMarker marker = next(fixture.ready);
+    network.setTransformer(message -> message instanceof FileEnd ? stop(message) : message);
 
-    members.sender.offer(offerOf(marker));
+    fixture.sender.offer(offerOf(marker));
 
-    assertThat(next(members.results)).isEqualTo(Delivery.FAILED);
-    assertThat(members.offered).isEmpty();
+    assertThat(next(fixture.results)).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.offered).isEmpty();
   }
 
   private SnapshotMessage stop(SnapshotMessage message) {
-    Thread stopping = Thread.ofPlatform().start(members.sender::close);
+    Thread stopping = Thread.ofPlatform().start(fixture.sender::close);
     while (stopping.getState() != Thread.State.WAITING
         && stopping.getState() != Thread.State.TIMED_WAITING) {
       Thread.onSpinWait();
@@ -268,28 +268,28 @@ class SnapshotStreamTest {
   }
 
   private void assertRejected(Envelope offer) throws IOException {
-    try (SnapshotConnection connection = network.connect(members.receiver)) {
+    try (SnapshotConnection connection = network.connect(fixture.receiver)) {
       connection.send(new Begin(offer, new SnapshotId(offer.from(), 1, 1), List.of()));
 
       assertThat(connection.receive())
           .isInstanceOfSatisfying(
               Verdict.class, verdict -> assertThat(verdict.outcome()).isEqualTo(Outcome.REJECTED));
     }
-    assertThat(members.offered).isEmpty();
+    assertThat(fixture.offered).isEmpty();
   }
 
   @Test
-  void twoStreams_ofRisingTerm_theLaterTakesOver() throws Exception {
-    SnapshotConnection earlier = network.connect(members.receiver);
+  void twoStreams_higherTermSupersedesLower() throws Exception {
+    SnapshotConnection earlier = network.connect(fixture.receiver);
     earlier.send(beginOf(7));
     assertThat(earlier.receive()).isEqualTo(new Resume(List.of()));
-    SnapshotConnection later = network.connect(members.receiver);
+    SnapshotConnection later = network.connect(fixture.receiver);
 
     later.send(beginOf(8));
 
     assertThat(later.receive()).isEqualTo(new Resume(List.of()));
     assertThatThrownBy(earlier::receive).isInstanceOf(IOException.class);
-    SnapshotConnection tooLate = network.connect(members.receiver);
+    SnapshotConnection tooLate = network.connect(fixture.receiver);
     tooLate.send(beginOf(7));
     assertThat(tooLate.receive()).isInstanceOf(Verdict.class);
   }
@@ -305,7 +305,7 @@ class SnapshotStreamTest {
   @Test
   void processExits_leftoverFiles_areDeletedOnNextStart() throws Exception {
     network.breakAfter(5);
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
     while (!names(directory.resolve("receiver")).equals(List.of("incoming"))) {
       Thread.onSpinWait();
     }
@@ -332,22 +332,22 @@ class SnapshotStreamTest {
 
   @Test
   void receiverRejectsTheFiles_streamed_senderVerifiesItsCheckpoint() throws Exception {
-    members.receiving.isFailing = true;
+    fixture.receiverState.isFailing = true;
 
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
 
-    assertThat(members.sending.verifications).hasValue(1);
-    assertThat(members.receiving.diskFailures).isEmpty();
+    assertThat(fixture.senderState.verifications).hasValue(1);
+    assertThat(fixture.receiverState.diskFailures).isEmpty();
   }
 
   @Test
-  void receiverCannotWrite_streamed_reportsItsDisk() throws Exception {
+  void receiverCannotWrite_streamed_reportsDiskFailure() throws Exception {
     Files.delete(directory.resolve("receiver"));
     Files.createFile(directory.resolve("receiver"));
 
-    assertThat(members.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
 
-    assertThat(SnapshotFixture.next(members.receiving.diskFailures))
+    assertThat(SnapshotFixture.next(fixture.receiverState.diskFailures))
         .hasMessageContaining("receiver");
   }
 }

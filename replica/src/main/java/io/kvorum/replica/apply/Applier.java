@@ -4,7 +4,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.replica.apply.ApplyInbox.Work;
+import io.kvorum.replica.apply.ApplyInbox.PendingWork;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.lease.CommitLookahead;
 import io.kvorum.replica.lease.LeaseRequestHandler;
@@ -56,7 +56,7 @@ public final class Applier implements AutoCloseable {
       MvccStore store,
       ProposalTracker proposalTracker,
       ApplyListener listener,
-      ApplyRecorder meter,
+      ApplyRecorder recorder,
       ApplyLimits limits,
       LongSupplier nanoClock) {
     this.listener = listener;
@@ -66,10 +66,10 @@ public final class Applier implements AutoCloseable {
     this.backlog = proposalTracker.backlog();
     this.inbox = new ApplyInbox(limits.lessor().maxRequests(), backlog);
     this.tokens = new SimpleTokenProvider(limits.tokenTtl(), nanoClock);
-    this.batches = new BatchApplier(store, proposalTracker, listener, meter, tokens);
+    this.batches = new BatchApplier(store, proposalTracker, listener, recorder, tokens);
     this.leases =
         new LeaseRequestHandler(batches.leases(), proposalTracker, inbox, limits.lessor());
-    this.lookahead = new CommitLookahead(batches.leases().all());
+    this.lookahead = new CommitLookahead(batches.leases().registry());
     store.onPurgePending(() -> inbox.execute(batches::commitEmpty));
   }
 
@@ -80,25 +80,25 @@ public final class Applier implements AutoCloseable {
 
   /// Enqueues committed entries, in index order. Called on the `raft` thread, possibly before
   /// [#start]. Never blocks.
-  public void committed(List<Entry> entries) {
+  public void onCommitted(List<Entry> entries) {
     inbox.addCommitted(entries, nanoClock.getAsLong());
   }
 
   /// Enqueues a snapshot, to be installed after the entries already queued. Called on the `raft`
   /// thread. Never blocks.
   public void install(SnapshotMarker snapshot) {
-    inbox.install(snapshot);
+    inbox.addSnapshot(snapshot);
   }
 
   /// Enqueues a Raft status change. Called on the `raft` thread. Never blocks.
-  public void statusChanged(RaftStatus status) {
+  public void onStatusChanged(RaftStatus status) {
     inbox.put(nowNanos -> leases.onStatusChanged(status, batches.applied().term(), nowNanos));
   }
 
   /// Returns a lessor backed by this member's local state. Thread-safe.
   ///
   /// @param status supplies the Raft node's latest published status
-  public LocalLessor lessor(Supplier<RaftStatus> status, LinearizableReads.Gate reads) {
+  public LocalLessor lessor(Supplier<RaftStatus> status, LinearizableReads.Barrier reads) {
     return new LocalLessor(leases, inbox, status, reads);
   }
 
@@ -140,13 +140,13 @@ public final class Applier implements AutoCloseable {
       nextTickNanos = leaseClock() + limits.lessor().tickInterval().toNanos();
       boolean closed = false;
       while (!closed) {
-        Work work = inbox.take(Math.max(0, nextTickNanos - leaseClock()));
-        closed = work.closed();
-        tasks.addAll(work.tasks());
-        if (!work.entries().isEmpty()) {
-          applyAll(work);
+        PendingWork pendingWork = inbox.take(Math.max(0, nextTickNanos - leaseClock()));
+        closed = pendingWork.closed();
+        tasks.addAll(pendingWork.tasks());
+        if (!pendingWork.entries().isEmpty()) {
+          applyAll(pendingWork);
         }
-        work.snapshot().ifPresent(this::installSnapshot);
+        pendingWork.snapshot().ifPresent(this::installSnapshot);
         serveLeases();
       }
       leases.close();
@@ -158,9 +158,9 @@ public final class Applier implements AutoCloseable {
 
   /// Applies the entries in bounded batches. Batch size affects neither the state nor the
   /// responses.
-  private void applyAll(Work work) {
-    List<Entry> entries = work.entries();
-    backlog.onBatchStarted(work.arrivedNanos());
+  private void applyAll(PendingWork pendingWork) {
+    List<Entry> entries = pendingWork.entries();
+    backlog.onBatchStarted(pendingWork.arrivedNanos());
     sliceEndNanos = leaseClock() + TIME_SLICE_NANOS;
     int from = 0;
     long bytes = 0;
@@ -231,7 +231,7 @@ public final class Applier implements AutoCloseable {
   private void installSnapshot(SnapshotMarker snapshot) {
     batches.install(snapshot);
     leases.onSnapshotInstalled(batches.leases());
-    lookahead = new CommitLookahead(batches.leases().all());
+    lookahead = new CommitLookahead(batches.leases().registry());
     listener.onApplied(batches.applied().index());
   }
 

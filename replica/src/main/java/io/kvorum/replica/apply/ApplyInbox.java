@@ -52,7 +52,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   /// @param arrivedNanos when the first entry arrived
   /// @param snapshot must be installed after the entries
   /// @param closed whether the thread must exit after this work
-  record Work(
+  record PendingWork(
       List<Entry> entries,
       long arrivedNanos,
       Optional<SnapshotMarker> snapshot,
@@ -79,7 +79,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
 
   /// Enqueues a snapshot, replacing any pending one. Raft delivers no entries until the snapshot is
   /// installed.
-  void install(SnapshotMarker marker) {
+  void addSnapshot(SnapshotMarker marker) {
     lock.lock();
     try {
       snapshot = Optional.of(marker);
@@ -125,19 +125,19 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   }
 
   /// Drains the queue, waiting up to `waitNanos` if it is empty. Called only by the `apply` thread.
-  Work take(long waitNanos) throws InterruptedException {
+  PendingWork take(long waitNanos) throws InterruptedException {
     lock.lock();
     try {
       long remainingNanos = waitNanos;
       while (isEmpty() && !closed && remainingNanos > 0) {
         remainingNanos = notEmpty.awaitNanos(remainingNanos);
       }
-      Work work = new Work(entries, oldestEntryNanos, snapshot, tasks, closed);
+      PendingWork pendingWork = new PendingWork(entries, oldestEntryNanos, snapshot, tasks, closed);
       entries = new ArrayList<>();
       snapshot = Optional.empty();
       tasks = new ArrayList<>();
       requests = 0;
-      return work;
+      return pendingWork;
     } finally {
       lock.unlock();
     }
@@ -172,12 +172,12 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   public List<Task> takeTasks() {
     lock.lock();
     try {
-      List<Task> taken = tasks;
-      if (!taken.isEmpty()) {
+      List<Task> drained = tasks;
+      if (!drained.isEmpty()) {
         tasks = new ArrayList<>();
         requests = 0;
       }
-      return taken;
+      return drained;
     } finally {
       lock.unlock();
     }

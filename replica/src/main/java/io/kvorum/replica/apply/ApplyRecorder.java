@@ -6,7 +6,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 /// Records metrics for the `apply` thread. The methods run on that thread and must not block.
 public interface ApplyRecorder {
   /// A no-op implementation.
-  ApplyRecorder NONE =
+  ApplyRecorder NOOP =
       new ApplyRecorder() {
         @Override
         public void recordExecution(LogCommand command, ApplyResult result, long nanos) {}

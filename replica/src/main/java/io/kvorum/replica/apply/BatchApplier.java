@@ -41,12 +41,12 @@ public final class BatchApplier {
   private final MvccStore store;
   private final ProposalTracker proposalTracker;
   private final ApplyListener listener;
-  private final ApplyRecorder meter;
+  private final ApplyRecorder recorder;
   private final AppliedIndex appliedIndex;
   private final SimpleTokenProvider tokens;
   private final List<ConfigChange> configChanges = new ArrayList<>(); // in the open batch
   private StateMachine stateMachine;
-  private volatile ClusterState published;
+  private volatile ClusterState publishedState;
   private EntryId applied;
   private boolean isBatchOpen;
 
@@ -57,15 +57,15 @@ public final class BatchApplier {
       MvccStore store,
       ProposalTracker proposalTracker,
       ApplyListener listener,
-      ApplyRecorder meter,
+      ApplyRecorder recorder,
       SimpleTokenProvider tokens) {
     this.store = store;
     this.proposalTracker = proposalTracker;
     this.listener = listener;
-    this.meter = meter;
+    this.recorder = recorder;
     this.tokens = tokens;
     this.stateMachine = new StateMachine(store, tokens);
-    this.published = stateMachine.clusterState();
+    this.publishedState = stateMachine.clusterState();
     this.applied = new EntryId(store.appliedTerm(), store.appliedIndex());
     this.appliedIndex = new AppliedIndex(applied.index());
   }
@@ -91,7 +91,7 @@ public final class BatchApplier {
 
   /// Returns the state as of the last batch. Thread-safe.
   public ClusterState clusterState() {
-    return published;
+    return publishedState;
   }
 
   /// Applies entries, skipping already applied ones that the log redelivers after a restart.
@@ -100,7 +100,7 @@ public final class BatchApplier {
   ///   batch may still be unpublished at that point, but never one that revoked a lease: a client
   ///   must not see a lease as revoked while its keys are still visible
   void apply(List<Entry> entries, LongSupplier clock, Runnable yieldHook) {
-    long compactedBefore = store.compactedRevision();
+    long previousCompactedRevision = store.compactedRevision();
     ApplyBatch batch = store.newBatch(yieldHook);
     isBatchOpen = true;
     long batchDeadlineNanos = clock.getAsLong() + MAX_BATCH_NANOS;
@@ -110,7 +110,7 @@ public final class BatchApplier {
       if (entry.index() <= applied.index()) {
         continue;
       }
-      Optional<LogCommand> command = commandOf(entry);
+      Optional<LogCommand> command = decodeCommand(entry);
       if (applied.index() > appliedIndex.get()
           && (hasRevokedLeases
               || batch.isLarge()
@@ -121,13 +121,13 @@ public final class BatchApplier {
         batchDeadlineNanos = clock.getAsLong() + MAX_BATCH_NANOS;
         completions.clear();
       }
-      batch.pause();
+      batch.yieldNow();
       apply(entry, command, batch, clock, completions);
       hasRevokedLeases = command.isPresent() && revokesLeases(command.get());
     }
     isBatchOpen = false;
     publish(commit(batch, clock), completions);
-    if (store.compactedRevision() > compactedBefore) {
+    if (store.compactedRevision() > previousCompactedRevision) {
       // Failures are reported through MvccStore.onFailure.
       store.compactPhysically(store.compactedRevision());
     }
@@ -165,7 +165,7 @@ public final class BatchApplier {
 
   /// Decodes an entry's command. Returns empty for the no-op entry that a leader appends at the
   /// start of its term.
-  private static Optional<LogCommand> commandOf(Entry entry) {
+  private static Optional<LogCommand> decodeCommand(Entry entry) {
     if (entry.payload().isEmpty()) {
       return Optional.empty();
     }
@@ -198,7 +198,7 @@ public final class BatchApplier {
       ApplyContext applyContext = new ApplyContext(batch, entry.id(), responseMode, clock);
       long startNanos = clock.getAsLong();
       ApplyResult result = stateMachine.execute(command, applyContext);
-      meter.recordExecution(command, result, clock.getAsLong() - startNanos);
+      recorder.recordExecution(command, result, clock.getAsLong() - startNanos);
       if (applyContext.isAwaited()) {
         completions.add(new Completion(id, result));
       }
@@ -213,20 +213,20 @@ public final class BatchApplier {
   private List<ChangeSet> commit(ApplyBatch batch, LongSupplier clock) {
     long startNanos = clock.getAsLong();
     List<ChangeSet> changes = batch.commit(applied.index(), applied.term());
-    meter.recordCommit(clock.getAsLong() - startNanos);
+    recorder.recordCommit(clock.getAsLong() - startNanos);
     return changes;
   }
 
   private void publish(List<ChangeSet> changes, List<Completion> completions) {
     listener.onChanges(changes, store.currentRevision(), store.compactedRevision());
-    ClusterState before = published;
-    published = stateMachine.clusterState();
+    ClusterState previous = publishedState;
+    publishedState = stateMachine.clusterState();
     for (ConfigChange change : configChanges) {
       listener.onConfigurationApplied(change.index(), change.configuration());
     }
     configChanges.clear();
-    if (!before.membership().equals(published.membership())) {
-      listener.onMembershipChanged(published);
+    if (!previous.membership().equals(publishedState.membership())) {
+      listener.onMembershipChanged(publishedState);
     }
     CallbackBatch responses = new CallbackBatch();
     for (Completion command : completions) {

@@ -40,7 +40,7 @@ final class StateMachine {
   StateMachine(MvccStore store, SimpleTokenProvider tokens) {
     ClusterState state = ClusterState.load(store::meta);
     this.leases = new LeaseCommands(store);
-    this.kv = new KvCommands(leases.all());
+    this.kv = new KvCommands(leases.registry());
     this.transactions = new TxnCommand(kv);
     this.alarms = new AlarmCommands(state.alarms());
     this.members = new MembershipCommands(state);

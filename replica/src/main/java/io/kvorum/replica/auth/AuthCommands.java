@@ -61,28 +61,30 @@ public final class AuthCommands {
     }
     Principal principal = Principal.of(command);
     RequiredAccess access = RequiredAccess.of(command);
-    LeasedKeys leased = (lease, condition) -> batch.allAttachedKeysMatch(lease.value(), condition);
+    LeasedKeys leasedKeys =
+        (lease, condition) -> batch.allAttachedKeysMatch(lease.value(), condition);
     Optional<AuthError> rejection =
         access instanceof RequiredAccess.Keys keys
-            ? checkAccess(principal, keys, leased)
-            : state.authorize(principal, access, leased);
+            ? checkAccess(principal, keys, leasedKeys)
+            : state.authorize(principal, access, leasedKeys);
     return rejection.map(Rejection.Auth::new);
   }
 
   /// Authorizes a key-value command. Leases are only consulted when attaching keys to them, and
   /// [LeaseWriterCache] caches most of those checks.
   private Optional<AuthError> checkAccess(
-      Principal principal, RequiredAccess.Keys access, LeasedKeys leased) {
+      Principal principal, RequiredAccess.Keys access, LeasedKeys leasedKeys) {
     String user = principal instanceof Principal.User(var name, var authRevision) ? name : "";
     Optional<AuthError> rejection =
         state.authorize(
             principal,
             access,
             (lease, isWritable) ->
-                leaseWriterCache.canWriteAll(lease, user, () -> leased.all(lease, isWritable)));
+                leaseWriterCache.canWriteAll(
+                    lease, user, () -> leasedKeys.allMatch(lease, isWritable)));
     if (rejection.isEmpty()) {
-      for (KeyAccess use : access.accesses()) {
-        if (use instanceof KeyAccess.AttachToLease(var key, var lease)) {
+      for (KeyAccess keyAccess : access.accesses()) {
+        if (keyAccess instanceof KeyAccess.AttachToLease(var key, var lease)) {
           leaseWriterCache.onAttach(key, lease, state);
         }
       }
@@ -247,11 +249,11 @@ public final class AuthCommands {
     if (!user.get().getRolesList().contains(role)) {
       return Optional.of(AuthError.ROLE_NOT_GRANTED);
     }
-    store(List.of(without(role, user.get())), batch);
+    store(List.of(withoutRole(role, user.get())), batch);
     return commitChange(nextRevision(), batch);
   }
 
-  private static User without(String role, User user) {
+  private static User withoutRole(String role, User user) {
     return user.toBuilder()
         .clearRoles()
         .addAllRoles(user.getRolesList().stream().filter(each -> !each.equals(role)).toList())
@@ -282,7 +284,7 @@ public final class AuthCommands {
     store(
         state.users().stream()
             .filter(user -> user.getRolesList().contains(name))
-            .map(user -> without(name, user))
+            .map(user -> withoutRole(name, user))
             .toList(),
         batch);
     return commitChange(nextRevision(), batch);
@@ -302,13 +304,13 @@ public final class AuthCommands {
     if (role.isEmpty()) {
       return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
-    store(with(granted, role.get()), batch);
+    store(withPermission(granted, role.get()), batch);
     return commitChange(nextRevision(), batch);
   }
 
   /// Returns a copy of the role with the permission added. It replaces an existing permission for
   /// the same range, or is otherwise inserted after those with an equal or smaller key.
-  private static Role with(Permission granted, Role role) {
+  private static Role withPermission(Permission granted, Role role) {
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
     int position = 0;
     while (position < permissions.size()

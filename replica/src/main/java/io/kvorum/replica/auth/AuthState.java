@@ -39,7 +39,7 @@ public final class AuthState {
   public static final String ROOT = "root";
 
   private static final int FORMAT_VERSION = 1;
-  private static final AuthStatus INITIAL =
+  private static final AuthStatus INITIAL_STATUS =
       AuthStatus.newBuilder().setVersion(FORMAT_VERSION).setRevision(1).build();
   private static final ByteString STATUS_KEY = ByteString.copyFromUtf8("s");
   private static final ByteString USER_PREFIX = ByteString.copyFromUtf8("u");
@@ -64,7 +64,7 @@ public final class AuthState {
 
   /// A user with the merged permissions of all granted roles.
   private record Account(User user, boolean isRoot, KeySpans readable, KeySpans writable) {
-    boolean has(AccessType accessType, ByteString key) {
+    boolean hasPermission(AccessType accessType, ByteString key) {
       return (accessType == AccessType.READ ? readable : writable).contains(key);
     }
   }
@@ -76,7 +76,7 @@ public final class AuthState {
   @FunctionalInterface
   public interface LeasedKeys {
     /// Returns whether `condition` holds for every key attached to the lease.
-    boolean all(LeaseId lease, Predicate<ByteString> condition);
+    boolean allMatch(LeaseId lease, Predicate<ByteString> condition);
   }
 
   private AuthState(
@@ -90,7 +90,7 @@ public final class AuthState {
   /// ([io.kvorum.mvcc.ReadTxn#auth]).
   public static AuthState of(NavigableMap<ByteString, ByteString> records) {
     ByteString stored = records.get(STATUS_KEY);
-    AuthStatus status = stored == null ? INITIAL : parse(stored, AuthStatus.parser());
+    AuthStatus status = stored == null ? INITIAL_STATUS : parse(stored, AuthStatus.parser());
     if (status.getVersion() != FORMAT_VERSION) {
       throw new IncompatibleVersionException(
           "unsupported auth status format version: " + status.getVersion());
@@ -107,7 +107,7 @@ public final class AuthState {
         (key, bytes) -> {
           if (key.startsWith(USER_PREFIX)) {
             User user = parse(bytes, User.parser());
-            accounts.put(key.substring(1).toStringUtf8(), account(user, roles));
+            accounts.put(key.substring(1).toStringUtf8(), buildAccount(user, roles));
           }
         });
     return new AuthState(status, accounts, roles);
@@ -121,7 +121,7 @@ public final class AuthState {
     }
   }
 
-  private static Account account(User user, NavigableMap<String, Role> roles) {
+  private static Account buildAccount(User user, NavigableMap<String, Role> roles) {
     KeySpans readable = new KeySpans();
     KeySpans writable = new KeySpans();
     for (String name : user.getRolesList()) {
@@ -171,12 +171,12 @@ public final class AuthState {
 
   /// Authorizes a request. Returns the reason if it is denied, or empty if it is allowed.
   public Optional<AuthError> authorize(
-      Principal principal, RequiredAccess access, LeasedKeys leased) {
+      Principal principal, RequiredAccess access, LeasedKeys leasedKeys) {
     if (!isEnabled() || principal instanceof Principal.ProposingMember) {
       return Optional.empty();
     }
     return switch (access) {
-      case RequiredAccess.Nothing() -> Optional.empty();
+      case RequiredAccess.None() -> Optional.empty();
       case RequiredAccess.AnyUser() ->
           principal instanceof Principal.User
               ? Optional.empty()
@@ -189,9 +189,9 @@ public final class AuthState {
           user(nameOf(principal)).filter(user -> user.getRolesList().contains(target)).isPresent()
               ? Optional.empty()
               : checkRoot(principal);
-      case RequiredAccess.Keys(var accesses) -> checkPermissions(principal, accesses, leased);
+      case RequiredAccess.Keys(var accesses) -> checkPermissions(principal, accesses, leasedKeys);
       case RequiredAccess.Leases(var accessType, var leases) ->
-          checkPermissions(principal, accessType, leases, leased);
+          checkPermissions(principal, accessType, leases, leasedKeys);
     };
   }
 
@@ -213,7 +213,7 @@ public final class AuthState {
   }
 
   private Optional<AuthError> checkPermissions(
-      Principal principal, List<KeyAccess> accesses, LeasedKeys leased) {
+      Principal principal, List<KeyAccess> accesses, LeasedKeys leasedKeys) {
     if (!(principal instanceof Principal.User(var name, var authRevision))) {
       return accesses.isEmpty() ? Optional.empty() : Optional.of(AuthError.USER_EMPTY);
     }
@@ -221,7 +221,7 @@ public final class AuthState {
       return Optional.of(AuthError.OLD_REVISION);
     }
     Account account = accountOf(name);
-    return account.isRoot() || allowsAll(account, accesses, leased)
+    return account.isRoot() || allowsAll(account, accesses, leasedKeys)
         ? Optional.empty()
         : Optional.of(AuthError.PERMISSION_DENIED);
   }
@@ -234,7 +234,7 @@ public final class AuthState {
 
   /// As in etcd, the auth revision is only checked if the leases have keys, and never for root.
   private Optional<AuthError> checkPermissions(
-      Principal principal, AccessType accessType, List<LeaseId> leases, LeasedKeys leased) {
+      Principal principal, AccessType accessType, List<LeaseId> leases, LeasedKeys leasedKeys) {
     if (!(principal instanceof Principal.User(var name, var authRevision))) {
       return Optional.of(AuthError.USER_EMPTY);
     }
@@ -243,35 +243,38 @@ public final class AuthState {
     if (account.isRoot()
         || leases.stream()
             .allMatch(
-                lease -> leased.all(lease, key -> isCurrent && account.has(accessType, key)))) {
+                lease ->
+                    leasedKeys.allMatch(
+                        lease, key -> isCurrent && account.hasPermission(accessType, key)))) {
       return Optional.empty();
     }
     return Optional.of(isCurrent ? AuthError.PERMISSION_DENIED : AuthError.OLD_REVISION);
   }
 
-  private static boolean allowsAll(Account account, List<KeyAccess> accesses, LeasedKeys leased) {
+  private static boolean allowsAll(
+      Account account, List<KeyAccess> accesses, LeasedKeys leasedKeys) {
     for (KeyAccess keyAccess : accesses) { // hot path: avoid streams
-      if (!allows(account, keyAccess, leased)) {
+      if (!allows(account, keyAccess, leasedKeys)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean allows(Account account, KeyAccess keyAccess, LeasedKeys leased) {
+  private static boolean allows(Account account, KeyAccess keyAccess, LeasedKeys leasedKeys) {
     return switch (keyAccess) {
       case KeyAccess.InRange(var accessType, var range) ->
           (accessType == AccessType.READ ? account.readable() : account.writable())
               .containsAll(range);
       case KeyAccess.AttachToLease(var attached, var lease) ->
-          leased.all(lease, key -> account.has(AccessType.WRITE, key));
+          leasedKeys.allMatch(lease, key -> account.hasPermission(AccessType.WRITE, key));
     };
   }
 
   /// Returns whether a user's roles permit writing a key.
   public boolean canWrite(String user, ByteString key) {
     Account account = accountOf(user);
-    return account.isRoot() || account.has(AccessType.WRITE, key);
+    return account.isRoot() || account.hasPermission(AccessType.WRITE, key);
   }
 
   /// Returns the storage key of a user.
@@ -294,14 +297,14 @@ public final class AuthState {
   }
 
   /// Returns a copy with the given status.
-  public AuthState with(AuthStatus changed) {
-    return new AuthState(changed, accounts, roles);
+  public AuthState with(AuthStatus updated) {
+    return new AuthState(updated, accounts, roles);
   }
 
   /// Returns a copy with the given users added or replaced.
-  public AuthState with(List<User> changed) {
+  public AuthState with(List<User> updated) {
     NavigableMap<String, Account> next = new TreeMap<>(accounts);
-    changed.forEach(user -> next.put(user.getName().toStringUtf8(), account(user, roles)));
+    updated.forEach(user -> next.put(user.getName().toStringUtf8(), buildAccount(user, roles)));
     return new AuthState(status, next, roles);
   }
 
@@ -312,24 +315,27 @@ public final class AuthState {
   }
 
   /// Returns a copy with the role added or replaced, and the permissions of its users updated.
-  public AuthState with(Role changed) {
+  public AuthState with(Role updated) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
-    next.put(changed.getName().toStringUtf8(), changed);
-    return new AuthState(status, merged(changed.getName().toStringUtf8(), next), next);
+    next.put(updated.getName().toStringUtf8(), updated);
+    return new AuthState(status, rebuildAccounts(updated.getName().toStringUtf8(), next), next);
   }
 
   /// Returns a copy without the role. Users that had it still list its name.
   public AuthState withoutRole(String name) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
     next.remove(name);
-    return new AuthState(status, merged(name, next), next);
+    return new AuthState(status, rebuildAccounts(name, next), next);
   }
 
-  private NavigableMap<String, Account> merged(String role, NavigableMap<String, Role> next) {
+  private NavigableMap<String, Account> rebuildAccounts(
+      String role, NavigableMap<String, Role> next) {
     NavigableMap<String, Account> merged = new TreeMap<>(accounts);
     merged.replaceAll(
         (name, account) ->
-            account.user().getRolesList().contains(role) ? account(account.user(), next) : account);
+            account.user().getRolesList().contains(role)
+                ? buildAccount(account.user(), next)
+                : account);
     return merged;
   }
 }

@@ -8,25 +8,25 @@ import java.util.Optional;
 /// The user that a client authenticated as at the start of a long-lived call. It survives token
 /// expiry but is invalidated by a password change.
 ///
-/// @param password the user's password hash at that time, or empty if there was none
+/// @param passwordHash the user's password hash at that time, or empty if there was none
 /// @param isCurrent whether the credentials had the current auth revision at that time. A stale JWT
 ///   may predate that password, so it remains stale
-public record AuthenticatedUser(String user, Optional<ByteString> password, boolean isCurrent) {
+public record AuthenticatedUser(String user, Optional<ByteString> passwordHash, boolean isCurrent) {
   /// Older than every auth revision.
   private static final long STALE_REVISION = 0;
 
   public static AuthenticatedUser of(Principal.User user, AuthState state) {
     return new AuthenticatedUser(
-        user.name(), passwordOf(user.name(), state), user.authRevision() >= state.revision());
+        user.name(), passwordHashOf(user.name(), state), user.authRevision() >= state.revision());
   }
 
-  private static Optional<ByteString> passwordOf(String user, AuthState state) {
+  private static Optional<ByteString> passwordHashOf(String user, AuthState state) {
     return state.user(user).map(User::getPassword);
   }
 
   /// Returns the user, or empty if this authentication is no longer valid.
   public Optional<Principal> resolve(AuthState state) {
-    return passwordOf(user, state).equals(password)
+    return passwordHashOf(user, state).equals(passwordHash)
         ? Optional.of(new Principal.User(user, isCurrent ? state.revision() : STALE_REVISION))
         : Optional.empty();
   }

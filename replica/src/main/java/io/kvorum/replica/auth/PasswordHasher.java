@@ -15,7 +15,7 @@ import org.springframework.security.crypto.bcrypt.BCrypt;
 /// Thread-safe.
 public final class PasswordHasher {
   /// bcrypt ignores input beyond this length.
-  private static final int MAX_BYTES = 72;
+  private static final int MAX_PASSWORD_BYTES = 72;
 
   private static final int SALT_AND_HASH_LENGTH = 53;
 
@@ -37,7 +37,7 @@ public final class PasswordHasher {
 
   /// Returns whether a password is too long to hash.
   public static boolean isTooLong(String password) {
-    return password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES;
+    return password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES;
   }
 
   /// Hashes a password. The future is canceled if `isCanceled` returns true when the task starts.

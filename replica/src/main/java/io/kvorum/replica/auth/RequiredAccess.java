@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// branches, including nested transactions, because it is not yet known which operations will run.
 public sealed interface RequiredAccess {
   /// No permission is required.
-  RequiredAccess NOTHING = new Nothing();
+  RequiredAccess NONE = new None();
 
   /// Requires an authenticated user.
   RequiredAccess ANY_USER = new AnyUser();
@@ -36,8 +36,8 @@ public sealed interface RequiredAccess {
   /// Reserved for members; denied to all clients.
   RequiredAccess MEMBERS_ONLY = new MembersOnly();
 
-  /// See [#NOTHING].
-  record Nothing() implements RequiredAccess {}
+  /// See [#NONE].
+  record None() implements RequiredAccess {}
 
   /// See [#ANY_USER].
   record AnyUser() implements RequiredAccess {}
@@ -94,7 +94,7 @@ public sealed interface RequiredAccess {
   /// Returns the access required by a read request.
   ///
   /// @throws IllegalArgumentException if the request is not a read
-  static RequiredAccess ofRead(MessageLite request) {
+  static RequiredAccess forRead(MessageLite request) {
     return switch (request) {
       case RangeRequest range -> forRange(KeyRange.of(range.getKey(), range.getRangeEnd()));
       case TxnRequest txn -> of(txn);
@@ -174,7 +174,7 @@ public sealed interface RequiredAccess {
       case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE -> ROOT;
       case LEASE_EXPIRY, LEASE_CHECKPOINTS, MEMBER_ATTRIBUTES, CLUSTER_VERSION, LOGIN ->
           MEMBERS_ONLY;
-      case COMMAND_NOT_SET -> NOTHING; // the state machine stops the member
+      case COMMAND_NOT_SET -> NONE; // the state machine stops the member
     };
   }
 }

@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
 public final class SimpleTokenProvider implements TokenProvider {
   /// The maximum number of tokens per user; each client needs one. At the limit, expired tokens are
   /// evicted, or else the least recently used one, so that a user cannot exhaust memory.
-  static final int MAX_PER_USER = 4_096;
+  static final int MAX_TOKENS_PER_USER = 4_096;
 
   private static final int SECRET_LENGTH = 16;
   private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -138,7 +138,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     while (!userTokens.isEmpty() && hasExpired(userTokens.getFirst(), nowNanos)) {
       bySecretHash.remove(userTokens.removeFirst().secretHash);
     }
-    if (userTokens.size() >= MAX_PER_USER) {
+    if (userTokens.size() >= MAX_TOKENS_PER_USER) {
       IssuedToken evicted = leastRecentlyUsed(userTokens);
       userTokens.remove(evicted);
       bySecretHash.remove(evicted.secretHash);

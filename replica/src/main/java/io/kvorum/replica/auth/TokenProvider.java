@@ -14,7 +14,7 @@ public interface TokenProvider {
   boolean mayBecomeValid(String token, long appliedIndex);
 
   /// Returns whether this is a valid JWT issued within the last few seconds.
-  default boolean isJustIssued(String token) {
+  default boolean isRecentlyIssued(String token) {
     return false;
   }
 }

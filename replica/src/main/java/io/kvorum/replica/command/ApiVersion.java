@@ -12,8 +12,8 @@ public record ApiVersion(int major, int minor) implements Comparable<ApiVersion>
       Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
   /// Parses `major.minor.patch`. Returns empty if the string is malformed.
-  public static Optional<ApiVersion> of(String text) {
-    Matcher matcher = PATTERN.matcher(text);
+  public static Optional<ApiVersion> of(String version) {
+    Matcher matcher = PATTERN.matcher(version);
     return matcher.matches()
         ? Optional.of(
             new ApiVersion(Integer.parseInt(matcher.group(1)), Integer.parseInt(matcher.group(2))))

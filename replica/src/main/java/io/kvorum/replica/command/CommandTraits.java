@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /// The static properties of a log command: everything except how to execute it.
 ///
-/// Adding a command requires a field in `command.proto`, a case in each of [#describe],
+/// Adding a command requires a field in `command.proto`, a case in each of [#createTraits],
 /// `StateMachine` and `RequiredAccess`, and a new [FeatureLevel], because members stop when they
 /// apply an unknown command (decision 13). The switches are exhaustive, so a missing case is a
 /// compile error.
@@ -29,20 +29,20 @@ import java.util.Optional;
 /// @param retryPolicy what happens to the command when no leader can accept it
 /// @param blockedBy the alarms that cause the state machine to reject the command
 /// @param effect how many keys the command can change
-/// @param level the feature level that introduced the command. It is not proposed until the cluster
-///   reaches this level
+/// @param featureLevel the feature level that introduced the command. It is not proposed until the
+///   cluster reaches this level
 public record CommandTraits(
     Optional<String> etcdName,
     Priority priority,
     RetryPolicy retryPolicy,
     BlockedBy blockedBy,
     Effect effect,
-    int level) {
+    int featureLevel) {
   private static final Map<CommandCase, CommandTraits> TABLE = new EnumMap<>(CommandCase.class);
 
   static {
     for (CommandCase command : CommandCase.values()) {
-      TABLE.put(command, describe(command));
+      TABLE.put(command, createTraits(command));
     }
   }
 
@@ -89,7 +89,7 @@ public record CommandTraits(
     return Objects.requireNonNull(TABLE.get(command));
   }
 
-  private static CommandTraits describe(CommandCase command) {
+  private static CommandTraits createTraits(CommandCase command) {
     return switch (command) {
       case PUT -> etcd("Put", NORMAL, RETRY, ANY_ALARM, BOUNDED);
       case DELETE_RANGE -> etcd("DeleteRange", NORMAL, RETRY, CORRUPT, RANGES);
@@ -113,12 +113,12 @@ public record CommandTraits(
   private static CommandTraits etcd(
       String name, Priority priority, RetryPolicy retryPolicy, BlockedBy blockedBy, Effect effect) {
     return new CommandTraits(
-        Optional.of(name), priority, retryPolicy, blockedBy, effect, FeatureLevel.FIRST);
+        Optional.of(name), priority, retryPolicy, blockedBy, effect, FeatureLevel.INITIAL);
   }
 
   private static CommandTraits internal(
       Priority priority, RetryPolicy retryPolicy, BlockedBy blockedBy, Effect effect) {
     return new CommandTraits(
-        Optional.empty(), priority, retryPolicy, blockedBy, effect, FeatureLevel.FIRST);
+        Optional.empty(), priority, retryPolicy, blockedBy, effect, FeatureLevel.INITIAL);
   }
 }

@@ -5,9 +5,9 @@ package io.kvorum.replica.command;
 /// between builds.
 public final class FeatureLevel {
   /// The initial level, supported by every build.
-  public static final int FIRST = 1;
+  public static final int INITIAL = 1;
 
-  private static final int LATEST = FIRST;
+  private static final int LATEST = INITIAL;
 
   private FeatureLevel() {}
 

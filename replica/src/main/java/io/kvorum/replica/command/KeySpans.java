@@ -29,10 +29,10 @@ public final class KeySpans {
     }
   }
 
-  /// Adds all keys in `others`, in time proportional to its number of spans.
-  public void addAll(KeySpans others) {
-    others.endByStart.forEach(this::addSpan);
-    others.unboundedStart.ifPresent(this::addUnbounded);
+  /// Adds all keys in `other`, in time proportional to its number of spans.
+  public void addAll(KeySpans other) {
+    other.endByStart.forEach(this::addSpan);
+    other.unboundedStart.ifPresent(this::addUnbounded);
   }
 
   public int spanCount() {

@@ -3,7 +3,7 @@ package io.kvorum.replica.command;
 /// The reason a membership change is rejected (spec/api.md §3.5).
 public enum MembershipError {
   /// The peer URLs are missing or invalid.
-  BAD_URLS,
+  INVALID_URLS,
   /// The new member's ID belongs to an existing or removed member.
   MEMBER_EXISTS,
   /// The member does not exist or has been removed.

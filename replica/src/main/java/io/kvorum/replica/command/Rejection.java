@@ -24,7 +24,7 @@ public sealed interface Rejection {
   record KeyNotFound() implements Rejection {}
 
   /// The `ignore_value` puts in a transaction would copy too many bytes of existing values.
-  record KeptValuesTooLarge() implements Rejection {}
+  record RetainedValuesTooLarge() implements Rejection {}
 
   /// The replicated NOSPACE alarm is active. Local free disk space cannot be used for this
   /// decision, because it differs between members.
@@ -34,10 +34,10 @@ public sealed interface Rejection {
   record Corrupt() implements Rejection {}
 
   /// The change is invalid for the current membership.
-  record Membership(MembershipError rejection) implements Rejection {}
+  record Membership(MembershipError error) implements Rejection {}
 
   /// The principal lacks permission, or the user or role change is invalid.
-  record Auth(AuthError rejection) implements Rejection {}
+  record Auth(AuthError error) implements Rejection {}
 
   /// The requested revision and the bound it violates: the compacted or the current revision.
   record RevisionBounds(long requested, long bound) {}

@@ -31,11 +31,11 @@ public final class DataDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
 
   /// The subdirectory that holds all of a member's files.
-  public static final String MEMBER = "member";
+  public static final String MEMBER_DIRECTORY = "member";
 
   /// An empty file that prevents etcd from starting here. etcd deletes a log directory that has no
   /// `*.wal` file, but refuses to start if it cannot parse the name of any such file (decision 41).
-  public static final String ETCD_GUARD = "kvorum.wal";
+  public static final String ETCD_GUARD_FILE = "kvorum.wal";
 
   /// Present at the root of every ext4 file system. Always ignored.
   public static final String LOST_AND_FOUND = "lost+found";
@@ -44,19 +44,19 @@ public final class DataDirectory implements AutoCloseable {
   private static final String DATABASE = "db";
   private static final Pattern SNAPSHOT_DATABASE_NAME = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
 
-  private final Path member;
+  private final Path memberDirectory;
   private final Path wal;
   private final FileChannel lockFile;
   private StoreIdentity identity;
-  private Optional<Foundation> bootstrap;
+  private Optional<BootstrapInfo> bootstrap;
 
   private DataDirectory(
-      Path member,
+      Path memberDirectory,
       Path wal,
       FileChannel lockFile,
       StoreIdentity identity,
-      Optional<Foundation> bootstrap) {
-    this.member = member;
+      Optional<BootstrapInfo> bootstrap) {
+    this.memberDirectory = memberDirectory;
     this.wal = wal;
     this.lockFile = lockFile;
     this.identity = identity;
@@ -67,7 +67,7 @@ public final class DataDirectory implements AutoCloseable {
   /// whose IDs come from the identity file.
   @FunctionalInterface
   public interface Bootstrapper {
-    Foundation resolve() throws DataDirectoryException;
+    BootstrapInfo resolve() throws DataDirectoryException;
   }
 
   /// Opens `dataDirectory`, starting its initialization if it is new.
@@ -78,13 +78,13 @@ public final class DataDirectory implements AutoCloseable {
   public static DataDirectory open(
       Path dataDirectory, Optional<Path> walDirectory, Bootstrapper bootstrapper)
       throws DataDirectoryException {
-    Path member = dataDirectory.resolve(MEMBER);
-    Path wal = walDirectory.orElse(member.resolve(WAL));
+    Path memberDirectory = dataDirectory.resolve(MEMBER_DIRECTORY);
+    Path wal = walDirectory.orElse(memberDirectory.resolve(WAL));
     try {
-      prepare(dataDirectory, member);
-      FileChannel lockFile = lock(member.resolve("LOCK"));
+      prepare(dataDirectory, memberDirectory);
+      FileChannel lockFile = lock(memberDirectory.resolve("LOCK"));
       try {
-        return openLocked(member, wal, lockFile, bootstrapper);
+        return openLocked(memberDirectory, wal, lockFile, bootstrapper);
       } catch (Throwable failure) {
         lockFile.close();
         throw failure;
@@ -100,33 +100,35 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static DataDirectory openLocked(
-      Path member, Path wal, FileChannel lockFile, Bootstrapper bootstrapper)
+      Path memberDirectory, Path wal, FileChannel lockFile, Bootstrapper bootstrapper)
       throws IOException, DataDirectoryException {
-    Path file = member.resolve(StoreIdentity.FILE_NAME);
+    Path file = memberDirectory.resolve(StoreIdentity.FILE_NAME);
     Optional<StoreIdentity> existing = StoreIdentity.read(file);
     DataDirectory directory;
     if (existing.isEmpty() || existing.get().state() == StoreIdentity.State.BOOTSTRAPPING) {
-      checkNoOrphanedData(existing, wal, member);
-      Foundation bootstrap = bootstrapper.resolve();
+      checkNoOrphanedData(existing, wal, memberDirectory);
+      BootstrapInfo bootstrap = bootstrapper.resolve();
       StoreIdentity identity =
           new StoreIdentity(
               bootstrap.clusterId(),
               bootstrap.self(),
               UUID.randomUUID(),
               StoreIdentity.State.BOOTSTRAPPING);
-      directory = new DataDirectory(member, wal, lockFile, identity, Optional.of(bootstrap));
-      identity.writeTo(member);
+      directory =
+          new DataDirectory(memberDirectory, wal, lockFile, identity, Optional.of(bootstrap));
+      identity.writeTo(memberDirectory);
       clear(wal);
       SnapshotDirectory.deleteTree(directory.database());
     } else {
-      directory = new DataDirectory(member, wal, lockFile, existing.get(), Optional.empty());
-      requireDirectories(wal, member);
+      directory =
+          new DataDirectory(memberDirectory, wal, lockFile, existing.get(), Optional.empty());
+      requireDirectories(wal, memberDirectory);
       requireLogAndDatabase(directory);
     }
     SnapshotDirectory.deleteTree(directory.tempDirectory());
     PrivateFiles.createDirectories(directory.tempDirectory());
-    guardAgainstEtcd(wal);
-    guardAgainstEtcd(member.resolve(WAL)); // etcd's default when --wal-dir is not set
+    createEtcdGuardFile(wal);
+    createEtcdGuardFile(memberDirectory.resolve(WAL)); // etcd's default when --wal-dir is not set
     restrictPermissions(wal);
     return directory;
   }
@@ -143,11 +145,11 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Durably creates a log directory and its [#ETCD_GUARD] if they do not exist.
-  private static void guardAgainstEtcd(Path wal) throws IOException {
-    if (!Files.exists(wal.resolve(ETCD_GUARD))) {
+  /// Durably creates a log directory and its [#ETCD_GUARD_FILE] if they do not exist.
+  private static void createEtcdGuardFile(Path wal) throws IOException {
+    if (!Files.exists(wal.resolve(ETCD_GUARD_FILE))) {
       DirectoryFiles files = DirectoryFiles.at(wal);
-      files.create(ETCD_GUARD).close();
+      files.create(ETCD_GUARD_FILE).close();
       files.forceDirectory();
     }
   }
@@ -164,8 +166,9 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Fails if the log or database path is not a directory. A member never creates such a file, and
   /// bootstrapping would delete it.
-  private static void requireDirectories(Path wal, Path member) throws DataDirectoryException {
-    for (Path required : List.of(wal, database(member))) {
+  private static void requireDirectories(Path wal, Path memberDirectory)
+      throws DataDirectoryException {
+    for (Path required : List.of(wal, database(memberDirectory))) {
       if (Files.exists(required) && !Files.isDirectory(required)) {
         throw new DataDirectoryException(
             "data directory cannot be used: " + required + " is not a directory");
@@ -175,14 +178,15 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Fails if there is a log or database but no identity file, which means that the directory is
   /// corrupt or belongs to another application.
-  private static void checkNoOrphanedData(Optional<StoreIdentity> existing, Path wal, Path member)
+  private static void checkNoOrphanedData(
+      Optional<StoreIdentity> existing, Path wal, Path memberDirectory)
       throws IOException, DataDirectoryException {
-    requireDirectories(wal, member);
+    requireDirectories(wal, memberDirectory);
     if (existing.isPresent()) {
       log.atWarn().log("data directory was only partially initialized; reinitializing it");
       return;
     }
-    for (Path required : List.of(wal, database(member))) {
+    for (Path required : List.of(wal, database(memberDirectory))) {
       if (hasEntries(required)) {
         throw new DataDirectoryException(
             "data directory has "
@@ -205,7 +209,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static void prepare(Path dataDirectory, Path member)
+  private static void prepare(Path dataDirectory, Path memberDirectory)
       throws IOException, DataDirectoryException {
     if (!Files.exists(dataDirectory)) {
       PrivateFiles.createDirectories(dataDirectory);
@@ -217,7 +221,8 @@ public final class DataDirectory implements AutoCloseable {
       throw new DataDirectoryException(
           "data directory " + dataDirectory + " contains v2 proxy data, which is not supported");
     }
-    if (Files.exists(dataDirectory.resolve(RestoreStagingArea.NAME)) && !Files.exists(member)) {
+    if (Files.exists(dataDirectory.resolve(RestoreStagingArea.NAME))
+        && !Files.exists(memberDirectory)) {
       throw new DataDirectoryException(
           "data directory "
               + dataDirectory
@@ -225,7 +230,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     try (Stream<Path> entries = Files.list(dataDirectory)) {
       entries
-          .filter(entry -> !entry.equals(member) && !entry.endsWith(LOST_AND_FOUND))
+          .filter(entry -> !entry.equals(memberDirectory) && !entry.endsWith(LOST_AND_FOUND))
           .sorted()
           .forEach(
               entry ->
@@ -233,8 +238,8 @@ public final class DataDirectory implements AutoCloseable {
                       .addKeyValue("path", entry)
                       .log("found invalid file under data directory"));
     }
-    if (!Files.exists(member)) {
-      PrivateFiles.createDirectories(member);
+    if (!Files.exists(memberDirectory)) {
+      PrivateFiles.createDirectories(memberDirectory);
       syncDirectory(dataDirectory);
     }
   }
@@ -279,18 +284,18 @@ public final class DataDirectory implements AutoCloseable {
   /// startup.
   public void markBootstrapped() throws IOException {
     identity = identity.withState(StoreIdentity.State.MEMBER);
-    identity.writeTo(member);
+    identity.writeTo(memberDirectory);
     bootstrap = Optional.empty();
   }
 
   /// The root of the data directory.
   Path path() {
-    return Objects.requireNonNull(member.getParent());
+    return Objects.requireNonNull(memberDirectory.getParent());
   }
 
   /// Returns the bootstrap state for creating the log and the database, or empty if they already
   /// exist.
-  public Optional<Foundation> bootstrap() {
+  public Optional<BootstrapInfo> bootstrap() {
     return bootstrap;
   }
 
@@ -304,53 +309,55 @@ public final class DataDirectory implements AutoCloseable {
 
   /// The path of the current state database.
   public Path database() {
-    return database(member);
+    return database(memberDirectory);
   }
 
   /// Returns the database with the highest index in its name. Installing a snapshot creates a
   /// database named after the snapshot's index (decision 10).
-  private static Path database(Path member) {
-    return databases(member).getLast();
+  private static Path database(Path memberDirectory) {
+    return databases(memberDirectory).getLast();
   }
 
   /// Returns the paths of all state databases, with the current one last.
   List<Path> databases() {
-    return databases(member);
+    return databases(memberDirectory);
   }
 
-  private static List<Path> databases(Path member) {
+  private static List<Path> databases(Path memberDirectory) {
     List<Path> databases = new ArrayList<>();
-    databases.add(member.resolve(DATABASE));
+    databases.add(memberDirectory.resolve(DATABASE));
     String[] names =
-        member.toFile().list((parent, name) -> SNAPSHOT_DATABASE_NAME.matcher(name).matches());
+        memberDirectory
+            .toFile()
+            .list((parent, name) -> SNAPSHOT_DATABASE_NAME.matcher(name).matches());
     if (names != null) {
-      Stream.of(names).sorted().map(member::resolve).forEach(databases::add);
+      Stream.of(names).sorted().map(memberDirectory::resolve).forEach(databases::add);
     }
     return databases;
   }
 
   /// Returns the path for the database of the snapshot at `index`.
   Path databaseAt(long index) {
-    return member.resolve(String.format(Locale.ROOT, "%s-%016x", DATABASE, index));
+    return memberDirectory.resolve(String.format(Locale.ROOT, "%s-%016x", DATABASE, index));
   }
 
   /// Fsyncs the parent directory to make database renames durable.
   void syncDatabases() throws IOException {
-    syncDirectory(member);
+    syncDirectory(memberDirectory);
   }
 
   /// The directory for inbound and outbound snapshots.
   Path snapshots() {
-    return member.resolve("snap");
+    return memberDirectory.resolve("snap");
   }
 
   /// The directory that contains the known-peers file.
-  Path peers() {
-    return member;
+  Path knownPeersDirectory() {
+    return memberDirectory;
   }
 
   public Path tempDirectory() {
-    return member.resolve("tmp");
+    return memberDirectory.resolve("tmp");
   }
 
   @Override
@@ -364,7 +371,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     try (Stream<Path> entries = Files.list(directory)) {
       return entries.anyMatch(
-          entry -> !entry.endsWith(ETCD_GUARD) && !entry.endsWith(LOST_AND_FOUND));
+          entry -> !entry.endsWith(ETCD_GUARD_FILE) && !entry.endsWith(LOST_AND_FOUND));
     }
   }
 

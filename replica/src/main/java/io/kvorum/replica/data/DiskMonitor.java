@@ -26,7 +26,7 @@ public final class DiskMonitor {
 
   /// The disk-related hooks of the Raft node.
   public record RaftHooks(
-      Supplier<Duration> latency, Runnable stateStoreBlocked, Runnable stateStoreResumed) {}
+      Supplier<Duration> latency, Runnable onStateStoreBlocked, Runnable onStateStoreResumed) {}
 
   /// @param pendingWrite identifies the in-flight state store write, if any
   public DiskMonitor(
@@ -48,7 +48,7 @@ public final class DiskMonitor {
     lastPendingWrite = pending;
     if (isBlocked != isStateStoreBlocked) {
       isStateStoreBlocked = isBlocked;
-      (isBlocked ? raftHooks.stateStoreBlocked() : raftHooks.stateStoreResumed()).run();
+      (isBlocked ? raftHooks.onStateStoreBlocked() : raftHooks.onStateStoreResumed()).run();
     }
   }
 
@@ -69,16 +69,16 @@ public final class DiskMonitor {
   }
 
   /// Returns the reason for failing the readiness check if the disk is stalled.
-  public Optional<String> readinessProblem() {
-    return stallExceeding(Duration.ZERO);
+  public Optional<String> checkReadiness() {
+    return checkStall(Duration.ZERO);
   }
 
   /// Returns the reason for failing the liveness check if the stall has been prolonged.
-  public Optional<String> livenessProblem() {
-    return stallExceeding(LIVENESS_TIMEOUT);
+  public Optional<String> checkLiveness() {
+    return checkStall(LIVENESS_TIMEOUT);
   }
 
-  private Optional<String> stallExceeding(Duration threshold) {
+  private Optional<String> checkStall(Duration threshold) {
     Duration latency = raftHooks.latency().get();
     return isStalled(latency) && latency.compareTo(threshold) >= 0
         ? Optional.of("disk is stalled: a write has been pending for " + latency.toMillis() + " ms")

@@ -14,7 +14,7 @@ public final class FlushScheduler {
   private final long entriesPerFlush;
   private final LongSupplier appliedIndex;
   private final Runnable flush;
-  private long nextNanos; // written by the `clock` thread
+  private long nextFlushNanos; // written by the `clock` thread
   private volatile long durableIndex;
 
   /// @param entriesPerFlush the number of entries between flushes; at least 1
@@ -31,7 +31,7 @@ public final class FlushScheduler {
     this.appliedIndex = appliedIndex;
     this.flush = flush;
     this.durableIndex = durableIndex;
-    this.nextNanos = nanoClock.getAsLong();
+    this.nextFlushNanos = nanoClock.getAsLong();
   }
 
   /// Called when the state up to `index` has become durable, regardless of what triggered the
@@ -42,8 +42,9 @@ public final class FlushScheduler {
 
   /// Starts a flush if one is due. Called a few times per second.
   public void tick(long nowNanos) {
-    if (nowNanos - nextNanos >= 0 && appliedIndex.getAsLong() - durableIndex >= entriesPerFlush) {
-      nextNanos = nowNanos + MIN_INTERVAL_NANOS;
+    if (nowNanos - nextFlushNanos >= 0
+        && appliedIndex.getAsLong() - durableIndex >= entriesPerFlush) {
+      nextFlushNanos = nowNanos + MIN_INTERVAL_NANOS;
       flush.run();
     }
   }

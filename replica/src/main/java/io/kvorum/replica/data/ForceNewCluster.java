@@ -1,12 +1,12 @@
 package io.kvorum.replica.data;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.raft.Ballot;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
+import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
@@ -66,7 +66,7 @@ final class ForceNewCluster {
               + " joined a cluster but received none of its data, so there is no state to recover"
               + " from");
     }
-    long term = recovered.hardState().ballot().term() + 1;
+    long term = recovered.hardState().termAndVote().term() + 1;
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     MemberChange.Builder change =
         MemberChange.newBuilder()
@@ -81,7 +81,8 @@ final class ForceNewCluster {
             Principal.MEMBER, LogCommand.newBuilder().setMemberChange(change), proposal);
     return new Persist(
         1,
-        Optional.of(new HardState(new Ballot(term, Optional.of(identity.memberId())), id.index())),
+        Optional.of(
+            new HardState(new TermAndVote(term, Optional.of(identity.memberId())), id.index())),
         List.of(new Entry(id, EntryKind.CONFIGURATION, payload)),
         Optional.empty());
   }

@@ -62,29 +62,30 @@ public record MemberStorage(
   public static MemberStorage open(DataDirectory directory, Options options)
       throws DataDirectoryException {
     try {
-      return openIn(directory, options);
+      return doOpen(directory, options);
     } catch (Throwable failure) {
       close(directory);
       throw failure;
     }
   }
 
-  private static MemberStorage openIn(DataDirectory directory, Options options)
+  private static MemberStorage doOpen(DataDirectory directory, Options options)
       throws DataDirectoryException {
     StoreOptions storeOptions =
         StoreOptions.defaults()
             .withRecordCacheBytes(
-                HeapLimits.ofProcess().cache(StoreOptions.defaults().recordCacheBytes()))
+                HeapLimits.forCurrentJvm()
+                    .scaleCacheSize(StoreOptions.defaults().recordCacheBytes()))
             .withNativeBudgetBytes(options.engineMemoryBytes())
             .withNativeLibraryDirectory(directory.tempDirectory());
     boolean isForced = options.forceNewCluster().isPresent();
     try {
-      Optional<Foundation> bootstrap = directory.bootstrap();
+      Optional<BootstrapInfo> bootstrap = directory.bootstrap();
       if (bootstrap.isPresent()) {
         if (isForced) {
           log.atWarn().log("--force-new-cluster has no effect on a new data directory");
         }
-        bootstrap.get().fill(directory, storeOptions, options.log());
+        bootstrap.get().initialize(directory, storeOptions, options.log());
       } else if (isForced) {
         forceNewCluster(directory, options, storeOptions);
       }
@@ -104,8 +105,9 @@ public record MemberStorage(
   private static void forceNewCluster(
       DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataDirectoryException {
-    SnapshotFiles received = SnapshotFiles.open(directory);
-    try (StateAndLog opened = StateAndLog.open(directory, received, storeOptions, options.log())) {
+    SnapshotFiles snapshotFiles = SnapshotFiles.open(directory);
+    try (StateAndLog opened =
+        StateAndLog.open(directory, snapshotFiles, storeOptions, options.log())) {
       ForceNewCluster.apply(
           opened.openedLog(),
           directory.identity(),
@@ -118,11 +120,12 @@ public record MemberStorage(
       DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataDirectoryException {
     KnownPeers knownPeers =
-        KnownPeers.open(DirectoryFiles.at(directory.peers()), directory.identity().storeUuid());
-    SnapshotFiles received = SnapshotFiles.open(directory);
-    StateAndLog opened = StateAndLog.open(directory, received, storeOptions, options.log());
+        KnownPeers.open(
+            DirectoryFiles.at(directory.knownPeersDirectory()), directory.identity().storeUuid());
+    SnapshotFiles snapshotFiles = SnapshotFiles.open(directory);
+    StateAndLog opened = StateAndLog.open(directory, snapshotFiles, storeOptions, options.log());
     try {
-      received.deleteObsolete();
+      snapshotFiles.deleteObsolete();
       MvccStore store = opened.store();
       ClusterState.backupFingerprint(store::meta)
           .ifPresent(
@@ -133,7 +136,7 @@ public record MemberStorage(
       return new MemberStorage(
           directory,
           knownPeers,
-          new StoreSnapshots(store, directory, received),
+          new StoreSnapshots(store, directory, snapshotFiles),
           store,
           loadClusterState(store, options).configurationAt(store.appliedIndex()),
           opened.openedLog());

@@ -55,7 +55,7 @@ public final class RestoreStagingArea implements AutoCloseable {
       throw new DataDirectoryException(
           "data-dir \"" + dataDirectory + "\" not empty or could not be read");
     }
-    if (logDirectory.isPresent() && !isFree(logDirectory.get(), staging)) {
+    if (logDirectory.isPresent() && !isAvailable(logDirectory.get(), staging)) {
       throw new DataDirectoryException("wal-dir \"" + logDirectory.get() + "\" exists");
     }
     PrivateFiles.createDirectories(staging);
@@ -85,11 +85,11 @@ public final class RestoreStagingArea implements AutoCloseable {
 
   /// Returns whether a log directory is absent, empty, or left over from the same restore as
   /// `staging`.
-  private static boolean isFree(Path logDirectory, Path staging) throws IOException {
+  private static boolean isAvailable(Path logDirectory, Path staging) throws IOException {
     Path marker = staging.resolve(MARKER);
     Path copy = logDirectory.resolve(NAME);
     return !Files.exists(logDirectory)
-        || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD))
+        || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD_FILE))
         || (Files.exists(marker)
             && Files.exists(copy)
             && Files.readString(marker).equals(Files.readString(copy)));
@@ -102,7 +102,7 @@ public final class RestoreStagingArea implements AutoCloseable {
 
   /// Marks the new log directory as belonging to this restore. Must be called before anything else
   /// is written to it.
-  public void claimLog() throws IOException {
+  public void markLogDirectory() throws IOException {
     if (logDirectory.isPresent()) {
       Files.copy(dataDirectory.resolve(NAME).resolve(MARKER), logDirectory.get().resolve(NAME));
     }
@@ -111,8 +111,8 @@ public final class RestoreStagingArea implements AutoCloseable {
   /// Moves the complete, durable member directory into place. The member can start after this.
   public void commit() throws IOException {
     Files.move(
-        stagedDataDirectory().resolve(DataDirectory.MEMBER),
-        dataDirectory.resolve(DataDirectory.MEMBER),
+        stagedDataDirectory().resolve(DataDirectory.MEMBER_DIRECTORY),
+        dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY),
         StandardCopyOption.ATOMIC_MOVE);
     DataDirectory.syncDirectory(dataDirectory);
     isCommitted = true;

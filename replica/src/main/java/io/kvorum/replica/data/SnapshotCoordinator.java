@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 public final class SnapshotCoordinator implements AutoCloseable {
   /// The default number of applied entries that Raft retains for slow followers, subject to a byte
   /// limit. If more are configured, the log retains them on disk regardless of their size.
-  private static final long IN_MEMORY_ENTRIES = RaftOptions.defaults().tail().entries();
+  private static final long IN_MEMORY_ENTRIES = RaftOptions.defaults().retention().entries();
 
   private final StoreSnapshots snapshots;
   private final RaftNode raft;
@@ -27,35 +27,36 @@ public final class SnapshotCoordinator implements AutoCloseable {
   private final SnapshotReceiver receiver;
 
   /// @param catchUpEntries the number of log entries to retain for slow followers
-  /// @param network the snapshot transport
+  /// @param connector the snapshot transport
   public SnapshotCoordinator(
-      MemberStorage files,
+      MemberStorage storage,
       long catchUpEntries,
-      SnapshotConnector network,
+      SnapshotConnector connector,
       RaftNode raft,
-      SnapshotTransferListener meter,
+      SnapshotTransferListener transferListener,
       LongSupplier nanoClock) {
-    this.snapshots = files.snapshots();
+    this.snapshots = storage.snapshots();
     this.raft = raft;
-    this.store = files.store();
+    this.store = storage.store();
     this.catchUpEntries = catchUpEntries;
     SnapshotLimits limits = SnapshotLimits.defaults();
     this.outgoing =
         new OutgoingSnapshotRegistry(
-            files.self(),
-            files.identity().bootEpoch(),
+            storage.self(),
+            storage.identity().bootEpoch(),
             snapshots.snapshotDirectory(),
             snapshots,
             limits,
             nanoClock);
-    this.sender = new SnapshotSender(outgoing, network, raft, meter, limits, nanoClock);
+    this.sender =
+        new SnapshotSender(outgoing, connector, raft, transferListener, limits, nanoClock);
     this.receiver =
         new SnapshotReceiver(
-            files.self(),
+            storage.self(),
             snapshots.snapshotDirectory(),
             snapshots,
             raft::receive,
-            meter,
+            transferListener,
             nanoClock);
   }
 
@@ -64,7 +65,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
   }
 
   /// Returns the receiver for incoming snapshots.
-  public SnapshotConnectionHandler inbox() {
+  public SnapshotConnectionHandler receiver() {
     return receiver;
   }
 

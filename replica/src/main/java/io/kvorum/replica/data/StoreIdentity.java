@@ -65,10 +65,10 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     if (!Files.exists(file)) {
       return Optional.empty();
     }
-    String text = Files.readString(file, StandardCharsets.UTF_8);
-    checkFormat(file, text);
-    List<String> values = values(text);
-    if (values.size() != KEYS.size() || !values.getLast().equals(checksumOf(text))) {
+    String content = Files.readString(file, StandardCharsets.UTF_8);
+    checkFormat(file, content);
+    List<String> values = parseValues(content);
+    if (values.size() != KEYS.size() || !values.getLast().equals(checksumOf(content))) {
       throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
     }
     try {
@@ -87,8 +87,8 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
 
   /// Rejects an unsupported format. The format line comes first and is checked first, so later
   /// versions are free to change the rest.
-  private static void checkFormat(Path file, String text) throws DataDirectoryException {
-    String first = text.lines().findFirst().orElse("");
+  private static void checkFormat(Path file, String content) throws DataDirectoryException {
+    String first = content.lines().findFirst().orElse("");
     if (!first.startsWith("format=")) {
       throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
     }
@@ -99,10 +99,10 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     }
   }
 
-  private static List<String> values(String text) {
+  private static List<String> parseValues(String content) {
     List<String> values = new ArrayList<>();
     int expected = 0;
-    for (String line : text.lines().toList()) {
+    for (String line : content.lines().toList()) {
       if (expected == KEYS.size() || !line.startsWith(KEYS.get(expected) + "=")) {
         return List.of();
       }
@@ -112,10 +112,10 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     return values;
   }
 
-  private static String checksumOf(String text) {
-    int end = text.indexOf("crc32c=");
+  private static String checksumOf(String content) {
+    int end = content.indexOf("crc32c=");
     CRC32C crc = new CRC32C();
-    crc.update(text.substring(0, Math.max(end, 0)).getBytes(StandardCharsets.UTF_8));
+    crc.update(content.substring(0, Math.max(end, 0)).getBytes(StandardCharsets.UTF_8));
     return Long.toHexString(crc.getValue());
   }
 

@@ -42,7 +42,7 @@ public final class StoreSnapshots implements SnapshotStore {
       store.checkpoint(path);
       return markerOf(CheckpointMetadata.inspect(path, directory.tempDirectory()));
     } catch (StoreOpenException | StorageException e) {
-      store.checkpointFailed(e);
+      store.onCheckpointFailure(e);
       throw new IOException(e);
     }
   }
@@ -52,28 +52,28 @@ public final class StoreSnapshots implements SnapshotStore {
     try {
       CheckpointMetadata.verify(path, directory.tempDirectory());
     } catch (StoreOpenException | StorageException e) {
-      store.checkpointFailed(e);
+      store.onCheckpointFailure(e);
     }
   }
 
   @Override
   public void verify(Path path, SnapshotMarker marker) throws IOException {
-    SnapshotMarker found;
+    SnapshotMarker actual;
     try {
-      found = markerOf(CheckpointMetadata.verify(path, directory.tempDirectory()));
+      actual = markerOf(CheckpointMetadata.verify(path, directory.tempDirectory()));
     } catch (StoreOpenException | StorageException | InvariantViolationException e) {
       throw new IOException("invalid snapshot: " + e.getMessage(), e);
     }
-    if (!found.equals(marker)) {
+    if (!actual.equals(marker)) {
       throw new IOException(
-          "snapshot marker mismatch: found %s, expected %s".formatted(found, marker));
+          "snapshot marker mismatch: found %s, expected %s".formatted(actual, marker));
     }
   }
 
-  private static SnapshotMarker markerOf(CheckpointMetadata info) {
+  private static SnapshotMarker markerOf(CheckpointMetadata metadata) {
     return new SnapshotMarker(
-        new EntryId(info.appliedTerm(), info.appliedIndex()),
-        ClusterState.load(info::find).configurationAt(info.appliedIndex()));
+        new EntryId(metadata.appliedTerm(), metadata.appliedIndex()),
+        ClusterState.load(metadata::find).configurationAt(metadata.appliedIndex()));
   }
 
   @Override

@@ -1,5 +1,5 @@
 /// A member's data directory: its identity, the Raft log, the store and snapshots (decisions 3 and
-/// 10). Start at [MemberStorage], which opens all of them. [Foundation] initializes a new
+/// 10). Start at [MemberStorage], which opens all of them. [BootstrapInfo] initializes a new
 /// directory.
 ///
 /// Unless documented otherwise, these classes are confined to the thread that starts the member.

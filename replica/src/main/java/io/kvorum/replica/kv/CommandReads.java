@@ -45,7 +45,7 @@ final class CommandReads {
         return Optional.of(result);
       }
     }
-    deferred.add(new DeferredRead(operationIndex, query, txn.rangeEnd(revision)));
+    deferred.add(new DeferredRead(operationIndex, query, txn.readBound(revision)));
     return Optional.empty();
   }
 

@@ -96,7 +96,7 @@ final class CompareSweep {
   /// Returns the failed compares as an identity set. An empty range is treated as a single missing
   /// key.
   static Set<Compare> findFailures(
-      List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable betweenChunks) {
+      List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable yieldHook) {
     CompareSweep sweep = new CompareSweep();
     List<RangeCompare> sorted = new ArrayList<>();
     for (Compare compare : compares) {
@@ -114,15 +114,15 @@ final class CompareSweep {
           union = new KeyRange(union.start(), next.range().end());
         }
       } while (!remaining.isEmpty() && union.contains(remaining.element().range().start()));
-      sweep.scan(cursors.apply(RangeQuery.all(union)), overlapping, betweenChunks);
+      sweep.scan(cursors.apply(RangeQuery.all(union)), overlapping, yieldHook);
     }
     return sweep.failed;
   }
 
   /// @param pending the compares within the cursor's range, sorted by start key
-  private void scan(RangeCursor cursor, Deque<RangeCompare> pending, Runnable betweenChunks) {
+  private void scan(RangeCursor cursor, Deque<RangeCompare> pending, Runnable yieldHook) {
     while (!cursor.isExhausted() && !(pending.isEmpty() && active.isEmpty())) {
-      betweenChunks.run();
+      yieldHook.run();
       for (KeyValue stored : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
         advanceTo(stored.key(), pending);
         active.forEach((group, buckets) -> test(stored, group.target(), buckets));
@@ -172,20 +172,20 @@ final class CompareSweep {
   }
 
   private void test(KeyValue stored, CompareTarget target, NavigableMap<Operand, Bucket> buckets) {
-    while (!buckets.isEmpty() && fails(buckets.firstEntry().getValue(), stored)) {
+    while (!buckets.isEmpty() && failIfMismatched(buckets.firstEntry().getValue(), stored)) {
       buckets.pollFirstEntry();
     }
-    while (!buckets.isEmpty() && fails(buckets.lastEntry().getValue(), stored)) {
+    while (!buckets.isEmpty() && failIfMismatched(buckets.lastEntry().getValue(), stored)) {
       buckets.pollLastEntry();
     }
     Operand actual = Operand.of(target, stored);
-    if (fails(buckets.get(actual), stored)) {
+    if (failIfMismatched(buckets.get(actual), stored)) {
       buckets.remove(actual);
     }
   }
 
   /// Marks the bucket's compares as failed if the key does not satisfy them.
-  private boolean fails(@Nullable Bucket bucket, KeyValue stored) {
+  private boolean failIfMismatched(@Nullable Bucket bucket, KeyValue stored) {
     if (bucket == null || CompareEvaluator.matches(bucket.representative(), stored)) {
       return false;
     }

@@ -34,9 +34,9 @@ public final class DeferredReadMerger {
   /// Fills in a transaction response. Recursion is bounded because the request's nesting depth has
   /// been validated.
   public TxnResponse mergeInto(TxnResponse response) {
-    TxnResponse.Builder filled = response.toBuilder().clearResponses();
-    response.getResponsesList().forEach(op -> filled.addResponses(mergeInto(op)));
-    return filled.build();
+    TxnResponse.Builder merged = response.toBuilder().clearResponses();
+    response.getResponsesList().forEach(op -> merged.addResponses(mergeInto(op)));
+    return merged.build();
   }
 
   private RangeResponse mergeInto(RangeResponse response) {
@@ -46,16 +46,16 @@ public final class DeferredReadMerger {
   }
 
   private ResponseOp mergeInto(ResponseOp op) {
-    ResponseOp.Builder filled = ResponseOp.newBuilder();
+    ResponseOp.Builder merged = ResponseOp.newBuilder();
     switch (op.getResponseCase()) {
-      case RESPONSE_RANGE -> filled.setResponseRange(mergeInto(op.getResponseRange()));
-      case RESPONSE_PUT -> filled.setResponsePut(mergeInto(op.getResponsePut()));
+      case RESPONSE_RANGE -> merged.setResponseRange(mergeInto(op.getResponseRange()));
+      case RESPONSE_PUT -> merged.setResponsePut(mergeInto(op.getResponsePut()));
       case RESPONSE_DELETE_RANGE ->
-          filled.setResponseDeleteRange(mergeInto(op.getResponseDeleteRange()));
-      case RESPONSE_TXN -> filled.setResponseTxn(mergeInto(op.getResponseTxn()));
+          merged.setResponseDeleteRange(mergeInto(op.getResponseDeleteRange()));
+      case RESPONSE_TXN -> merged.setResponseTxn(mergeInto(op.getResponseTxn()));
       case RESPONSE_NOT_SET -> {}
     }
-    return filled.build();
+    return merged.build();
   }
 
   private Optional<RangeResponse> next() {

@@ -55,11 +55,11 @@ final class DuplicateKeyDetector {
     }
     for (RequestOp operation : operations) {
       if (operation.hasRequestTxn()) {
-        Optional<WriteSet> joined = withNested(writes, operation.getRequestTxn());
-        if (joined.isEmpty()) {
+        Optional<WriteSet> merged = withNested(writes, operation.getRequestTxn());
+        if (merged.isEmpty()) {
           return Optional.empty();
         }
-        writes = joined.get();
+        writes = merged.get();
       }
     }
     for (RequestOp operation : operations) {
@@ -73,22 +73,23 @@ final class DuplicateKeyDetector {
     return Optional.of(writes);
   }
 
-  private static Optional<WriteSet> withNested(WriteSet before, TxnRequest nested) {
+  private static Optional<WriteSet> withNested(WriteSet preceding, TxnRequest nested) {
     Optional<WriteSet> success = writeSetOf(nested.getSuccessList());
     Optional<WriteSet> failure = writeSetOf(nested.getFailureList());
     if (success.isEmpty()
         || failure.isEmpty()
-        || conflict(before, success.get())
-        || conflict(before, failure.get())) {
+        || hasConflict(preceding, success.get())
+        || hasConflict(preceding, failure.get())) {
       return Optional.empty();
     }
-    return Optional.of(union(before, union(success.get(), failure.get())));
+    return Optional.of(union(preceding, union(success.get(), failure.get())));
   }
 
   /// Returns whether a put in a nested branch conflicts with a delete in the enclosing list or with
   /// a write by an earlier nested transaction.
-  private static boolean conflict(WriteSet before, WriteSet branch) {
-    return before.deletes.containsAnyOf(branch.puts) || haveCommonKey(before.puts, branch.puts);
+  private static boolean hasConflict(WriteSet preceding, WriteSet branch) {
+    return preceding.deletes.containsAnyOf(branch.puts)
+        || haveCommonKey(preceding.puts, branch.puts);
   }
 
   private static boolean haveCommonKey(NavigableSet<ByteString> a, NavigableSet<ByteString> b) {

@@ -96,7 +96,7 @@ public final class KvCommands {
         lease = existing.map(KeyValue::lease).orElse(0L);
       }
     }
-    Revision change = txn.rangeEnd(0);
+    Revision change = txn.readBound(0);
     Optional<KeyValue> previous = txn.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder();
     if (request.getPrevKv()) {

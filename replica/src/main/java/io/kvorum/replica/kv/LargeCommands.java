@@ -41,7 +41,7 @@ public final class LargeCommands {
         return true;
       }
     }
-    return TxnPath.mayRun(
+    return TxnPath.containsOperation(
         txn,
         operation ->
             operation.hasRequestDeleteRange() && isLarge(operation.getRequestDeleteRange(), batch));

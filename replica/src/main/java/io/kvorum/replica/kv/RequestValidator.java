@@ -54,13 +54,13 @@ public final class RequestValidator {
     boolean keyAscending =
         request.getSortOrder() == SortOrder.ASCEND && request.getSortTarget() == SortTarget.KEY;
     if (request.getSortOrder() != SortOrder.NONE && !keyAscending) {
-      return Optional.of(ValidationError.STREAM_WITH_SORT_ORDER);
+      return Optional.of(ValidationError.STREAM_SORT_UNSUPPORTED);
     }
     if (request.getMinModRevision() != 0
         || request.getMaxModRevision() != 0
         || request.getMinCreateRevision() != 0
         || request.getMaxCreateRevision() != 0) {
-      return Optional.of(ValidationError.STREAM_WITH_REVISION_FILTER);
+      return Optional.of(ValidationError.STREAM_FILTER_UNSUPPORTED);
     }
     return Optional.empty();
   }
@@ -95,11 +95,11 @@ public final class RequestValidator {
   /// Validates a transaction at any depth. Its longest list must fit in `budget`, and each directly
   /// nested transaction gets the remainder.
   private Optional<ValidationError> check(TxnRequest request, int budget, int depth) {
-    int longest =
+    int operationCount =
         Math.max(
             request.getCompareCount(),
             Math.max(request.getSuccessCount(), request.getFailureCount()));
-    if (longest > budget || depth > MAX_TXN_DEPTH) {
+    if (operationCount > budget || depth > MAX_TXN_DEPTH) {
       return Optional.of(ValidationError.TOO_MANY_OPERATIONS);
     }
     for (Compare compare : request.getCompareList()) {
@@ -107,8 +107,11 @@ public final class RequestValidator {
         return Optional.of(ValidationError.EMPTY_KEY);
       }
     }
-    Optional<ValidationError> error = check(request.getSuccessList(), budget - longest, depth);
-    return error.isPresent() ? error : check(request.getFailureList(), budget - longest, depth);
+    Optional<ValidationError> error =
+        check(request.getSuccessList(), budget - operationCount, depth);
+    return error.isPresent()
+        ? error
+        : check(request.getFailureList(), budget - operationCount, depth);
   }
 
   private Optional<ValidationError> check(List<RequestOp> operations, int budget, int depth) {
@@ -145,8 +148,8 @@ public final class RequestValidator {
     DUPLICATE_KEY,
     INVALID_SORT_OPTION,
     /// A `RangeStream` request specifies an order other than ascending by key.
-    STREAM_WITH_SORT_ORDER,
+    STREAM_SORT_UNSUPPORTED,
     /// A `RangeStream` request has a revision filter.
-    STREAM_WITH_REVISION_FILTER,
+    STREAM_FILTER_UNSUPPORTED,
   }
 }

@@ -43,25 +43,25 @@ public final class TxnCommand {
     WriteTxn txn = batch.write();
     TxnPath path =
         TxnPath.select(
-            request, new TxnCompareEvaluator(request, txn::get, txn::cursor, batch::pause));
+            request, new TxnCompareEvaluator(request, txn::get, txn::cursor, batch::yieldNow));
     Optional<Rejection> rejection = check(path, batch, txn);
     if (rejection.isPresent()) {
       txn.end();
       return new ApplyResult.Rejected(rejection.get());
     }
     CommandReads reads = new CommandReads(txn, applyContext.responseMode());
-    TxnResponse response = new Runner(txn, startRevision, reads).runAll(path, batch::pause);
+    TxnResponse response = new Runner(txn, startRevision, reads).runAll(path, batch::yieldNow);
     return new ApplyResult.Applied(response, txn.end(), reads.deferredReads());
   }
 
   /// Validates the selected operations, in order, against the state before the transaction.
   /// Operations in other branches are not validated.
-  private Optional<Rejection> check(TxnPath path, ApplyBatch batch, WriteTxn before) {
+  private Optional<Rejection> check(TxnPath path, ApplyBatch batch, WriteTxn txn) {
     for (RequestOp operation : path.operations()) {
-      batch.pause();
+      batch.yieldNow();
       Optional<Rejection> rejection =
           switch (operation.getRequestCase()) {
-            case REQUEST_PUT -> kv.check(operation.getRequestPut(), before);
+            case REQUEST_PUT -> kv.check(operation.getRequestPut(), txn);
             case REQUEST_RANGE -> checkRevision(operation.getRequestRange().getRevision(), batch);
             case REQUEST_DELETE_RANGE, REQUEST_TXN, REQUEST_NOT_SET -> Optional.empty();
           };
@@ -69,19 +69,19 @@ public final class TxnCommand {
         return rejection;
       }
     }
-    return checkRetainedValueSize(path, before);
+    return checkRetainedValueSize(path, txn);
   }
 
-  private static Optional<Rejection> checkRetainedValueSize(TxnPath path, WriteTxn before) {
+  private static Optional<Rejection> checkRetainedValueSize(TxnPath path, WriteTxn txn) {
     int count = 0;
     long bytes = 0;
     for (RequestOp operation : path.operations()) {
       PutRequest put = operation.getRequestPut();
       if (put.getIgnoreValue()) {
         count++;
-        bytes += before.get(put.getKey()).orElseThrow().value().size();
+        bytes += txn.get(put.getKey()).orElseThrow().value().size();
         if (count > 1 && bytes > MAX_RETAINED_VALUE_BYTES) {
-          return Optional.of(new Rejection.KeptValuesTooLarge());
+          return Optional.of(new Rejection.RetainedValuesTooLarge());
         }
       }
     }

@@ -27,29 +27,29 @@ public final class TxnCompareEvaluator {
   private final TxnRequest txn;
   private final Function<ByteString, Optional<KeyValue>> lookup;
   private final Function<RangeQuery, RangeCursor> cursors;
-  private final Runnable betweenReads;
+  private final Runnable yieldHook;
   private @Nullable Set<Compare> failedRanges; // null until the sweep has run
 
-  /// @param betweenReads called before each lookup and each range chunk, while no iterator is open.
-  ///   It can throw to cancel the evaluation
+  /// @param yieldHook called before each lookup and each range chunk, while no iterator is open. It
+  ///   can throw to cancel the evaluation
   public TxnCompareEvaluator(
       TxnRequest txn,
       Function<ByteString, Optional<KeyValue>> lookup,
       Function<RangeQuery, RangeCursor> cursors,
-      Runnable betweenReads) {
+      Runnable yieldHook) {
     this.txn = txn;
     this.lookup = lookup;
     this.cursors = cursors;
-    this.betweenReads = betweenReads;
+    this.yieldHook = yieldHook;
   }
 
   /// Returns whether the compares of a read-only transaction succeed against a pinned state.
   ///
-  /// @param betweenReads see the constructor
-  public static boolean evaluateAt(ReadView state, TxnRequest txn, Runnable betweenReads) {
+  /// @param yieldHook see the constructor
+  public static boolean evaluateAt(ReadView state, TxnRequest txn, Runnable yieldHook) {
     Function<ByteString, Optional<KeyValue>> lookup =
         key -> state.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
-    return new TxnCompareEvaluator(txn, lookup, state::cursor, betweenReads)
+    return new TxnCompareEvaluator(txn, lookup, state::cursor, yieldHook)
         .allMatch(txn.getCompareList());
   }
 
@@ -66,11 +66,11 @@ public final class TxnCompareEvaluator {
   private boolean matches(Compare compare) {
     if (isRange(compare)) {
       if (failedRanges == null) {
-        failedRanges = CompareSweep.findFailures(allRangeCompares(), cursors, betweenReads);
+        failedRanges = CompareSweep.findFailures(allRangeCompares(), cursors, yieldHook);
       }
       return !failedRanges.contains(compare);
     }
-    betweenReads.run();
+    yieldHook.run();
     return lookup
         .apply(compare.getKey())
         .map(stored -> CompareEvaluator.matches(compare, stored))
@@ -82,11 +82,11 @@ public final class TxnCompareEvaluator {
   }
 
   private List<Compare> allRangeCompares() {
-    List<Compare> found = new ArrayList<>();
+    List<Compare> compares = new ArrayList<>();
     Deque<TxnRequest> pending = new ArrayDeque<>(List.of(txn));
     while (!pending.isEmpty()) {
       TxnRequest next = pending.pop();
-      next.getCompareList().stream().filter(TxnCompareEvaluator::isRange).forEach(found::add);
+      next.getCompareList().stream().filter(TxnCompareEvaluator::isRange).forEach(compares::add);
       for (List<RequestOp> branch : List.of(next.getSuccessList(), next.getFailureList())) {
         for (RequestOp operation : branch) {
           if (operation.hasRequestTxn()) {
@@ -95,6 +95,6 @@ public final class TxnCompareEvaluator {
         }
       }
     }
-    return found;
+    return compares;
   }
 }

@@ -71,7 +71,7 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
 
   /// Returns whether any branch, including nested ones, contains a matching operation, regardless
   /// of which branches will run. Does not recurse.
-  public static boolean mayRun(TxnRequest txn, Predicate<RequestOp> predicate) {
+  public static boolean containsOperation(TxnRequest txn, Predicate<RequestOp> predicate) {
     Deque<List<RequestOp>> stack = new ArrayDeque<>();
     stack.push(txn.getSuccessList());
     stack.push(txn.getFailureList());

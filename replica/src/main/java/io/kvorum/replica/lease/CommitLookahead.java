@@ -42,7 +42,7 @@ public final class CommitLookahead {
 
   /// Scans entries in index order, skipping those already scanned.
   public void scan(List<Entry> entries) {
-    for (Entry entry : after(index, entries)) {
+    for (Entry entry : entriesAfter(index, entries)) {
       if (CommandTraits.of(CommandCodec.peekType(entry.payload())).effect()
           == CommandTraits.Effect.REVOKES_LEASES) {
         for (LeaseId lease : LargeCommands.leasesRevokedBy(CommandCodec.decode(entry.payload()))) {
@@ -54,13 +54,13 @@ public final class CommitLookahead {
   }
 
   /// Returns the suffix of a list of consecutive entries that follows `index`.
-  private static List<Entry> after(long index, List<Entry> entries) {
+  private static List<Entry> entriesAfter(long index, List<Entry> entries) {
     long skipped = entries.isEmpty() ? 0 : index + 1 - entries.getFirst().index();
     return entries.subList(Math.clamp(skipped, 0, entries.size()), entries.size());
   }
 
   /// Returns whether the lease exists and no scanned entry revokes it.
-  boolean staysAlive(LeaseId lease) {
+  boolean remainsValid(LeaseId lease) {
     return leaseRegistry.contains(lease) && !pendingRevokes.containsKey(lease);
   }
 }

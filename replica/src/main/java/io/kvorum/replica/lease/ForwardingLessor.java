@@ -48,7 +48,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   private final Supplier<RaftStatus> status;
   private final Limits limits;
   private final LongSupplier nanoClock;
-  private final Set<Request<?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<Request<?>> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosed;
 
   /// @param local serves requests while this member is the leader
@@ -89,7 +89,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         callback,
         request -> local.keepAlive(lease, loop, request),
         (leader, request) ->
-            ask(
+            forwardToLeader(
                 leader,
                 new PeerRequest.KeepAlive(lease),
                 request,
@@ -103,7 +103,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         callback,
         request -> local.timeToLive(lease, loop, request),
         (leader, request) ->
-            ask(
+            forwardToLeader(
                 leader,
                 new PeerRequest.TimeToLive(lease),
                 request,
@@ -113,12 +113,15 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// Lists the leases known to this member. It does not query the leader, so recently granted
   /// leases may be missing.
   @Override
-  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-    local.leases(loop, callback);
+  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
+    local.listLeases(loop, callback);
   }
 
-  private <A extends PeerResponse, T> void ask(
-      MemberId leader, PeerRequest<A> peerRequest, Request<T> request, Function<A, T> toResult) {
+  private <RespT extends PeerResponse, T> void forwardToLeader(
+      MemberId leader,
+      PeerRequest<RespT> peerRequest,
+      Request<T> request,
+      Function<RespT, T> toResult) {
     peers.call(
         leader,
         peerRequest,
@@ -126,8 +129,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         request.loop,
         new PeerRpc.Callback<>() {
           @Override
-          public void onResponse(A response) {
-            request.answered(toResult.apply(response));
+          public void onResponse(RespT response) {
+            request.onSuccess(toResult.apply(response));
           }
 
           @Override
@@ -144,14 +147,14 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   private <T> void start(
       Executor loop,
       Callback<T> callback,
-      Consumer<Request<T>> sendLocally,
-      BiConsumer<MemberId, Request<T>> sendToPeer) {
-    if (open.size() >= limits.maxInFlight()) {
+      Consumer<Request<T>> localSender,
+      BiConsumer<MemberId, Request<T>> remoteSender) {
+    if (inFlight.size() >= limits.maxInFlight()) {
       loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
       return;
     }
-    Request<T> request = new Request<>(loop, callback, sendLocally, sendToPeer);
-    open.add(request);
+    Request<T> request = new Request<>(loop, callback, localSender, remoteSender);
+    inFlight.add(request);
     request.send();
     if (isClosed) {
       loop.execute(() -> request.fail(LeaseFailure.STOPPED));
@@ -162,7 +165,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   public void tick(long nowNanos) {
     RaftStatus current = status.get();
     CallbackBatch tasks = new CallbackBatch();
-    for (Request<?> request : open) {
+    for (Request<?> request : inFlight) {
       if (nowNanos - request.startNanos >= limits.requestTimeout().toNanos()) {
         tasks.add(request.loop, request::expire);
       } else if (request.needsAttempt(current)) {
@@ -177,7 +180,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   public void close() {
     isClosed = true;
     CallbackBatch tasks = new CallbackBatch();
-    open.forEach(request -> tasks.add(request.loop, () -> request.fail(LeaseFailure.STOPPED)));
+    inFlight.forEach(request -> tasks.add(request.loop, () -> request.fail(LeaseFailure.STOPPED)));
     tasks.dispatch();
   }
 
@@ -188,19 +191,19 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     private volatile boolean isParked = true;
     private volatile long attemptTerm;
     private final Callback<T> callback;
-    private final Consumer<Request<T>> sendLocally;
-    private final BiConsumer<MemberId, Request<T>> sendToPeer;
+    private final Consumer<Request<T>> localSender;
+    private final BiConsumer<MemberId, Request<T>> remoteSender;
     private boolean isDone;
 
     Request(
         Executor loop,
         Callback<T> callback,
-        Consumer<Request<T>> sendLocally,
-        BiConsumer<MemberId, Request<T>> sendToPeer) {
+        Consumer<Request<T>> localSender,
+        BiConsumer<MemberId, Request<T>> remoteSender) {
       this.loop = loop;
       this.callback = callback;
-      this.sendLocally = sendLocally;
-      this.sendToPeer = sendToPeer;
+      this.localSender = localSender;
+      this.remoteSender = remoteSender;
     }
 
     boolean needsAttempt(RaftStatus current) {
@@ -215,19 +218,19 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       attemptTerm = current.term();
       isParked = false;
       if (current.role() == RoleKind.LEADER) {
-        sendLocally.accept(this);
+        localSender.accept(this);
       } else {
         current
             .leader()
             .ifPresentOrElse(
-                leader -> sendToPeer.accept(leader, this), () -> failed(LeaseFailure.NO_LEADER));
+                leader -> remoteSender.accept(leader, this), () -> failed(LeaseFailure.NO_LEADER));
       }
     }
 
     @Override
-    public void answered(T response) {
+    public void onSuccess(T response) {
       if (tryComplete()) {
-        callback.answered(response);
+        callback.onSuccess(response);
       }
     }
 
@@ -253,7 +256,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     private boolean tryComplete() {
       boolean isFirst = !isDone;
       isDone = true;
-      open.remove(this);
+      inFlight.remove(this);
       return isFirst;
     }
   }

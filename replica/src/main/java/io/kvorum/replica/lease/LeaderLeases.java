@@ -37,7 +37,7 @@ final class LeaderLeases {
   private final LessorLimits limits;
   private final Map<LeaseId, List<PendingKeepAlive>> awaitingRevoke = new TreeMap<>();
   private final Map<LeaseId, List<PendingKeepAlive>> awaitingClear = new TreeMap<>();
-  private final List<RemainingTtl> clears = new ArrayList<>(); // not yet proposed
+  private final List<RemainingTtl> pendingClears = new ArrayList<>(); // not yet proposed
 
   /// @param applyExecutor runs tasks on the apply thread
   LeaderLeases(
@@ -69,23 +69,23 @@ final class LeaderLeases {
   void keepAlive(LeaseId id, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
     switch (deadlines.renew(id, nowNanos)) {
       case RenewalResult.Renewed(var lease) ->
-          callback.answered(new KeepAliveResult.Renewed(lease.ttlSeconds()));
+          callback.onSuccess(new KeepAliveResult.Renewed(lease.ttlSeconds()));
       case RenewalResult.ClearRequired(var lease) -> {
-        clears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
+        pendingClears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
         add(awaitingClear, id, new PendingKeepAlive(callback, nowNanos));
       }
       case RenewalResult.ClearPending clearPending ->
           add(awaitingClear, id, new PendingKeepAlive(callback, nowNanos));
       case RenewalResult.Expired() ->
           add(awaitingRevoke, id, new PendingKeepAlive(callback, nowNanos));
-      case RenewalResult.NotFound() -> callback.answered(new KeepAliveResult.NotFound());
+      case RenewalResult.NotFound() -> callback.onSuccess(new KeepAliveResult.NotFound());
     }
   }
 
   /// Renews the lease without responding.
   void extend(LeaseId id, long nowNanos) {
     if (deadlines.renew(id, nowNanos) instanceof RenewalResult.ClearRequired(var lease)) {
-      clears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
+      pendingClears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
     }
   }
 
@@ -93,10 +93,10 @@ final class LeaderLeases {
   void onRevoked(LeaseId id) {
     deadlines.onRevoked(id);
     for (PendingKeepAlive waiter : take(awaitingRevoke, id)) {
-      waiter.callback().answered(new KeepAliveResult.NotFound());
+      waiter.callback().onSuccess(new KeepAliveResult.NotFound());
     }
     for (PendingKeepAlive waiter : take(awaitingClear, id)) {
-      waiter.callback().answered(new KeepAliveResult.NotFound());
+      waiter.callback().onSuccess(new KeepAliveResult.NotFound());
     }
   }
 
@@ -104,34 +104,34 @@ final class LeaderLeases {
   void onCheckpointCleared(Lease lease) {
     deadlines.onCheckpointCleared(lease.id());
     for (PendingKeepAlive waiter : take(awaitingClear, lease.id())) {
-      waiter.callback().answered(new KeepAliveResult.Renewed(lease.ttlSeconds()));
+      waiter.callback().onSuccess(new KeepAliveResult.Renewed(lease.ttlSeconds()));
     }
   }
 
   /// Proposes clearing the checkpoints of leases renewed since the last call.
   void proposeClears() {
-    for (int from = 0; from < clears.size(); from += limits.leasesPerTick()) {
-      int to = Math.min(clears.size(), from + limits.leasesPerTick());
-      List<RemainingTtl> chunk = List.copyOf(clears.subList(from, to));
+    for (int from = 0; from < pendingClears.size(); from += limits.maxLeasesPerTick()) {
+      int to = Math.min(pendingClears.size(), from + limits.maxLeasesPerTick());
+      List<RemainingTtl> chunk = List.copyOf(pendingClears.subList(from, to));
       proposalTracker.submit(
           Principal.MEMBER,
           checkpointCommand(chunk),
           applyExecutor,
           new ClearCheckpointsCallback(chunk));
     }
-    clears.clear();
+    pendingClears.clear();
   }
 
   /// Proposes expiries and checkpoints, and fails keep-alives that timed out waiting for a revoke.
   /// A failed proposal is retried when the lease is next due.
   void tick(long nowNanos) {
     failTimedOut(nowNanos);
-    List<Lease> expired = deadlines.takeExpired(nowNanos, limits.leasesPerTick());
+    List<Lease> expired = deadlines.takeExpired(nowNanos, limits.maxLeasesPerTick());
     if (!expired.isEmpty()) {
       proposalTracker.submit(
           Principal.MEMBER, expiryCommand(expired), applyExecutor, new NoopCallback());
     }
-    List<RemainingTtl> due = deadlines.takeCheckpoints(nowNanos, limits.leasesPerTick());
+    List<RemainingTtl> due = deadlines.takeCheckpoints(nowNanos, limits.maxLeasesPerTick());
     if (!due.isEmpty()) {
       proposalTracker.submit(
           Principal.MEMBER, checkpointCommand(due), applyExecutor, new NoopCallback());
@@ -157,9 +157,9 @@ final class LeaderLeases {
 
   /// Fails all pending keep-alives on loss of leadership or shutdown.
   void close(LeaseFailure failure) {
-    for (Map<LeaseId, List<PendingKeepAlive>> all : List.of(awaitingRevoke, awaitingClear)) {
-      all.values().forEach(waiters -> fail(waiters, failure));
-      all.clear();
+    for (Map<LeaseId, List<PendingKeepAlive>> items : List.of(awaitingRevoke, awaitingClear)) {
+      items.values().forEach(waiters -> fail(waiters, failure));
+      items.clear();
     }
   }
 
@@ -174,9 +174,9 @@ final class LeaderLeases {
     return LogCommand.newBuilder().setLeaseExpiry(expiry);
   }
 
-  private LogCommand.Builder checkpointCommand(List<RemainingTtl> all) {
+  private LogCommand.Builder checkpointCommand(List<RemainingTtl> items) {
     LeaseCheckpoints.Builder checkpoints = LeaseCheckpoints.newBuilder().setTerm(term);
-    for (RemainingTtl checkpoint : all) {
+    for (RemainingTtl checkpoint : items) {
       checkpoints.addCheckpoints(
           Checkpoint.newBuilder()
               .setId(checkpoint.lease().value())
@@ -187,17 +187,18 @@ final class LeaderLeases {
   }
 
   private static void add(
-      Map<LeaseId, List<PendingKeepAlive>> all, LeaseId id, PendingKeepAlive waiter) {
-    all.computeIfAbsent(id, key -> new ArrayList<>()).add(waiter);
+      Map<LeaseId, List<PendingKeepAlive>> items, LeaseId id, PendingKeepAlive waiter) {
+    items.computeIfAbsent(id, key -> new ArrayList<>()).add(waiter);
   }
 
-  private static List<PendingKeepAlive> take(Map<LeaseId, List<PendingKeepAlive>> all, LeaseId id) {
-    List<PendingKeepAlive> taken = all.remove(id);
-    return taken == null ? List.of() : taken;
+  private static List<PendingKeepAlive> take(
+      Map<LeaseId, List<PendingKeepAlive>> items, LeaseId id) {
+    List<PendingKeepAlive> removed = items.remove(id);
+    return removed == null ? List.of() : removed;
   }
 
-  private static void fail(List<PendingKeepAlive> all, LeaseFailure failure) {
-    all.forEach(waiter -> waiter.callback().failed(failure));
+  private static void fail(List<PendingKeepAlive> items, LeaseFailure failure) {
+    items.forEach(waiter -> waiter.callback().failed(failure));
   }
 
   /// Ignores the outcome of a fire-and-forget proposal.
@@ -206,16 +207,16 @@ final class LeaderLeases {
     public void onApplied(ApplyResult result) {}
 
     @Override
-    public void failed(ProposalFailure failure) {}
+    public void onFailed(ProposalFailure failure) {}
   }
 
   /// Handles the outcome of a proposal to clear checkpoints. On success, [#onCheckpointCleared]
   /// completes the renewals.
   private final class ClearCheckpointsCallback implements ProposalTracker.Callback {
-    private final List<RemainingTtl> clears;
+    private final List<RemainingTtl> pendingClears;
 
-    ClearCheckpointsCallback(List<RemainingTtl> clears) {
-      this.clears = clears;
+    ClearCheckpointsCallback(List<RemainingTtl> pendingClears) {
+      this.pendingClears = pendingClears;
     }
 
     @Override
@@ -223,24 +224,24 @@ final class LeaderLeases {
 
     /// The checkpoints may still exist, so the renewals must not be acknowledged.
     @Override
-    public void failed(ProposalFailure failure) {
-      for (RemainingTtl clear : clears) {
+    public void onFailed(ProposalFailure failure) {
+      for (RemainingTtl clear : pendingClears) {
         deadlines.onClearFailed(clear.lease());
-        fail(take(awaitingClear, clear.lease()), reason(failure));
+        fail(take(awaitingClear, clear.lease()), toLeaseFailure(failure));
       }
     }
 
-    private static LeaseFailure reason(ProposalFailure failure) {
+    private static LeaseFailure toLeaseFailure(ProposalFailure failure) {
       return switch (failure) {
         case ProposalFailure.NoLeader noLeader -> LeaseFailure.NO_LEADER;
         case ProposalFailure.TooManyRequests requests -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.RequestTooLarge requestTooLarge -> LeaseFailure.TOO_MANY_REQUESTS;
-        case ProposalFailure.UpgradeRequired outdated -> LeaseFailure.TOO_MANY_REQUESTS;
+        case ProposalFailure.UpgradeRequired upgradeRequired -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.ChangeRejected changeRejected -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.StoppedBeforePropose stoppedBefore -> LeaseFailure.STOPPED;
         case ProposalFailure.StoppedAfterPropose stoppedAfterPropose -> LeaseFailure.STOPPED;
         case ProposalFailure.TimedOut timedOut -> LeaseFailure.TIMED_OUT;
-        case ProposalFailure.SupersededBySnapshot overtaken -> LeaseFailure.TIMED_OUT;
+        case ProposalFailure.SupersededBySnapshot superseded -> LeaseFailure.TIMED_OUT;
       };
     }
   }

@@ -46,7 +46,7 @@ public final class LeaseCommands {
   }
 
   /// Returns all leases as of the last command.
-  public LeaseRegistry all() {
+  public LeaseRegistry registry() {
     return leaseRegistry;
   }
 
@@ -135,11 +135,11 @@ public final class LeaseCommands {
     LeaseId id = new LeaseId(checkpoint.getId());
     LeaseGeneration generation = new LeaseGeneration(checkpoint.getGeneration());
     boolean isClear = checkpoint.getRemainingMillis() == 0;
-    Optional<Lease> changed =
+    Optional<Lease> updated =
         isClear
             ? leaseRegistry.clearRemainingTtl(id, generation)
             : leaseRegistry.setRemainingTtl(id, generation, checkpoint.getRemainingMillis());
-    changed.ifPresent(
+    updated.ifPresent(
         lease -> {
           store(lease, applyContext);
           leader.ifPresent(leaderLeases -> leaderLeases.deadlines().onCheckpointChanged(lease));
@@ -159,7 +159,7 @@ public final class LeaseCommands {
   /// keys before it removes any lease. Otherwise a client could see a lease as revoked while its
   /// keys still exist.
   private static long deleteKeys(LeaseId id, ApplyContext applyContext) {
-    applyContext.batch().pause();
+    applyContext.batch().yieldNow();
     WriteTxn txn = applyContext.batch().write();
     txn.deleteAttachedKeys(id.value());
     return txn.end();
@@ -178,7 +178,7 @@ public final class LeaseCommands {
             new LeaseRecord(
                 lease.id().value(),
                 lease.ttlSeconds(),
-                lease.hasReducedTtl() ? lease.remainingMillis() : 0,
+                lease.hasCheckpoint() ? lease.remainingMillis() : 0,
                 lease.generation().grantIndex()));
   }
 

@@ -74,13 +74,13 @@ public final class LeaseRequestHandler {
   /// Renews a lease.
   public void keepAlive(
       LeaseId lease, Executor loop, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
-    serve(new LeaderRequest.Renew(lease, batching(loop, callback), nowNanos), nowNanos);
+    serve(new LeaderRequest.Renew(lease, batchedCallback(loop, callback), nowNanos), nowNanos);
   }
 
   /// Looks up a lease's remaining TTL.
   void timeToLive(
       LeaseId lease, Executor loop, Lessor.Callback<TimeToLiveResult> callback, long nowNanos) {
-    serve(new LeaderRequest.GetTtl(lease, batching(loop, callback), nowNanos), nowNanos);
+    serve(new LeaderRequest.GetTtl(lease, batchedCallback(loop, callback), nowNanos), nowNanos);
   }
 
   /// Lists all leases, in no particular order.
@@ -91,7 +91,9 @@ public final class LeaseRequestHandler {
         .map(leader -> leader.deadlines().list())
         .orElseGet(
             () ->
-                leases.all().all().stream().map(lease -> new ListedLease(lease.id(), 0)).toList());
+                leases.registry().all().stream()
+                    .map(lease -> new ListedLease(lease.id(), 0))
+                    .toList());
   }
 
   /// Handles a Raft status change. `appliedTerm` is the term of the last applied entry.
@@ -128,7 +130,7 @@ public final class LeaseRequestHandler {
       return;
     }
     LeaseDeadlines deadlines =
-        LeaseDeadlines.onPromotion(leases.all(), limits.deadlines(), nowNanos);
+        LeaseDeadlines.onPromotion(leases.registry(), limits.deadlines(), nowNanos);
     leases.promote(
         new LeaderLeases(appliedTerm, deadlines, proposalTracker, applyExecutor, limits));
     while (!waitingForLeader.isEmpty()) {
@@ -159,7 +161,7 @@ public final class LeaseRequestHandler {
     owner.check();
     if (lookahead.isEmpty() || canServeEarly(request, lookahead.get())) {
       serveNow(request, nowNanos);
-    } else if (hasRoom(waitingForEntries, request)) {
+    } else if (checkCapacity(waitingForEntries, request)) {
       waitingForEntries.add(new DeferredRequest(request, lookahead.get().index()));
       if (request instanceof LeaderRequest.Renew(var lease, var callback, var arrivedNanos)) {
         // A pending revoke may still be rejected, so the lease must not expire in the meantime.
@@ -174,7 +176,7 @@ public final class LeaseRequestHandler {
       respond(request, leader.get(), nowNanos);
     } else if (hasRemoteLeader()) {
       request.callback().failed(LeaseFailure.NOT_PRIMARY);
-    } else if (hasRoom(waitingForLeader, request)) {
+    } else if (checkCapacity(waitingForLeader, request)) {
       waitingForLeader.add(request);
     }
   }
@@ -183,13 +185,13 @@ public final class LeaseRequestHandler {
   private static boolean canServeEarly(LeaderRequest request, CommitLookahead lookahead) {
     return switch (request) {
       case LeaderRequest.Renew(var lease, var callback, var arrivedNanos) ->
-          lookahead.staysAlive(lease);
+          lookahead.remainsValid(lease);
       case LeaderRequest.GetTtl(var lease, var callback, var arrivedNanos) ->
-          lookahead.staysAlive(lease);
+          lookahead.remainsValid(lease);
     };
   }
 
-  private boolean hasRoom(Queue<?> queue, LeaderRequest next) {
+  private boolean checkCapacity(Queue<?> queue, LeaderRequest next) {
     boolean isFull = queue.size() >= limits.maxRequests();
     if (isFull) {
       next.callback().failed(LeaseFailure.TOO_MANY_REQUESTS);
@@ -203,8 +205,8 @@ public final class LeaseRequestHandler {
           leader.keepAlive(lease, callback, nowNanos);
       case LeaderRequest.GetTtl(var id, var callback, var arrivedNanos) -> {
         OptionalLong remaining = leader.deadlines().remainingSeconds(id, nowNanos);
-        Optional<Lease> lease = leases.all().find(id);
-        callback.answered(
+        Optional<Lease> lease = leases.registry().find(id);
+        callback.onSuccess(
             remaining.isPresent() && lease.isPresent()
                 ? new TimeToLiveResult.Alive(remaining.getAsLong(), lease.get().ttlSeconds())
                 : new TimeToLiveResult.NotFound());
@@ -214,11 +216,11 @@ public final class LeaseRequestHandler {
 
   /// Wraps a callback so that [#flush] delivers its response, batched with others for the same
   /// event loop.
-  private <T> Lessor.Callback<T> batching(Executor loop, Lessor.Callback<T> callback) {
+  private <T> Lessor.Callback<T> batchedCallback(Executor loop, Lessor.Callback<T> callback) {
     return new Lessor.Callback<>() {
       @Override
-      public void answered(T response) {
-        responses.add(loop, () -> callback.answered(response));
+      public void onSuccess(T response) {
+        responses.add(loop, () -> callback.onSuccess(response));
       }
 
       @Override

@@ -22,21 +22,21 @@ public interface Lessor {
   void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback);
 
   /// Lists the leases known to this member, in no particular order.
-  void leases(Executor loop, Callback<List<ListedLease>> callback);
+  void listLeases(Executor loop, Callback<List<ListedLease>> callback);
 
   /// Receives the outcome of a request, exactly once.
   interface Callback<T> {
-    void answered(T response);
+    void onSuccess(T response);
 
     void failed(LeaseFailure failure);
 
     /// Returns a callback for an intermediate step of the request. It passes the step's result to
     /// `next` and propagates a failure to this callback.
-    default <S> Callback<S> forStep(Consumer<S> next) {
+    default <S> Callback<S> chain(Consumer<S> next) {
       Callback<T> outer = this;
       return new Callback<>() {
         @Override
-        public void answered(S result) {
+        public void onSuccess(S result) {
           next.accept(result);
         }
 

@@ -10,16 +10,16 @@ import java.time.Duration;
 /// @param requestTimeout how long a keep-alive waits for a leader, or for its expired lease to be
 ///   revoked
 /// @param tickInterval how often the leader looks for leases to expire or checkpoint
-/// @param leasesPerTick the maximum number of leases in one expiration or checkpoint command
+/// @param maxLeasesPerTick the maximum number of leases in one expiration or checkpoint command
 /// @param deadlines the timing and rate limits of lease deadlines on the leader
 public record LessorLimits(
     int maxRequests,
     Duration requestTimeout,
     Duration tickInterval,
-    int leasesPerTick,
+    int maxLeasesPerTick,
     LeaseLimits deadlines) {
   public LessorLimits {
-    if (maxRequests < 1 || leasesPerTick < 1) {
+    if (maxRequests < 1 || maxLeasesPerTick < 1) {
       throw new IllegalArgumentException("lease limits must be positive");
     }
   }

@@ -35,41 +35,43 @@ public final class LocalLessor implements Lessor {
   private final LeaseRequestHandler leases;
   private final LeaseTaskQueue inbox;
 
-  private final LeadershipVerifier proof;
+  private final LeadershipVerifier leadershipVerifier;
 
   /// @param status supplies the Raft node's latest published status
   public LocalLessor(
       LeaseRequestHandler leases,
       LeaseTaskQueue inbox,
       Supplier<RaftStatus> status,
-      LinearizableReads.Gate reads) {
+      LinearizableReads.Barrier reads) {
     this.leases = leases;
     this.inbox = inbox;
 
-    this.proof = new LeadershipVerifier(status, reads);
+    this.leadershipVerifier = new LeadershipVerifier(status, reads);
   }
 
   @Override
   public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
-    asLeader(loop, callback, term -> new KeepAliveRequest(lease, term, loop, callback).start());
+    runIfLeader(loop, callback, term -> new KeepAliveRequest(lease, term, loop, callback).start());
   }
 
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     LeaseTaskQueue.Task lookup = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
-    asLeader(
+    runIfLeader(
         loop,
         callback,
-        term -> proof.verify(term, loop, then(callback, () -> submit(loop, callback, lookup))));
+        term ->
+            leadershipVerifier.verify(
+                term, loop, readCallback(callback, () -> submit(loop, callback, lookup))));
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
+  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
     submit(loop, callback, ignored -> respond(loop, callback, leases.list()));
   }
 
-  private void asLeader(Executor loop, Callback<?> callback, LongConsumer action) {
-    proof
+  private void runIfLeader(Executor loop, Callback<?> callback, LongConsumer action) {
+    leadershipVerifier
         .term()
         .ifPresentOrElse(
             action, () -> loop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
@@ -85,15 +87,15 @@ public final class LocalLessor implements Lessor {
   }
 
   private static <T> void respond(Executor loop, Callback<T> callback, T response) {
-    loop.execute(() -> callback.answered(response));
+    loop.execute(() -> callback.onSuccess(response));
   }
 
   /// Returns a callback that runs `next` once the read is ready, and fails the request if the read
   /// fails.
-  private static LinearizableReads.Callback then(Callback<?> callback, Runnable next) {
+  private static LinearizableReads.Callback readCallback(Callback<?> callback, Runnable next) {
     return new LinearizableReads.Callback() {
       @Override
-      public void ready() {
+      public void onReadReady() {
         next.run();
       }
 
@@ -133,12 +135,12 @@ public final class LocalLessor implements Lessor {
     /// becomes the response.
     private void complete(KeepAliveResult first, KeepAliveResult second) {
       switch (second) {
-        case KeepAliveResult.NotFound gone -> callback.answered(gone);
+        case KeepAliveResult.NotFound notFound -> callback.onSuccess(notFound);
         case KeepAliveResult.Renewed renewed -> {
           if (first instanceof KeepAliveResult.Renewed) {
-            callback.answered(first);
+            callback.onSuccess(first);
           } else {
-            confirmLeadership(() -> callback.answered(renewed));
+            confirmLeadership(() -> callback.onSuccess(renewed));
           }
         }
       }
@@ -148,11 +150,11 @@ public final class LocalLessor implements Lessor {
       submit(
           loop,
           callback,
-          nowNanos -> leases.keepAlive(lease, loop, callback.forStep(next), nowNanos));
+          nowNanos -> leases.keepAlive(lease, loop, callback.chain(next), nowNanos));
     }
 
     private void confirmLeadership(Runnable next) {
-      proof.verify(term, loop, then(callback, next));
+      leadershipVerifier.verify(term, loop, readCallback(callback, next));
     }
   }
 }

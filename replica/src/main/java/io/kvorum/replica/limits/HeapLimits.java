@@ -25,12 +25,12 @@ public record HeapLimits(long heapBytes) {
   /// Heap reserved for requests and replication, and unavailable to leases.
   private static final long RESERVED_BYTES = 96 * MIB;
 
-  public static HeapLimits ofProcess() {
+  public static HeapLimits forCurrentJvm() {
     return new HeapLimits(Runtime.getRuntime().maxMemory());
   }
 
   /// Scales the byte limits of the Raft node.
-  public RaftNodeOptions raft(MemberId self, RaftOptions core, Duration tick) {
+  public RaftNodeOptions raftOptions(MemberId self, RaftOptions core, Duration tick) {
     RaftOptions.Replication replication = core.replication();
     RaftOptions.Limits limits = core.limits();
     RaftOptions scaled =
@@ -48,30 +48,32 @@ public record HeapLimits(long heapBytes) {
                 limits.pendingReads(),
                 limits.outstandingWrites(),
                 scale(2 * MIB, limits.writeBytes())),
-            new RaftOptions.Tail(core.tail().entries(), scale(4 * MIB, core.tail().bytes())));
+            new RaftOptions.Retention(
+                core.retention().entries(), scale(4 * MIB, core.retention().bytes())));
     RaftNodeOptions node = RaftNodeOptions.of(self, scaled, tick);
     return new RaftNodeOptions(
         self, scaled, tick, node.inboxEntries(), scale(12 * MIB, node.inboxBytes()));
   }
 
   /// Scales the limits of the watch hub.
-  public WatchLimits watches() {
+  public WatchLimits watchLimits() {
     WatchLimits defaults = WatchLimits.DEFAULT;
     WatchLimits.Ring ring = defaults.ring();
     WatchLimits.LargeRevision largeRevision = defaults.largeRevision();
     return new WatchLimits(
-        new WatchLimits.Ring(cache(ring.bytes()), ring.revisions(), cache(ring.blockBytes())),
-        new WatchLimits.Slice(defaults.slice().events(), cache(defaults.slice().bytes())),
+        new WatchLimits.Ring(
+            scaleCacheSize(ring.bytes()), ring.revisions(), scaleCacheSize(ring.blockBytes())),
+        new WatchLimits.Slice(defaults.slice().events(), scaleCacheSize(defaults.slice().bytes())),
         new WatchLimits.LargeRevision(
-            cache(largeRevision.bufferBytes()),
-            cache(largeRevision.chunkBytes()),
+            scaleCacheSize(largeRevision.bufferBytes()),
+            scaleCacheSize(largeRevision.chunkBytes()),
             largeRevision.maxDeliveries()),
-        cache(defaults.maxPendingBytes()),
+        scaleCacheSize(defaults.maxPendingBytes()),
         defaults.runBudget());
   }
 
   /// Scales a cache size, down to a minimum of one eighth.
-  public long cache(long defaultBytes) {
+  public long scaleCacheSize(long defaultBytes) {
     return scale(defaultBytes / 8, defaultBytes);
   }
 
@@ -83,7 +85,7 @@ public record HeapLimits(long heapBytes) {
 
   private long scale(long minimum, long defaults) {
     long span = DEFAULT_HEAP_BYTES - SMALL_HEAP_BYTES;
-    long above = Math.clamp(heapBytes - SMALL_HEAP_BYTES, 0, span);
-    return minimum + (defaults - minimum) * above / span;
+    long excess = Math.clamp(heapBytes - SMALL_HEAP_BYTES, 0, span);
+    return minimum + (defaults - minimum) * excess / span;
   }
 }

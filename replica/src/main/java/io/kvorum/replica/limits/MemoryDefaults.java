@@ -9,8 +9,8 @@ import java.lang.management.ManagementFactory;
 /// the JVM's direct memory limit.
 ///
 /// @param totalBytes the machine's physical memory, or the container's memory limit
-/// @param directLimitBytes the JVM's direct memory limit
-public record MemoryDefaults(long totalBytes, long directLimitBytes) {
+/// @param maxDirectBytes the JVM's direct memory limit
+public record MemoryDefaults(long totalBytes, long maxDirectBytes) {
   /// The minimum budget that a member needs to operate.
   public static final long MIN_BUDGET_BYTES = 16L << 20;
 
@@ -24,11 +24,11 @@ public record MemoryDefaults(long totalBytes, long directLimitBytes) {
         ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
             ? system.getTotalMemorySize()
             : FALLBACK_TOTAL_BYTES,
-        directLimit());
+        maxDirectMemory());
   }
 
   /// Reads `-XX:MaxDirectMemorySize`, which defaults to the maximum heap size.
-  private static long directLimit() {
+  private static long maxDirectMemory() {
     HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     long bytes = vm == null ? 0 : Long.parseLong(vm.getVMOption("MaxDirectMemorySize").getValue());
     return bytes > 0 ? bytes : Runtime.getRuntime().maxMemory();
@@ -39,13 +39,13 @@ public record MemoryDefaults(long totalBytes, long directLimitBytes) {
   }
 
   public long networkBytes() {
-    long share = Math.min(totalBytes / 16, directLimitBytes / 8);
+    long share = Math.min(totalBytes / 16, maxDirectBytes / 8);
     return Math.clamp(share, MIN_BUDGET_BYTES, MAX_NETWORK_BYTES);
   }
 
   /// One eighth of total memory on a small machine, one sixteenth on a large one.
   public long readBytes() {
     long share = Math.max(Math.min(DEFAULT_READ_BYTES, totalBytes / 8), totalBytes / 16);
-    return Math.max(MIN_BUDGET_BYTES, Math.min(share, directLimitBytes / 3));
+    return Math.max(MIN_BUDGET_BYTES, Math.min(share, maxDirectBytes / 3));
   }
 }

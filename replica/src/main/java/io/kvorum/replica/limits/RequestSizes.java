@@ -37,7 +37,7 @@ public record RequestSizes(int requestBytes) {
 
   /// Returns the maximum inbound peer message size for this heap size. Unless the heap is too
   /// small, it fits any entry that any member could have accepted.
-  public static int peerMessageBytes(long heapBytes) {
+  public static int maxPeerMessageBytes(long heapBytes) {
     return (int) Math.min(MAX_REQUEST_BYTES + ENTRY_OVERHEAD_BYTES, heapBytes / 2);
   }
 
@@ -48,13 +48,13 @@ public record RequestSizes(int requestBytes) {
 
   /// Returns the maximum size of a gRPC message that is decoded, as in etcd. One that exceeds the
   /// request limit is then rejected as too large.
-  public int decodedBytes() {
+  public int maxDecodedBytes() {
     return requestBytes + RECEIVE_SLACK_BYTES;
   }
 
   /// Returns the maximum size of a gRPC message that is received. Up to this size, a message too
   /// large to decode is rejected with etcd's error; beyond it, clients get grpc-java's error.
-  public int readBytes() {
+  public int maxReceivedBytes() {
     return requestBytes + READ_SLACK_BYTES;
   }
 

@@ -59,7 +59,8 @@ public final class AlarmCommands {
     }
     if (blockedBy == BlockedBy.ANY_ALARM
         && alarms.isActive(AlarmType.NOSPACE)
-        && (!command.hasTxn() || TxnPath.mayRun(command.getTxn(), RequestOp::hasRequestPut))) {
+        && (!command.hasTxn()
+            || TxnPath.containsOperation(command.getTxn(), RequestOp::hasRequestPut))) {
       return Optional.of(new Rejection.NoSpace());
     }
     return Optional.empty();
@@ -93,8 +94,8 @@ public final class AlarmCommands {
     return List.of(alarm.toProto());
   }
 
-  private void store(Alarms changed, ApplyContext applyContext) {
-    alarms = changed;
-    applyContext.batch().putMeta(ClusterMetaKey.ALARMS.key(), changed.encode());
+  private void store(Alarms updated, ApplyContext applyContext) {
+    alarms = updated;
+    applyContext.batch().putMeta(ClusterMetaKey.ALARMS.key(), updated.encode());
   }
 }

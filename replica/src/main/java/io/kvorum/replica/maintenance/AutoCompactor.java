@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class AutoCompactor {
   private static final Logger log = LoggerFactory.getLogger(AutoCompactor.class);
 
-  private final CompactionPolicy schedule;
+  private final CompactionPolicy policy;
   private final LongSupplier currentRevision;
   private final BooleanSupplier isLeader;
   private final ProposalTracker proposalTracker;
@@ -30,11 +30,11 @@ public final class AutoCompactor {
 
   /// @param currentRevision supplies the latest published revision
   public AutoCompactor(
-      CompactionPolicy schedule,
+      CompactionPolicy policy,
       LongSupplier currentRevision,
       BooleanSupplier isLeader,
       ProposalTracker proposalTracker) {
-    this.schedule = schedule;
+    this.policy = policy;
     this.currentRevision = currentRevision;
     this.isLeader = isLeader;
     this.proposalTracker = proposalTracker;
@@ -49,10 +49,10 @@ public final class AutoCompactor {
       inFlight = false;
       logOutcome(outcome);
       if (outcome.compacted()) {
-        schedule.onSuccess(outcome.revision(), nowNanos);
+        policy.onSuccess(outcome.revision(), nowNanos);
       }
     }
-    schedule
+    policy
         .dueRevision(nowNanos, currentRevision.getAsLong())
         .ifPresent(
             revision -> {
@@ -66,7 +66,7 @@ public final class AutoCompactor {
     inFlight = true;
     log.atInfo()
         .addKeyValue("revision", revision)
-        .log("starting auto {} compaction", schedule.mode());
+        .log("starting auto {} compaction", policy.mode());
     proposalTracker.submit(
         Principal.MEMBER,
         LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)),
@@ -78,7 +78,7 @@ public final class AutoCompactor {
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             outcomes.add(new Outcome(revision, false, failure));
           }
         });
@@ -88,12 +88,12 @@ public final class AutoCompactor {
     if (outcome.compacted()) {
       log.atInfo()
           .addKeyValue("revision", outcome.revision())
-          .log("completed auto {} compaction", schedule.mode());
+          .log("completed auto {} compaction", policy.mode());
     } else {
       log.atWarn()
           .addKeyValue("revision", outcome.revision())
           .addKeyValue("outcome", outcome.detail())
-          .log("failed auto {} compaction", schedule.mode());
+          .log("failed auto {} compaction", policy.mode());
     }
   }
 

@@ -16,35 +16,36 @@ final class CompactHashCheck {
   private CompactHashCheck() {}
 
   /// The result of the comparison.
-  sealed interface Verdict {
+  sealed interface Result {
     /// All members have the same data.
-    record Same() implements Verdict {}
+    record Consistent() implements Result {}
 
     /// The available hashes match, but some members had no comparable hash. An earlier compaction
     /// might be conclusive.
-    record Incomplete() implements Verdict {}
+    record Inconclusive() implements Result {}
 
     /// These members' hashes differ from the majority's.
-    record Minority(List<MemberId> members) implements Verdict {
-      public Minority {
+    record MinorityMismatch(List<MemberId> members) implements Result {
+      public MinorityMismatch {
         members = List.copyOf(members);
       }
     }
 
     /// The hashes differ and none has a majority.
-    record NoMajority() implements Verdict {}
+    record NoMajority() implements Result {}
   }
 
   /// @param local the leader's hash for the compaction
   /// @param responses the responses from all other members
-  static Verdict evaluate(
+  static Result evaluate(
       MemberId leader,
       HashResult local,
       NavigableMap<MemberId, Optional<PeerResponse.Hash>> responses) {
     NavigableMap<Integer, List<MemberId>> byHash = new TreeMap<>();
     byHash.computeIfAbsent(local.hash(), key -> new ArrayList<>()).add(leader);
     for (Map.Entry<MemberId, Optional<PeerResponse.Hash>> peer : responses.entrySet()) {
-      if (peer.getValue().orElse(null) instanceof PeerResponse.Hashed(HashResult remote, var head)
+      if (peer.getValue().orElse(null)
+              instanceof PeerResponse.HashSuccess(HashResult remote, var currentRevision)
           && remote.compactRevision() == local.compactRevision()) {
         byHash.computeIfAbsent(remote.hash(), key -> new ArrayList<>()).add(peer.getKey());
       }
@@ -52,14 +53,14 @@ final class CompactHashCheck {
     int members = responses.size() + 1;
     if (byHash.size() == 1) {
       return byHash.firstEntry().getValue().size() == members
-          ? new Verdict.Same()
-          : new Verdict.Incomplete();
+          ? new Result.Consistent()
+          : new Result.Inconclusive();
     }
     Optional<List<MemberId>> majority =
         byHash.values().stream().filter(group -> group.size() > members / 2).findFirst();
     return majority
-        .<Verdict>map(majorityGroup -> new Verdict.Minority(minority(byHash, majorityGroup)))
-        .orElse(new Verdict.NoMajority());
+        .<Result>map(majorityGroup -> new Result.MinorityMismatch(minority(byHash, majorityGroup)))
+        .orElse(new Result.NoMajority());
   }
 
   private static List<MemberId> minority(

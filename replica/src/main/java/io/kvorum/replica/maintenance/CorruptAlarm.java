@@ -29,8 +29,8 @@ public final class CorruptAlarm {
 
   /// Proposes the alarm unless it is already active. A failed proposal is not retried, because the
   /// next check raises the alarm again.
-  void raise(MemberId suspect) {
-    if (cluster.get().alarms().isActive(suspect, AlarmType.CORRUPT)) {
+  void raise(MemberId member) {
+    if (cluster.get().alarms().isActive(member, AlarmType.CORRUPT)) {
       return;
     }
     proposalTracker.submit(
@@ -39,19 +39,19 @@ public final class CorruptAlarm {
             .setAlarm(
                 AlarmRequest.newBuilder()
                     .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                    .setMemberID(suspect.value())
+                    .setMemberID(member.value())
                     .setAlarm(AlarmType.CORRUPT)),
         Runnable::run,
         new ProposalTracker.Callback() {
           @Override
           public void onApplied(ApplyResult result) {
-            log.atError().addKeyValue("member-id", suspect).log("raised CORRUPT alarm");
+            log.atError().addKeyValue("member-id", member).log("raised CORRUPT alarm");
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             log.atWarn()
-                .addKeyValue("member-id", suspect)
+                .addKeyValue("member-id", member)
                 .addKeyValue("reason", failure)
                 .log("failed to raise CORRUPT alarm");
           }

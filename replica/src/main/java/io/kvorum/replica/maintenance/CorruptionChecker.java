@@ -35,9 +35,9 @@ public final class CorruptionChecker {
   private static final Logger log = LoggerFactory.getLogger(CorruptionChecker.class);
   private static final MemberId WHOLE_CLUSTER = new MemberId(0);
 
-  private final KeyspaceHasher hashes;
+  private final KeyspaceHasher hasher;
   private final PeerHashFetcher peers;
-  private final LinearizableReads.Gate reads;
+  private final LinearizableReads.Barrier reads;
   private final Supplier<RaftStatus> status;
   private final CorruptAlarm alarm;
   private final ScheduledCheck periodic;
@@ -48,36 +48,36 @@ public final class CorruptionChecker {
 
   /// @param status supplies the Raft node's latest published status
   public CorruptionChecker(
-      KeyspaceHasher hashes,
+      KeyspaceHasher hasher,
       PeerHashFetcher peers,
-      LinearizableReads.Gate reads,
+      LinearizableReads.Barrier reads,
       Supplier<RaftStatus> status,
       CorruptAlarm alarm,
       Intervals intervals) {
-    this.hashes = hashes;
+    this.hasher = hasher;
     this.peers = peers;
     this.reads = reads;
     this.status = status;
     this.alarm = alarm;
-    this.periodic = new ScheduledCheck(intervals.periodic(), this::checkKeys);
+    this.periodic = new ScheduledCheck(intervals.periodic(), this::checkKeyspace);
     this.compactHash = new ScheduledCheck(intervals.compactHash(), this::checkCompactions);
   }
 
   /// Starts the checks that are due. Called a few times per second.
   public void tick(long nowNanos) {
-    hashes.tick();
+    hasher.tick();
     boolean isLeader = status.get().role() == RoleKind.LEADER;
     periodic.runIfDue(nowNanos, isLeader);
     compactHash.runIfDue(nowNanos, isLeader);
   }
 
-  private CompletableFuture<Void> checkKeys() {
+  private CompletableFuture<Void> checkKeyspace() {
     return peers
         .hashLocal()
         .thenCompose(
             before ->
                 peers
-                    .fetchPeerHashes(before.result(), before.tookNanos())
+                    .fetchPeerHashes(before.result(), before.elapsedNanos())
                     .thenCompose(
                         responses ->
                             linearizableRead()
@@ -89,18 +89,18 @@ public final class CorruptionChecker {
       PeerHashFetcher.LocalHash before,
       PeerHashFetcher.LocalHash after,
       NavigableMap<MemberId, Optional<PeerResponse.Hash>> responses) {
-    Optional<PeriodicHashCheck.Suspect> suspect =
+    Optional<PeriodicHashCheck.Mismatch> suspect =
         PeriodicHashCheck.evaluate(
             status.get().self(), before.response(), after.response(), responses);
     suspect.ifPresent(
-        found -> {
+        mismatch -> {
           log.atError()
-              .addKeyValue("member-id", found.member())
+              .addKeyValue("member-id", mismatch.member())
               .addKeyValue("local-member-hash", before.response())
               .addKeyValue("later-local-member-hash", after.response())
               .addKeyValue("remote-peer-responses", describe(responses))
-              .log(found.reason().message());
-          alarm.raise(found.member());
+              .log(mismatch.reason().message());
+          alarm.raise(mismatch.member());
         });
     log.atInfo()
         .addKeyValue(
@@ -110,15 +110,15 @@ public final class CorruptionChecker {
   }
 
   private static String describe(NavigableMap<MemberId, Optional<PeerResponse.Hash>> responses) {
-    StringJoiner text = new StringJoiner(", ");
+    StringJoiner joiner = new StringJoiner(", ");
     responses.forEach(
         (member, hash) ->
-            text.add(member + ": " + hash.map(Object::toString).orElse("no response")));
-    return text.toString();
+            joiner.add(member + ": " + hash.map(Object::toString).orElse("no response")));
+    return joiner.toString();
   }
 
   private CompletableFuture<Void> checkCompactions() {
-    return checkNext(hashes.compactionHashes().iterator());
+    return checkNext(hasher.compactionHashes().iterator());
   }
 
   private CompletableFuture<Void> checkNext(Iterator<HashResult> latestFirst) {
@@ -139,24 +139,24 @@ public final class CorruptionChecker {
   /// inconclusive and an earlier compaction should be checked.
   private boolean compareCompactionHashes(
       HashResult local, NavigableMap<MemberId, Optional<PeerResponse.Hash>> responses) {
-    CompactHashCheck.Verdict verdict =
+    CompactHashCheck.Result result =
         CompactHashCheck.evaluate(status.get().self(), local, responses);
-    List<MemberId> suspects =
-        switch (verdict) {
-          case CompactHashCheck.Verdict.Same same -> List.of();
-          case CompactHashCheck.Verdict.Incomplete incomplete -> List.of();
-          case CompactHashCheck.Verdict.Minority(var members) -> members;
-          case CompactHashCheck.Verdict.NoMajority noMajority -> List.of(WHOLE_CLUSTER);
+    List<MemberId> corruptMembers =
+        switch (result) {
+          case CompactHashCheck.Result.Consistent consistent -> List.of();
+          case CompactHashCheck.Result.Inconclusive inconclusive -> List.of();
+          case CompactHashCheck.Result.MinorityMismatch(var members) -> members;
+          case CompactHashCheck.Result.NoMajority noMajority -> List.of(WHOLE_CLUSTER);
         };
-    if (!suspects.isEmpty()) {
+    if (!corruptMembers.isEmpty()) {
       log.atError()
           .addKeyValue("leader-compaction-hash", local)
           .addKeyValue("remote-peer-responses", describe(responses))
-          .addKeyValue("result", verdict)
+          .addKeyValue("result", result)
           .log("Detected compaction hash mismatch");
-      suspects.forEach(alarm::raise);
+      corruptMembers.forEach(alarm::raise);
     }
-    return !(verdict instanceof CompactHashCheck.Verdict.Incomplete);
+    return !(result instanceof CompactHashCheck.Result.Inconclusive);
   }
 
   private CompletableFuture<Void> linearizableRead() {
@@ -166,7 +166,7 @@ public final class CorruptionChecker {
         Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
+          public void onReadReady() {
             read.complete(null);
           }
 

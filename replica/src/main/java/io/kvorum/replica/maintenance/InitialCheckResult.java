@@ -34,7 +34,7 @@ enum InitialCheckResult {
       return NO_RESPONSE;
     }
     return switch (response.get()) {
-      case PeerResponse.Hashed(var remote, var head) -> {
+      case PeerResponse.HashSuccess(var remote, var currentRevision) -> {
         if (remote.hash() == local.hash()) {
           yield MATCH;
         }

@@ -92,7 +92,7 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
     Optional<HashResult> cached = cachedHash(revision);
     if (cached.isPresent()) {
       return CompletableFuture.completedFuture(
-          new PeerResponse.Hashed(cached.get(), store.currentRevision()));
+          new PeerResponse.HashSuccess(cached.get(), store.currentRevision()));
     }
     CompletableFuture<PeerResponse.Hash> hash = new CompletableFuture<>();
     try {
@@ -134,7 +134,7 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
     CompletableFuture<PeerResponse.Hash> hash = new CompletableFuture<>();
     complete(hash, compacted);
     if (!hash.isCompletedExceptionally()
-        && hash.join() instanceof PeerResponse.Hashed(HashResult result, var head)
+        && hash.join() instanceof PeerResponse.HashSuccess(HashResult result, var currentRevision)
         && result.compactRevision() == compacted) {
       synchronized (lock) {
         compactionHashes.addFirst(result);
@@ -159,7 +159,7 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
   private PeerResponse.Hash computeHash(ReadTxn pinned, long revision) {
     try {
       HashResult result = pinned.hashWithEvents(revision);
-      return new PeerResponse.Hashed(result, store.currentRevision());
+      return new PeerResponse.HashSuccess(result, store.currentRevision());
     } catch (RevisionOutOfRangeException e) {
       return switch (e.kind()) {
         case FUTURE -> new PeerResponse.FutureRevision(store.currentRevision());

@@ -21,18 +21,18 @@ public final class PeerHashFetcher {
   /// A peer gets this multiple of the local hashing time, plus the request timeout, to respond.
   private static final int TIMEOUT_MULTIPLIER = 4;
 
-  private final KeyspaceHasher hashes;
+  private final KeyspaceHasher hasher;
   private final PeerBroadcaster peers;
   private final Duration requestTimeout;
   private final LongSupplier nanoClock;
 
-  /// @param hashes the local hasher
+  /// @param hasher the local hasher
   public PeerHashFetcher(
-      KeyspaceHasher hashes,
+      KeyspaceHasher hasher,
       PeerBroadcaster peers,
       Duration requestTimeout,
       LongSupplier nanoClock) {
-    this.hashes = hashes;
+    this.hasher = hasher;
     this.peers = peers;
     this.requestTimeout = requestTimeout;
     this.nanoClock = nanoClock;
@@ -40,8 +40,8 @@ public final class PeerHashFetcher {
 
   /// A hash of the local keyspace.
   ///
-  /// @param tookNanos the time taken to compute it
-  record LocalHash(PeerResponse.Hashed response, long tookNanos) {
+  /// @param elapsedNanos the time taken to compute it
+  record LocalHash(PeerResponse.HashSuccess response, long elapsedNanos) {
     HashResult result() {
       return response.result();
     }
@@ -50,22 +50,22 @@ public final class PeerHashFetcher {
   /// Hashes the current revision, retrying if that revision is compacted first.
   CompletableFuture<LocalHash> hashLocal() {
     long startNanos = nanoClock.getAsLong();
-    return hashes
+    return hasher
         .hashAt(0)
         .thenCompose(
             hash ->
-                hash instanceof PeerResponse.Hashed own
+                hash instanceof PeerResponse.HashSuccess local
                     ? CompletableFuture.completedFuture(
-                        new LocalHash(own, nanoClock.getAsLong() - startNanos))
+                        new LocalHash(local, nanoClock.getAsLong() - startNanos))
                     : hashLocal());
   }
 
-  /// Requests every other member's hash at the revision of `own`. The timeout scales with the local
-  /// hashing time.
+  /// Requests every other member's hash at the revision of `local`. The timeout scales with the
+  /// local hashing time.
   CompletableFuture<NavigableMap<MemberId, Optional<PeerResponse.Hash>>> fetchPeerHashes(
-      HashResult own, long localNanos) {
+      HashResult local, long localNanos) {
     return peers.broadcast(
-        new PeerRequest.Hash(own.revision()),
+        new PeerRequest.Hash(local.revision()),
         requestTimeout.plusNanos(localNanos * TIMEOUT_MULTIPLIER));
   }
 
@@ -76,24 +76,24 @@ public final class PeerHashFetcher {
     return hashLocal()
         .thenCompose(
             localHash ->
-                fetchPeerHashes(localHash.result(), localHash.tookNanos())
+                fetchPeerHashes(localHash.result(), localHash.elapsedNanos())
                     .thenApply(response -> detectMismatch(localHash.result(), response)));
   }
 
   private static boolean detectMismatch(
-      HashResult own, NavigableMap<MemberId, Optional<PeerResponse.Hash>> response) {
-    boolean differ = false;
+      HashResult local, NavigableMap<MemberId, Optional<PeerResponse.Hash>> response) {
+    boolean hasMismatch = false;
     for (Map.Entry<MemberId, Optional<PeerResponse.Hash>> peer : response.entrySet()) {
-      InitialCheckResult outcome = InitialCheckResult.compare(own, peer.getValue());
-      differ |= outcome.isInconsistent();
+      InitialCheckResult outcome = InitialCheckResult.compare(local, peer.getValue());
+      hasMismatch |= outcome.isInconsistent();
       (outcome == InitialCheckResult.MATCH ? log.atInfo() : log.atWarn())
-          .addKeyValue("local-member-revision", own.revision())
-          .addKeyValue("local-member-compact-revision", own.compactRevision())
-          .addKeyValue("local-member-hash", own.hash())
+          .addKeyValue("local-member-revision", local.revision())
+          .addKeyValue("local-member-compact-revision", local.compactRevision())
+          .addKeyValue("local-member-hash", local.hash())
           .addKeyValue("remote-peer-id", peer.getKey())
           .addKeyValue("remote-peer-response", peer.getValue())
           .log(outcome.message());
     }
-    return differ;
+    return hasMismatch;
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.replica.maintenance;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.peer.PeerResponse;
-import io.kvorum.replica.peer.PeerResponse.Hashed;
+import io.kvorum.replica.peer.PeerResponse.HashSuccess;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -19,7 +19,7 @@ final class PeriodicHashCheck {
   private PeriodicHashCheck() {}
 
   /// A member found to be corrupt, and the reason.
-  record Suspect(MemberId member, Reason reason) {}
+  record Mismatch(MemberId member, Reason reason) {}
 
   /// Why a member is considered corrupt, with etcd's log message.
   enum Reason {
@@ -43,33 +43,33 @@ final class PeriodicHashCheck {
   ///
   /// @param before the leader's first hash, at the revision requested from the other members
   /// @param after the leader's second hash, at its current revision
-  static Optional<Suspect> evaluate(
+  static Optional<Mismatch> evaluate(
       MemberId leader,
-      Hashed before,
-      Hashed after,
+      HashSuccess before,
+      HashSuccess after,
       NavigableMap<MemberId, Optional<PeerResponse.Hash>> responses) {
     if (isSameState(before.result(), after.result())
         && before.result().hash() != after.result().hash()) {
-      return Optional.of(new Suspect(leader, Reason.LOCAL_HASH_CHANGED));
+      return Optional.of(new Mismatch(leader, Reason.LOCAL_HASH_CHANGED));
     }
     for (Map.Entry<MemberId, Optional<PeerResponse.Hash>> peer : responses.entrySet()) {
       Optional<Reason> reason =
           peer.getValue().flatMap(response -> evaluate(before, after, response));
       if (reason.isPresent()) {
-        return Optional.of(new Suspect(peer.getKey(), reason.get()));
+        return Optional.of(new Mismatch(peer.getKey(), reason.get()));
       }
     }
     return Optional.empty();
   }
 
-  private static boolean isSameState(HashResult one, HashResult other) {
-    return one.revision() == other.revision() && one.compactRevision() == other.compactRevision();
+  private static boolean isSameState(HashResult a, HashResult b) {
+    return a.revision() == b.revision() && a.compactRevision() == b.compactRevision();
   }
 
   private static Optional<Reason> evaluate(
-      Hashed before, Hashed after, PeerResponse.Hash response) {
+      HashSuccess before, HashSuccess after, PeerResponse.Hash response) {
     return switch (response) {
-      case Hashed(var remote, var currentRevision) -> {
+      case HashSuccess(var remote, var currentRevision) -> {
         if (currentRevision > after.currentRevision()) {
           yield Optional.of(Reason.REVISION_AHEAD);
         }

@@ -24,8 +24,8 @@ public final class StorageQuota {
 
   /// Creates a quota from the flag value: 0 selects the default, and a negative value disables the
   /// quota.
-  public StorageQuota(long flagBytes, LongSupplier storedBytes) {
-    this.quotaBytes = flagBytes == 0 ? DEFAULT_BYTES : flagBytes;
+  public StorageQuota(long configuredBytes, LongSupplier storedBytes) {
+    this.quotaBytes = configuredBytes == 0 ? DEFAULT_BYTES : configuredBytes;
     this.storedBytes = storedBytes;
   }
 
@@ -57,7 +57,7 @@ public final class StorageQuota {
   }
 
   /// Returns whether a request of this cost fits. A zero-cost request always fits.
-  public boolean hasRoomFor(long costBytes) {
+  public boolean hasCapacityFor(long costBytes) {
     return costBytes == 0
         || quotaBytes < 0
         || storedBytes.getAsLong() + inFlightBytes.get() + costBytes < quotaBytes;

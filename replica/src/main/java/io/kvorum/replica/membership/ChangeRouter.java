@@ -21,22 +21,22 @@ import java.util.function.Supplier;
 /// Thread-safe.
 public final class ChangeRouter {
   private final Supplier<RaftStatus> status;
-  private final MemberChangeProposer leader;
+  private final MemberChangeProposer proposer;
   private final PeerRpc peers;
   private final ProposalTracker proposalTracker;
   private final Duration timeout;
 
-  /// @param leader proposes changes while this member is the leader
+  /// @param proposer proposes changes while this member is the leader
   /// @param proposalTracker notified of changes that were definitely not appended to any log
   /// @param timeout how long to wait for the leader's response
   public ChangeRouter(
       Supplier<RaftStatus> status,
-      MemberChangeProposer leader,
+      MemberChangeProposer proposer,
       PeerRpc peers,
       ProposalTracker proposalTracker,
       Duration timeout) {
     this.status = status;
-    this.leader = leader;
+    this.proposer = proposer;
     this.peers = peers;
     this.proposalTracker = proposalTracker;
     this.timeout = timeout;
@@ -57,9 +57,9 @@ public final class ChangeRouter {
               () -> proposalTracker.onRejected(token, ProposalRejection.NO_LEADER));
       return true;
     }
-    Optional<MembershipError> rejection = leader.validate(command);
+    Optional<MembershipError> rejection = proposer.validate(command);
     rejection.ifPresent(reason -> reject(token, reason));
-    return rejection.isPresent() || leader.propose(token, command);
+    return rejection.isPresent() || proposer.propose(token, command);
   }
 
   private void reject(long token, MembershipError reason) {
@@ -77,9 +77,10 @@ public final class ChangeRouter {
           public void onResponse(PeerResponse.Change response) {
             switch (response.error()) {
               case NONE -> {} // the outcome is reported when the entry is applied
-              case RETRYABLE -> proposalTracker.onRejected(token, ProposalRejection.CHANGE_PENDING);
+              case RETRYABLE ->
+                  proposalTracker.onRejected(token, ProposalRejection.CONF_CHANGE_PENDING);
               case LEARNER_NOT_READY -> reject(token, MembershipError.LEARNER_NOT_READY);
-              case ILLEGAL -> reject(token, MembershipError.NOT_ENOUGH_STARTED);
+              case INVALID -> reject(token, MembershipError.NOT_ENOUGH_STARTED);
             }
           }
 

@@ -75,7 +75,7 @@ public final class ClusterVersionMonitor {
         reported.stream()
             .mapToInt(PeerResponse.Version::featureLevel)
             .min()
-            .orElse(FeatureLevel.FIRST);
+            .orElse(FeatureLevel.INITIAL);
     List<Optional<ApiVersion>> versions =
         reported.stream().map(member -> ApiVersion.of(member.version())).toList();
     if (versions.stream().anyMatch(Optional::isEmpty)) {
@@ -140,7 +140,7 @@ public final class ClusterVersionMonitor {
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             log.atWarn().addKeyValue("reason", failure).log("failed to update cluster version");
           }
         });

@@ -30,11 +30,11 @@ public record InitialCluster(
     members = Collections.unmodifiableNavigableMap(copy);
   }
 
-  /// Returns a copy with the members listed in `text`, such as `n1=url,n1=url2,n2=url3`, or empty
-  /// if `text` is invalid.
-  public Optional<InitialCluster> withMembers(String text) {
+  /// Returns a copy with the members listed in `spec`, such as `n1=url,n1=url2,n2=url3`, or empty
+  /// if `spec` is invalid.
+  public Optional<InitialCluster> withMembers(String spec) {
     try {
-      return Optional.of(withMembers(parse(text)));
+      return Optional.of(withMembers(parse(spec)));
     } catch (ListenUrl.InvalidUrlException e) {
       return Optional.empty();
     }
@@ -46,13 +46,13 @@ public record InitialCluster(
   }
 
   /// Parses a list of members, such as `n1=url,n1=url2,n2=url3`.
-  public static NavigableMap<String, List<ListenUrl>> parse(String text)
+  public static NavigableMap<String, List<ListenUrl>> parse(String spec)
       throws ListenUrl.InvalidUrlException {
     NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
-    for (String part : text.split(",", -1)) {
-      int equals = part.indexOf('=');
-      String name = equals < 0 ? part.strip() : part.substring(0, equals).strip();
-      String url = equals < 0 ? "" : part.substring(equals + 1).strip();
+    for (String entry : spec.split(",", -1)) {
+      int separator = entry.indexOf('=');
+      String name = separator < 0 ? entry.strip() : entry.substring(0, separator).strip();
+      String url = separator < 0 ? "" : entry.substring(separator + 1).strip();
       if (url.isEmpty()) {
         throw new ListenUrl.InvalidUrlException("empty URL given for \"" + name + "\"");
       }
@@ -110,9 +110,9 @@ public record InitialCluster(
     if (!notAdvertised.isEmpty()) {
       return Optional.of(
           "--initial-cluster has "
-              + joined(name, notAdvertised)
+              + formatUrls(name, notAdvertised)
               + " but missing from --initial-advertise-peer-urls="
-              + joined("", advertised));
+              + formatUrls("", advertised));
     }
     List<ListenUrl> notConfigured =
         advertised.stream().filter(url -> !configured.contains(url)).toList();
@@ -120,9 +120,9 @@ public record InitialCluster(
         ? Optional.empty()
         : Optional.of(
             "--initial-advertise-peer-urls has "
-                + joined("", notConfigured)
+                + formatUrls("", notConfigured)
                 + " but missing from --initial-cluster="
-                + joined(name, configured));
+                + formatUrls(name, configured));
   }
 
   /// Returns an error message if two members share a URL.
@@ -134,7 +134,7 @@ public record InitialCluster(
         : Optional.of("initial cluster " + this + " has duplicate url");
   }
 
-  private static String joined(String name, Collection<ListenUrl> urls) {
+  private static String formatUrls(String name, Collection<ListenUrl> urls) {
     String prefix = name.isEmpty() ? "" : name + "=";
     return String.join(",", urls.stream().map(url -> prefix + url).toList());
   }
@@ -143,6 +143,6 @@ public record InitialCluster(
   @Override
   public String toString() {
     return String.join(
-        ",", members.entrySet().stream().map(e -> joined(e.getKey(), e.getValue())).toList());
+        ",", members.entrySet().stream().map(e -> formatUrls(e.getKey(), e.getValue())).toList());
   }
 }

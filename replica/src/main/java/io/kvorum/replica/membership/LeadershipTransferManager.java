@@ -53,11 +53,11 @@ public final class LeadershipTransferManager {
   /// The outcome of a transfer.
   public enum Outcome {
     /// The target is now the leader.
-    DONE,
+    SUCCEEDED,
     /// This member is not the leader.
     NOT_LEADER,
     /// The target is not a voting member.
-    BAD_TARGET,
+    INVALID_TRANSFEREE,
     /// The target did not become leader in time. This member may still be the leader.
     TIMED_OUT
   }
@@ -70,10 +70,10 @@ public final class LeadershipTransferManager {
       return CompletableFuture.completedFuture(Outcome.NOT_LEADER);
     }
     if (!voters().contains(target)) {
-      return CompletableFuture.completedFuture(Outcome.BAD_TARGET);
+      return CompletableFuture.completedFuture(Outcome.INVALID_TRANSFEREE);
     }
     if (target.equals(self)) {
-      return CompletableFuture.completedFuture(Outcome.DONE);
+      return CompletableFuture.completedFuture(Outcome.SUCCEEDED);
     }
     Transfer transfer = new Transfer(target, new CompletableFuture<>());
     pending.add(transfer);
@@ -93,7 +93,7 @@ public final class LeadershipTransferManager {
   public void onStatusChange(RaftStatus status) {
     for (Transfer transfer : pending) {
       if (status.leader().equals(Optional.of(transfer.target()))) {
-        transfer.outcome().complete(Outcome.DONE);
+        transfer.outcome().complete(Outcome.SUCCEEDED);
       }
     }
   }
@@ -102,13 +102,13 @@ public final class LeadershipTransferManager {
   /// timeout. Blocks until the transfer finishes. Returns immediately if this member is not the
   /// leader or no other voter is eligible.
   public void transferBeforeShutdown(Duration electionTimeout, Duration heartbeatInterval) {
-    Optional<MemberId> successor = pickTransferee();
-    if (successor.isEmpty()) {
+    Optional<MemberId> transferee = pickTransferee();
+    if (transferee.isEmpty()) {
       return;
     }
-    log.atInfo().addKeyValue("transferee", successor.get()).log("leadership transfer starting");
+    log.atInfo().addKeyValue("transferee", transferee.get()).log("leadership transfer starting");
     Outcome outcome =
-        transferTo(successor.get())
+        transferTo(transferee.get())
             .completeOnTimeout(
                 Outcome.TIMED_OUT,
                 electionTimeout.toMillis(), // Raft aborts the transfer after this long (raft-L4)

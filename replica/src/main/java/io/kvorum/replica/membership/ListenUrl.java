@@ -7,11 +7,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// A listen or advertise URL. `text` is the URL exactly as configured; it appears in the member
+/// A listen or advertise URL. `value` is the URL exactly as configured; it appears in the member
 /// list and is used to derive IDs.
 ///
 /// For `unix` and `unixs`, `host` is the full socket path and `port` is 0.
-public record ListenUrl(Scheme scheme, String host, int port, String text)
+public record ListenUrl(Scheme scheme, String host, int port, String value)
     implements Comparable<ListenUrl> {
   private static final int MAX_PORT = 65_535;
 
@@ -22,7 +22,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     UNIX,
     UNIXS;
 
-    public boolean isEncrypted() {
+    public boolean usesTls() {
       return this == HTTPS || this == UNIXS;
     }
 
@@ -43,20 +43,20 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
     }
   }
 
-  /// Returns whether `text` is a single valid URL.
-  public static boolean isValid(String text) {
+  /// Returns whether `value` is a single valid URL.
+  public static boolean isValid(String value) {
     try {
-      of(text);
+      of(value);
       return true;
     } catch (InvalidUrlException e) {
       return false;
     }
   }
 
-  /// Returns etcd's error message if `text` is not a valid URL list.
-  public static Optional<String> validateList(String text) {
+  /// Returns etcd's error message if `value` is not a valid URL list.
+  public static Optional<String> validateList(String value) {
     try {
-      parseList(text);
+      parseList(value);
       return Optional.empty();
     } catch (InvalidUrlException e) {
       return Optional.of(String.valueOf(e.getMessage()));
@@ -64,10 +64,10 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
   }
 
   /// Parses a comma-separated, possibly empty list of URLs. The result is sorted and deduplicated.
-  public static List<ListenUrl> parseList(String text) throws InvalidUrlException {
+  public static List<ListenUrl> parseList(String value) throws InvalidUrlException {
     TreeSet<ListenUrl> urls = new TreeSet<>();
-    if (!text.isEmpty()) {
-      for (String part : text.split(",", -1)) {
+    if (!value.isEmpty()) {
+      for (String part : value.split(",", -1)) {
         urls.add(of(part.strip()));
       }
     }
@@ -75,55 +75,55 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
   }
 
   /// Parses one URL, which must not have a path.
-  public static ListenUrl of(String text) throws InvalidUrlException {
-    int colon = text.indexOf("://");
+  public static ListenUrl of(String value) throws InvalidUrlException {
+    int colon = value.indexOf("://");
     if (colon < 0) {
-      throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + text);
+      throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + value);
     }
-    return switch (text.substring(0, colon).toLowerCase(Locale.ROOT)) {
-      case "http" -> parseTcp(Scheme.HTTP, text);
-      case "https" -> parseTcp(Scheme.HTTPS, text);
-      case "unix" -> parseUnix(Scheme.UNIX, text, colon);
-      case "unixs" -> parseUnix(Scheme.UNIXS, text, colon);
+    return switch (value.substring(0, colon).toLowerCase(Locale.ROOT)) {
+      case "http" -> parseTcp(Scheme.HTTP, value);
+      case "https" -> parseTcp(Scheme.HTTPS, value);
+      case "unix" -> parseUnix(Scheme.UNIX, value, colon);
+      case "unixs" -> parseUnix(Scheme.UNIXS, value, colon);
       default ->
-          throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + text);
+          throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + value);
     };
   }
 
-  private static ListenUrl parseUnix(Scheme scheme, String text, int colon)
+  private static ListenUrl parseUnix(Scheme scheme, String value, int colon)
       throws InvalidUrlException {
-    String path = text.substring(colon + 3);
+    String path = value.substring(colon + 3);
     if (path.isEmpty()) {
-      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + text);
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + value);
     }
-    return new ListenUrl(scheme, path, 0, text);
+    return new ListenUrl(scheme, path, 0, value);
   }
 
-  private static ListenUrl parseTcp(Scheme scheme, String text) throws InvalidUrlException {
+  private static ListenUrl parseTcp(Scheme scheme, String value) throws InvalidUrlException {
     URI uri;
     try {
-      uri = new URI(text);
+      uri = new URI(value);
     } catch (URISyntaxException e) {
-      throw new InvalidUrlException("parse \"" + text + "\": " + e.getReason());
+      throw new InvalidUrlException("parse \"" + value + "\": " + e.getReason());
     }
     String authority = uri.getRawAuthority();
     int colon = authority == null ? -1 : authority.lastIndexOf(':');
     int start = authority == null ? 0 : authority.lastIndexOf('@') + 1;
     if (authority == null || colon <= start || authority.endsWith("]")) {
-      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + text);
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + value);
     }
     if (uri.getRawPath() != null && !uri.getRawPath().isEmpty()) {
-      throw new InvalidUrlException("URL must not contain a path: " + text);
+      throw new InvalidUrlException("URL must not contain a path: " + value);
     }
     String host = authority.substring(start, colon);
     String bareHost =
         host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
-    return new ListenUrl(scheme, bareHost, port(authority.substring(colon + 1), text), text);
+    return new ListenUrl(scheme, bareHost, port(authority.substring(colon + 1), value), value);
   }
 
-  private static int port(String digits, String text) throws InvalidUrlException {
+  private static int port(String digits, String value) throws InvalidUrlException {
     if (!digits.matches("[0-9]{1,5}") || Integer.parseInt(digits) > MAX_PORT) {
-      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + text);
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + value);
     }
     return Integer.parseInt(digits);
   }
@@ -138,11 +138,11 @@ public record ListenUrl(Scheme scheme, String host, int port, String text)
 
   @Override
   public int compareTo(ListenUrl other) {
-    return text.compareTo(other.text);
+    return value.compareTo(other.value);
   }
 
   @Override
   public String toString() {
-    return text;
+    return value;
   }
 }

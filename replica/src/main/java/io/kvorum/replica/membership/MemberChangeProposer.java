@@ -45,9 +45,9 @@ public final class MemberChangeProposer {
   ///
   /// @param deadlineTick the tick at which to respond with [ChangeError#NONE]
   private record PendingChange(
-      long deadlineTick, Executor replies, PeerHandler.Reply<PeerResponse.Change> reply) {
+      long deadlineTick, Executor replyExecutor, PeerHandler.Reply<PeerResponse.Change> reply) {
     void respond(ChangeError changeError) {
-      replies.execute(() -> reply.respond(new PeerResponse.Change(changeError)));
+      replyExecutor.execute(() -> reply.respond(new PeerResponse.Change(changeError)));
     }
   }
 
@@ -62,21 +62,21 @@ public final class MemberChangeProposer {
   /// @return false if the proposal queue is full, in which case the change was not appended to any
   ///   log
   boolean propose(long token, ByteString command) {
-    return raft.proposeChange(token, toConfigChange(decodeChange(command)), command);
+    return raft.proposeConfigChange(token, toConfigChange(decodeChange(command)), command);
   }
 
   /// Proposes a change forwarded by a peer.
   public void propose(
-      ByteString command, Executor replies, PeerHandler.Reply<PeerResponse.Change> reply) {
+      ByteString command, Executor replyExecutor, PeerHandler.Reply<PeerResponse.Change> reply) {
     if (raft.status().role() != RoleKind.LEADER) {
-      replies.execute(() -> reply.reject(RejectionReason.NOT_LEADER));
+      replyExecutor.execute(() -> reply.reject(RejectionReason.NOT_LEADER));
       return;
     }
     if (!isSupportedChange(command)) {
-      replies.execute(() -> reply.reject(RejectionReason.UNSUPPORTED));
+      replyExecutor.execute(() -> reply.reject(RejectionReason.UNSUPPORTED));
       return;
     }
-    PendingChange change = new PendingChange(ticks.get() + 2, replies, reply);
+    PendingChange change = new PendingChange(ticks.get() + 2, replyExecutor, reply);
     if (validate(command).isPresent()) {
       change.respond(ChangeError.LEARNER_NOT_READY);
       return;
@@ -84,7 +84,7 @@ public final class MemberChangeProposer {
     long token = lastToken.incrementAndGet();
     pending.put(token, change);
     if (!propose(token, command) && pending.remove(token) != null) {
-      replies.execute(() -> reply.reject(RejectionReason.OVERLOADED));
+      replyExecutor.execute(() -> reply.reject(RejectionReason.OVERLOADED));
     }
   }
 
@@ -98,9 +98,10 @@ public final class MemberChangeProposer {
     }
     switch (rejection) {
       case NO_LEADER, NOT_LEADER, STOPPED ->
-          change.replies().execute(() -> change.reply().reject(RejectionReason.NOT_LEADER));
-      case CHANGE_PENDING, TRANSFERRING, UNCOMMITTED_LIMIT -> change.respond(ChangeError.RETRYABLE);
-      case CHANGE_ILLEGAL, TRANSFER_TARGET -> change.respond(ChangeError.ILLEGAL);
+          change.replyExecutor().execute(() -> change.reply().reject(RejectionReason.NOT_LEADER));
+      case CONF_CHANGE_PENDING, TRANSFERRING, UNCOMMITTED_LIMIT ->
+          change.respond(ChangeError.RETRYABLE);
+      case INVALID_CONF_CHANGE, INVALID_TRANSFER_TARGET -> change.respond(ChangeError.INVALID);
     }
     return true;
   }

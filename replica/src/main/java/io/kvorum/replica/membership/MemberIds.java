@@ -38,7 +38,7 @@ public final class MemberIds {
 
   /// Returns the URL strings that IDs are derived from: verbatim, sorted and deduplicated.
   public static List<String> sortedUrls(Collection<ListenUrl> urls) {
-    return urls.stream().map(ListenUrl::text).sorted().distinct().toList();
+    return urls.stream().map(ListenUrl::value).sorted().distinct().toList();
   }
 
   private static long sha1Prefix(byte[] bytes) {

@@ -20,8 +20,8 @@ public final class MemberListJson {
   private MemberListJson() {}
 
   public static String write(List<Member> members) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
+    StringWriter content = new StringWriter();
+    try (JsonGenerator json = JSON.createGenerator(content)) {
       json.writeStartArray();
       for (Member member : members) {
         write(json, member);
@@ -30,18 +30,18 @@ public final class MemberListJson {
     } catch (IOException e) {
       throw new UncheckedIOException("failed to encode JSON", e);
     }
-    return text.toString();
+    return content.toString();
   }
 
   /// Encodes a single member.
   public static String write(Member member) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
+    StringWriter content = new StringWriter();
+    try (JsonGenerator json = JSON.createGenerator(content)) {
       write(json, member);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to encode JSON", e);
     }
-    return text.toString();
+    return content.toString();
   }
 
   private static void write(JsonGenerator json, Member member) throws IOException {
@@ -70,9 +70,9 @@ public final class MemberListJson {
   /// Parses a member list, ignoring unknown fields.
   ///
   /// @throws IOException if the input is malformed
-  public static List<Member> read(String text) throws IOException {
+  public static List<Member> read(String content) throws IOException {
     List<Member> members = new ArrayList<>();
-    try (JsonParser json = JSON.createParser(text)) {
+    try (JsonParser json = JSON.createParser(content)) {
       expect(json.nextToken() == JsonToken.START_ARRAY, "expected a member list");
       while (json.nextToken() == JsonToken.START_OBJECT) {
         members.add(readMember(json));

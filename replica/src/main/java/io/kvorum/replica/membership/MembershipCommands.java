@@ -88,7 +88,7 @@ public final class MembershipCommands {
     store(
         switch (change.getChangeCase()) {
           case ADDED -> with(memberOf(change.getAdded()));
-          case REMOVED -> without(change.getRemoved());
+          case REMOVED -> withoutMember(change.getRemoved());
           case PROMOTED ->
               with(find(change.getPromoted()).orElseThrow().toBuilder().setLearner(false).build());
           case ALONE -> with(change.getAlone());
@@ -103,10 +103,10 @@ public final class MembershipCommands {
   /// Stores the cluster version. Neither the version nor the feature level ever decreases.
   public ApplyResult execute(ClusterVersion request, ApplyContext applyContext) {
     FeatureLevel.checkSupported(request.getFeatureLevel());
-    ClusterVersion updated = version.map(before -> higher(before, request)).orElse(request);
+    ClusterVersion updated = version.map(previous -> maxVersion(previous, request)).orElse(request);
     var stored =
         io.kvorum.replica.proto.storage.ClusterVersion.newBuilder()
-            .setVersion(ClusterState.FORMAT)
+            .setVersion(ClusterState.FORMAT_VERSION)
             .setClusterVersion(updated.getVersion())
             .setFeatureLevel(updated.getFeatureLevel())
             .build();
@@ -116,16 +116,16 @@ public final class MembershipCommands {
         ClusterVersion.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 
-  private static ClusterVersion higher(
-      io.kvorum.replica.proto.storage.ClusterVersion before, ClusterVersion request) {
+  private static ClusterVersion maxVersion(
+      io.kvorum.replica.proto.storage.ClusterVersion previous, ClusterVersion request) {
     Optional<ApiVersion> requested = ApiVersion.of(request.getVersion());
-    Optional<ApiVersion> current = ApiVersion.of(before.getClusterVersion());
+    Optional<ApiVersion> current = ApiVersion.of(previous.getClusterVersion());
     boolean isHigher =
         requested.isPresent()
             && (current.isEmpty() || requested.get().compareTo(current.get()) > 0);
     return ClusterVersion.newBuilder()
-        .setVersion(isHigher ? request.getVersion() : before.getClusterVersion())
-        .setFeatureLevel(Math.max(before.getFeatureLevel(), request.getFeatureLevel()))
+        .setVersion(isHigher ? request.getVersion() : previous.getClusterVersion())
+        .setFeatureLevel(Math.max(previous.getFeatureLevel(), request.getFeatureLevel()))
         .build();
   }
 
@@ -188,14 +188,14 @@ public final class MembershipCommands {
         .build();
   }
 
-  private Membership with(Member changed) {
+  private Membership with(Member updated) {
     List<Member> members = new ArrayList<>(membership.getMembersList());
-    members.removeIf(member -> member.getId() == changed.getId());
-    members.add(changed);
+    members.removeIf(member -> member.getId() == updated.getId());
+    members.add(updated);
     return ClusterState.withMembers(membership, members);
   }
 
-  private Membership without(long id) {
+  private Membership withoutMember(long id) {
     List<Long> removed = new ArrayList<>(membership.getRemovedList());
     removed.add(id);
     removed.sort(Long::compareUnsigned);
@@ -232,10 +232,10 @@ public final class MembershipCommands {
         .build();
   }
 
-  private void store(Membership changed, ApplyContext applyContext) {
-    if (!changed.equals(membership)) {
-      membership = changed;
-      applyContext.batch().putMeta(ClusterMetaKey.MEMBERSHIP.key(), changed.toByteString());
+  private void store(Membership updated, ApplyContext applyContext) {
+    if (!updated.equals(membership)) {
+      membership = updated;
+      applyContext.batch().putMeta(ClusterMetaKey.MEMBERSHIP.key(), updated.toByteString());
     }
   }
 

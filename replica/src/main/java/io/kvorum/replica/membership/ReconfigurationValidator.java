@@ -51,7 +51,7 @@ public final class ReconfigurationValidator {
   /// Validates peer URLs and returns the reason to reject them, if any.
   public static Optional<MembershipError> validateUrls(List<String> peerUrls) {
     return peerUrls.isEmpty() || !peerUrls.stream().allMatch(ListenUrl::isValid)
-        ? Optional.of(MembershipError.BAD_URLS)
+        ? Optional.of(MembershipError.INVALID_URLS)
         : Optional.empty();
   }
 
@@ -141,15 +141,17 @@ public final class ReconfigurationValidator {
   /// Runs the checks that only the leader can perform, because they need replication progress.
   /// Returns the reason to reject the change, if any.
   ///
-  /// @param matched the match index of each other member
+  /// @param matchIndexes the match index of each other member
   public static Optional<MembershipError> validateOnLeader(
-      MemberChange change, RaftStatus leader, Map<MemberId, Long> matched) {
+      MemberChange change, RaftStatus leader, Map<MemberId, Long> matchIndexes) {
     if (!change.hasPromoted()) {
       return Optional.empty();
     }
     MemberId promoted = new MemberId(change.getPromoted());
     long matchIndex =
-        promoted.equals(leader.self()) ? leader.lastIndex() : matched.getOrDefault(promoted, 0L);
+        promoted.equals(leader.self())
+            ? leader.lastIndex()
+            : matchIndexes.getOrDefault(promoted, 0L);
     return matchIndex * 100 < leader.lastIndex() * READY_PERCENT
         ? Optional.of(MembershipError.LEARNER_NOT_READY)
         : Optional.empty();

@@ -21,7 +21,7 @@ public record RemoteClusterVersion(Optional<ApiVersion> version, int featureLeve
   /// @throws IOException if the body is malformed
   public static RemoteClusterVersion parse(String body) throws IOException {
     Optional<ApiVersion> version = Optional.empty();
-    int level = FeatureLevel.FIRST;
+    int level = FeatureLevel.INITIAL;
     try (JsonParser json = JSON.createParser(body)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("expected a JSON object");

@@ -19,7 +19,7 @@ public final class VersionJson {
   /// Returns the body for peers. It adds the cluster's feature level, which a member must check
   /// before joining.
   public static String forPeers(String serverVersion, ClusterState cluster) {
-    int level = cluster.version().map(ClusterVersion::getFeatureLevel).orElse(FeatureLevel.FIRST);
+    int level = cluster.version().map(ClusterVersion::getFeatureLevel).orElse(FeatureLevel.INITIAL);
     String json = forClients(serverVersion, cluster);
     return json.substring(0, json.length() - 1) + ",\"featureLevel\":" + level + "}";
   }

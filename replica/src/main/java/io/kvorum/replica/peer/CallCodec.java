@@ -25,9 +25,9 @@ import java.util.Optional;
 final class CallCodec {
   private CallCodec() {}
 
-  static Question encodeRequest(long token, PeerRequest<?> question) {
+  static Question encodeRequest(long token, PeerRequest<?> request) {
     Question.Builder proto = Question.newBuilder().setToken(token);
-    return switch (question) {
+    return switch (request) {
       case PeerRequest.KeepAlive(var lease) ->
           proto.setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(lease.value())).build();
       case PeerRequest.TimeToLive(var lease) ->
@@ -80,7 +80,7 @@ final class CallCodec {
                             case NONE -> ChangeAnswer.Obstacle.NONE;
                             case RETRYABLE -> ChangeAnswer.Obstacle.FOR_NOW;
                             case LEARNER_NOT_READY -> ChangeAnswer.Obstacle.LEARNER_NOT_READY;
-                            case ILLEGAL -> ChangeAnswer.Obstacle.ILLEGAL;
+                            case INVALID -> ChangeAnswer.Obstacle.ILLEGAL;
                           }))
               .build();
       case PeerResponse.Hash hash -> proto.setHash(encodeHash(hash)).build();
@@ -95,21 +95,21 @@ final class CallCodec {
   /// Returns empty for a rejection or a malformed response.
   static Optional<PeerResponse> decode(Answer proto) {
     return switch (proto.getAnswerCase()) {
-      case KEEP_ALIVE -> keepAlive(proto.getKeepAlive());
-      case TIME_TO_LIVE -> timeToLive(proto.getTimeToLive());
-      case CHANGE -> change(proto.getChange());
-      case HASH -> hash(proto.getHash());
-      case VERSION -> version(proto.getVersion());
+      case KEEP_ALIVE -> decodeKeepAlive(proto.getKeepAlive());
+      case TIME_TO_LIVE -> decodeTimeToLive(proto.getTimeToLive());
+      case CHANGE -> decodeChange(proto.getChange());
+      case HASH -> decodeHash(proto.getHash());
+      case VERSION -> decodeVersion(proto.getVersion());
       case REFUSAL, ANSWER_NOT_SET -> Optional.empty();
     };
   }
 
-  private static Optional<PeerResponse> change(ChangeAnswer proto) {
+  private static Optional<PeerResponse> decodeChange(ChangeAnswer proto) {
     return switch (proto.getObstacle()) {
       case NONE -> Optional.of(new PeerResponse.Change(ChangeError.NONE));
       case FOR_NOW -> Optional.of(new PeerResponse.Change(ChangeError.RETRYABLE));
       case LEARNER_NOT_READY -> Optional.of(new PeerResponse.Change(ChangeError.LEARNER_NOT_READY));
-      case ILLEGAL -> Optional.of(new PeerResponse.Change(ChangeError.ILLEGAL));
+      case ILLEGAL -> Optional.of(new PeerResponse.Change(ChangeError.INVALID));
       case UNRECOGNIZED -> Optional.empty();
     };
   }
@@ -117,7 +117,7 @@ final class CallCodec {
   private static HashAnswer encodeHash(PeerResponse.Hash response) {
     HashAnswer.Builder proto = HashAnswer.newBuilder();
     return switch (response) {
-      case PeerResponse.Hashed(
+      case PeerResponse.HashSuccess(
               HashResult(var hash, var compactRevision, var revision),
               var currentRevision) ->
           proto
@@ -136,12 +136,12 @@ final class CallCodec {
     };
   }
 
-  private static Optional<PeerResponse> hash(HashAnswer proto) {
+  private static Optional<PeerResponse> decodeHash(HashAnswer proto) {
     return switch (proto.getObstacle()) {
       case NONE ->
           proto.getRevision() > 0 && proto.getHead() >= proto.getRevision()
               ? Optional.of(
-                  new PeerResponse.Hashed(
+                  new PeerResponse.HashSuccess(
                       new HashResult(
                           proto.getHash(), proto.getCompactRevision(), proto.getRevision()),
                       proto.getHead()))
@@ -152,7 +152,7 @@ final class CallCodec {
     };
   }
 
-  private static Optional<PeerResponse> version(VersionAnswer proto) {
+  private static Optional<PeerResponse> decodeVersion(VersionAnswer proto) {
     return proto.getFeatureLevel() > 0
         ? Optional.of(new PeerResponse.Version(proto.getVersion(), proto.getFeatureLevel()))
         : Optional.empty();
@@ -190,7 +190,7 @@ final class CallCodec {
         });
   }
 
-  private static Optional<PeerResponse> keepAlive(KeepAliveAnswer proto) {
+  private static Optional<PeerResponse> decodeKeepAlive(KeepAliveAnswer proto) {
     if (proto.getTtlSeconds() < 0) {
       return Optional.empty();
     }
@@ -201,7 +201,7 @@ final class CallCodec {
                 : new KeepAliveResult.Renewed(proto.getTtlSeconds())));
   }
 
-  private static Optional<PeerResponse> timeToLive(TimeToLiveAnswer proto) {
+  private static Optional<PeerResponse> decodeTimeToLive(TimeToLiveAnswer proto) {
     if (proto.getRemainingSeconds() < 0 || proto.getGrantedSeconds() < 0) {
       return Optional.empty();
     }

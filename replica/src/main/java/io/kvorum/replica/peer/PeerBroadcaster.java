@@ -27,19 +27,21 @@ public final class PeerBroadcaster {
   /// Sends the request to every other member. The future completes once each call has succeeded or
   /// failed. A member's entry is empty if it is disconnected, does not support the request, or does
   /// not respond within `timeout`.
-  public <A extends PeerResponse> CompletableFuture<NavigableMap<MemberId, Optional<A>>> broadcast(
-      PeerRequest<A> request, Duration timeout) {
-    NavigableMap<MemberId, CompletableFuture<Optional<A>>> futures = new TreeMap<>();
+  public <RespT extends PeerResponse>
+      CompletableFuture<NavigableMap<MemberId, Optional<RespT>>> broadcast(
+          PeerRequest<RespT> request, Duration timeout) {
+    NavigableMap<MemberId, CompletableFuture<Optional<RespT>>> futures = new TreeMap<>();
     for (MemberId peer : otherMembers()) {
-      CompletableFuture<Optional<A>> response = new CompletableFuture<>();
+      CompletableFuture<Optional<RespT>> response = new CompletableFuture<>();
       futures.put(peer, response);
       calls.call(peer, request, timeout, Runnable::run, callbackFor(response));
     }
     return CompletableFuture.allOf(futures.values().toArray(CompletableFuture[]::new))
         .thenApply(
             ignored -> {
-              NavigableMap<MemberId, Optional<A>> responses = new TreeMap<>();
-              for (Map.Entry<MemberId, CompletableFuture<Optional<A>>> peer : futures.entrySet()) {
+              NavigableMap<MemberId, Optional<RespT>> responses = new TreeMap<>();
+              for (Map.Entry<MemberId, CompletableFuture<Optional<RespT>>> peer :
+                  futures.entrySet()) {
                 responses.put(peer.getKey(), peer.getValue().join());
               }
               return responses;
@@ -53,11 +55,11 @@ public final class PeerBroadcaster {
         .toList();
   }
 
-  private static <A extends PeerResponse> PeerRpc.Callback<A> callbackFor(
-      CompletableFuture<Optional<A>> response) {
+  private static <RespT extends PeerResponse> PeerRpc.Callback<RespT> callbackFor(
+      CompletableFuture<Optional<RespT>> response) {
     return new PeerRpc.Callback<>() {
       @Override
-      public void onResponse(A value) {
+      public void onResponse(RespT value) {
         response.complete(Optional.of(value));
       }
 

@@ -10,19 +10,19 @@ import java.util.concurrent.Executor;
 /// Every request must get exactly one reply, from any thread. The `replies` executor runs a task
 /// inline and then sends all the replies it produced in a single message.
 public interface PeerHandler {
-  void keepAlive(LeaseId lease, Executor replies, Reply<PeerResponse.KeepAlive> reply);
+  void keepAlive(LeaseId lease, Executor replyExecutor, Reply<PeerResponse.KeepAlive> reply);
 
-  void timeToLive(LeaseId lease, Executor replies, Reply<PeerResponse.TimeToLive> reply);
+  void timeToLive(LeaseId lease, Executor replyExecutor, Reply<PeerResponse.TimeToLive> reply);
 
-  void change(ByteString command, Executor replies, Reply<PeerResponse.Change> reply);
+  void proposeChange(ByteString command, Executor replyExecutor, Reply<PeerResponse.Change> reply);
 
-  void hash(long revision, Executor replies, Reply<PeerResponse.Hash> reply);
+  void hash(long revision, Executor replyExecutor, Reply<PeerResponse.Hash> reply);
 
-  void version(Executor replies, Reply<PeerResponse.Version> reply);
+  void version(Executor replyExecutor, Reply<PeerResponse.Version> reply);
 
   /// Completes one request. Call exactly one method, once.
-  interface Reply<A extends PeerResponse> {
-    void respond(A response);
+  interface Reply<RespT extends PeerResponse> {
+    void respond(RespT response);
 
     void reject(CallFailure.RejectionReason reason);
   }

@@ -5,10 +5,10 @@ import io.kvorum.lease.LeaseId;
 
 /// A request from one member to another.
 ///
-/// @param <A> the response type
-public sealed interface PeerRequest<A extends PeerResponse> {
+/// @param <RespT> the response type
+public sealed interface PeerRequest<RespT extends PeerResponse> {
   /// The expected response type. A response of any other type is treated as no response.
-  Class<A> responseType();
+  Class<RespT> responseType();
 
   /// Asks the leader to renew a lease. Safe to retry.
   record KeepAlive(LeaseId lease) implements PeerRequest<PeerResponse.KeepAlive> {

@@ -21,7 +21,7 @@ public sealed interface PeerResponse {
   /// The hash of the member's keyspace.
   ///
   /// @param currentRevision the member's current revision, which is at least the hashed revision
-  record Hashed(HashResult result, long currentRevision) implements Hash {}
+  record HashSuccess(HashResult result, long currentRevision) implements Hash {}
 
   /// The member has not reached the requested revision yet.
   record FutureRevision(long currentRevision) implements Hash {}
@@ -46,7 +46,7 @@ public sealed interface PeerResponse {
       /// The learner is too far behind to be promoted.
       LEARNER_NOT_READY,
       /// The change would result in an invalid configuration.
-      ILLEGAL
+      INVALID
     }
   }
 }

@@ -47,7 +47,7 @@ public final class PeerRpc implements AutoCloseable {
   private final AtomicInteger inboundCount = new AtomicInteger();
   private final PeerMessageBatcher outgoing = new PeerMessageBatcher();
   private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
-  private final Executor replies = this::runAndFlush;
+  private final Executor replyExecutor = this::runAndFlush;
   private volatile boolean isClosed;
 
   /// @param firstToken must be greater than every token used before the last restart
@@ -80,21 +80,21 @@ public final class PeerRpc implements AutoCloseable {
   }
 
   /// Receives the outcome of a request exactly once, on the event loop passed with the request.
-  public interface Callback<A extends PeerResponse> {
-    void onResponse(A response);
+  public interface Callback<RespT extends PeerResponse> {
+    void onResponse(RespT response);
 
     void onFailure(CallFailure failure);
   }
 
   /// Sends a request to another member asynchronously.
-  public <A extends PeerResponse> void call(
+  public <RespT extends PeerResponse> void call(
       MemberId peer,
-      PeerRequest<A> request,
+      PeerRequest<RespT> request,
       Duration timeout,
       Executor loop,
-      Callback<A> callback) {
+      Callback<RespT> callback) {
     long deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
-    PendingCall<A> call = new PendingCall<>(peer, request, deadlineNanos, loop, callback);
+    PendingCall<RespT> call = new PendingCall<>(peer, request, deadlineNanos, loop, callback);
     if (isClosed || pending.size() >= limits.maxOutbound()) {
       loop.execute(() -> callback.onFailure(new CallFailure.NotSent()));
       return;
@@ -164,29 +164,29 @@ public final class PeerRpc implements AutoCloseable {
             () -> call.fail(CallCodec.decodeFailure(response), tasks));
   }
 
-  private void onRequestReceived(MemberId from, Question wire, PeerHandler handler) {
-    Optional<PeerRequest<?>> request = CallCodec.decode(wire);
+  private void onRequestReceived(MemberId from, Question proto, PeerHandler handler) {
+    Optional<PeerRequest<?>> request = CallCodec.decode(proto);
     if (request.isEmpty()) {
-      outgoing.add(from, CallCodec.encodeRejection(wire.getToken(), RejectionReason.UNSUPPORTED));
+      outgoing.add(from, CallCodec.encodeRejection(proto.getToken(), RejectionReason.UNSUPPORTED));
     } else if (inboundCount.incrementAndGet() > limits.maxInbound()) {
       inboundCount.decrementAndGet();
-      outgoing.add(from, CallCodec.encodeRejection(wire.getToken(), RejectionReason.OVERLOADED));
+      outgoing.add(from, CallCodec.encodeRejection(proto.getToken(), RejectionReason.OVERLOADED));
     } else {
-      handle(request.get(), new RequestOrigin(from, wire.getToken()), handler);
+      handle(request.get(), new RequestOrigin(from, proto.getToken()), handler);
     }
   }
 
   private void handle(PeerRequest<?> request, RequestOrigin origin, PeerHandler handler) {
     switch (request) {
       case PeerRequest.KeepAlive(var lease) ->
-          handler.keepAlive(lease, replies, new InboundReply<>(origin));
+          handler.keepAlive(lease, replyExecutor, new InboundReply<>(origin));
       case PeerRequest.TimeToLive(var lease) ->
-          handler.timeToLive(lease, replies, new InboundReply<>(origin));
+          handler.timeToLive(lease, replyExecutor, new InboundReply<>(origin));
       case PeerRequest.Change(var command) ->
-          handler.change(command, replies, new InboundReply<>(origin));
+          handler.proposeChange(command, replyExecutor, new InboundReply<>(origin));
       case PeerRequest.Hash(var revision) ->
-          handler.hash(revision, replies, new InboundReply<>(origin));
-      case PeerRequest.Version() -> handler.version(replies, new InboundReply<>(origin));
+          handler.hash(revision, replyExecutor, new InboundReply<>(origin));
+      case PeerRequest.Version() -> handler.version(replyExecutor, new InboundReply<>(origin));
     }
   }
 
@@ -238,20 +238,20 @@ public final class PeerRpc implements AutoCloseable {
 
   /// An outbound request awaiting its response. Only the thread that removes it from the pending
   /// map completes it, so it completes exactly once.
-  private static final class PendingCall<A extends PeerResponse> {
+  private static final class PendingCall<RespT extends PeerResponse> {
     final MemberId peer;
-    private final PeerRequest<A> request;
+    private final PeerRequest<RespT> request;
     private final long deadlineNanos;
     private final Executor loop;
-    private final Callback<A> callback;
+    private final Callback<RespT> callback;
     private volatile boolean isSent;
 
     PendingCall(
         MemberId peer,
-        PeerRequest<A> request,
+        PeerRequest<RespT> request,
         long deadlineNanos,
         Executor loop,
-        Callback<A> callback) {
+        Callback<RespT> callback) {
       this.peer = peer;
       this.request = request;
       this.deadlineNanos = deadlineNanos;
@@ -265,7 +265,7 @@ public final class PeerRpc implements AutoCloseable {
 
     void complete(PeerResponse response, CallbackBatch tasks) {
       if (request.responseType().isInstance(response)) {
-        A typed = request.responseType().cast(response);
+        RespT typed = request.responseType().cast(response);
         tasks.add(loop, () -> callback.onResponse(typed));
       } else {
         fail(new CallFailure.NoResponse(), tasks);
@@ -280,7 +280,7 @@ public final class PeerRpc implements AutoCloseable {
   /// The sender and token of an inbound request.
   private record RequestOrigin(MemberId from, long token) {}
 
-  private final class InboundReply<A extends PeerResponse> implements PeerHandler.Reply<A> {
+  private final class InboundReply<RespT extends PeerResponse> implements PeerHandler.Reply<RespT> {
     private final RequestOrigin origin;
 
     InboundReply(RequestOrigin origin) {
@@ -288,7 +288,7 @@ public final class PeerRpc implements AutoCloseable {
     }
 
     @Override
-    public void respond(A response) {
+    public void respond(RespT response) {
       inboundCount.decrementAndGet();
       outgoing.add(origin.from(), CallCodec.encodeResponse(origin.token(), response));
     }

@@ -77,6 +77,6 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
   }
 
   void fail(ProposalFailure failure, CallbackBatch tasks) {
-    tasks.add(loop, () -> callback.failed(failure));
+    tasks.add(loop, () -> callback.onFailed(failure));
   }
 }

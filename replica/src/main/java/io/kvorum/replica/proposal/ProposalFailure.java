@@ -25,7 +25,7 @@ public sealed interface ProposalFailure {
   record UpgradeRequired() implements NotApplied {}
 
   /// The leader rejected the membership change.
-  record ChangeRejected(MembershipError rejection) implements NotApplied {}
+  record ChangeRejected(MembershipError error) implements NotApplied {}
 
   /// The member stopped before the command was proposed.
   record StoppedBeforePropose() implements NotApplied {}
@@ -43,7 +43,7 @@ public sealed interface ProposalFailure {
   /// The likely cause of a timeout.
   enum TimeoutCause {
     /// The cause is unknown. etcd returns `request timed out`.
-    NONE,
+    UNKNOWN,
     /// The leader failed around the time the request started.
     LEADER_FAILURE,
     /// The member lost its connection to the leader, or the leader lost quorum.

@@ -8,29 +8,32 @@ import java.time.Duration;
 /// [ProposalFailure.TooManyRequests]. Commands that free resources (revokes, alarms, compactions)
 /// and the member's internal commands get additional headroom.
 ///
-/// @param requestBytes the maximum command size (`max-request-bytes`), measured as etcd would
+/// @param maxRequestBytes the maximum command size (`max-request-bytes`), measured as etcd would
 ///   encode it
 /// @param maxPending the maximum number of pending commands
 /// @param maxPendingBytes the maximum encoded size of all pending commands
-/// @param backlogBytes the maximum size of committed but unapplied entries
-/// @param backlogAge the maximum age of the oldest unapplied entry. A limit on the entry count
+/// @param maxBacklogBytes the maximum size of committed but unapplied entries
+/// @param maxBacklogAge the maximum age of the oldest unapplied entry. A limit on the entry count
 ///   would reject commands even when the applier is fast
 /// @param requestTimeout how long a command waits for its outcome
 /// @param leaderLossWindow a timeout is attributed to an election if the command was submitted
 ///   within this long before it; two election timeouts
 public record ProposalLimits(
-    int requestBytes,
+    int maxRequestBytes,
     int maxPending,
     long maxPendingBytes,
-    long backlogBytes,
-    Duration backlogAge,
+    long maxBacklogBytes,
+    Duration maxBacklogAge,
     Duration requestTimeout,
     Duration leaderLossWindow) {
   /// The headroom is the limit divided by this number.
   private static final int HEADROOM_DIVISOR = 4;
 
   public ProposalLimits {
-    if (requestBytes < 1 || maxPending < 1 || maxPendingBytes < requestBytes || backlogBytes < 1) {
+    if (maxRequestBytes < 1
+        || maxPending < 1
+        || maxPendingBytes < maxRequestBytes
+        || maxBacklogBytes < 1) {
       throw new IllegalArgumentException("limits are too small to admit any command");
     }
   }
@@ -56,8 +59,8 @@ public record ProposalLimits(
         sizes.requestBytes(),
         maxPending,
         Math.max(maxPendingBytes, sizes.maxQueuedBytes()),
-        backlogBytes,
-        backlogAge,
+        maxBacklogBytes,
+        maxBacklogAge,
         requestTimeout,
         leaderLossWindow);
   }
@@ -65,11 +68,11 @@ public record ProposalLimits(
   /// Returns a copy with the given maximum number of pending commands.
   public ProposalLimits withMaxPending(int commands) {
     return new ProposalLimits(
-        requestBytes,
+        maxRequestBytes,
         commands,
         maxPendingBytes,
-        backlogBytes,
-        backlogAge,
+        maxBacklogBytes,
+        maxBacklogAge,
         requestTimeout,
         leaderLossWindow);
   }

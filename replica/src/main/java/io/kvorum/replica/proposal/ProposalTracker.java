@@ -54,7 +54,7 @@ public final class ProposalTracker implements AutoCloseable {
   private final Log log;
   private final ApplyBacklog backlog;
   private final LongSupplier nanoClock;
-  private final LeaderChangeTracker leaders;
+  private final LeaderChangeTracker leaderChanges;
 
   /// Keyed by the token passed to the log with the proposal.
   private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
@@ -76,7 +76,7 @@ public final class ProposalTracker implements AutoCloseable {
     this.log = log;
     this.backlog = backlog;
     this.nanoClock = nanoClock;
-    this.leaders = new LeaderChangeTracker(limits.leaderLossWindow(), nanoClock.getAsLong());
+    this.leaderChanges = new LeaderChangeTracker(limits.leaderLossWindow(), nanoClock.getAsLong());
   }
 
   /// The log that receives the proposals.
@@ -89,7 +89,7 @@ public final class ProposalTracker implements AutoCloseable {
 
     /// Returns whether the cluster has reached a feature level. Commands that require it wait until
     /// then.
-    default boolean hasReached(int level) {
+    default boolean supportsFeatureLevel(int level) {
       return true;
     }
 
@@ -105,7 +105,7 @@ public final class ProposalTracker implements AutoCloseable {
 
     /// Called when the proposal fails. The failure indicates whether the command can still take
     /// effect.
-    void failed(ProposalFailure failure);
+    void onFailed(ProposalFailure failure);
   }
 
   /// Completes an applied command. Only one thread ever obtains it.
@@ -154,7 +154,7 @@ public final class ProposalTracker implements AutoCloseable {
 
   private boolean isTooLarge(Priority priority, ByteString payload, ProposalId id) {
     int countedBytes = payload.size() - CommandCodec.headerSize(id) + ETCD_HEADER_BYTES;
-    return priority == Priority.NORMAL && countedBytes > limits.requestBytes();
+    return priority == Priority.NORMAL && countedBytes > limits.maxRequestBytes();
   }
 
   /// Returns a token that is unique across restarts. Otherwise a delayed rejection from a previous
@@ -198,9 +198,10 @@ public final class ProposalTracker implements AutoCloseable {
   /// the Raft thread.
   public void onRejected(long token, ProposalRejection rejection) {
     switch (rejection) {
-      case NO_LEADER, NOT_LEADER, TRANSFERRING, CHANGE_PENDING -> park(token);
-      case UNCOMMITTED_LIMIT, TRANSFER_TARGET -> fail(token, new ProposalFailure.TooManyRequests());
-      case CHANGE_ILLEGAL ->
+      case NO_LEADER, NOT_LEADER, TRANSFERRING, CONF_CHANGE_PENDING -> park(token);
+      case UNCOMMITTED_LIMIT, INVALID_TRANSFER_TARGET ->
+          fail(token, new ProposalFailure.TooManyRequests());
+      case INVALID_CONF_CHANGE ->
           fail(token, new ProposalFailure.ChangeRejected(MembershipError.NOT_ENOUGH_STARTED));
       case STOPPED -> fail(token, new ProposalFailure.StoppedBeforePropose());
     }
@@ -224,18 +225,18 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   private void fail(long token, ProposalFailure failure) {
-    PendingProposal refused = remove(token);
-    if (refused != null) {
-      refused.markCompleted();
+    PendingProposal rejected = remove(token);
+    if (rejected != null) {
+      rejected.markCompleted();
       CallbackBatch tasks = new CallbackBatch();
-      refused.fail(failure, tasks);
+      rejected.fail(failure, tasks);
       tasks.dispatch();
     }
   }
 
   /// Retries parked commands if there is a new leader.
   public void onLeaderChanged(Optional<MemberId> leader) {
-    if (leaders.update(leader, nanoClock.getAsLong())) {
+    if (leaderChanges.update(leader, nanoClock.getAsLong())) {
       proposeParked();
     }
   }
@@ -257,7 +258,7 @@ public final class ProposalTracker implements AutoCloseable {
           }
         });
     tasks.dispatch();
-    if (leaders.hasLeader()) {
+    if (leaderChanges.hasLeader()) {
       proposeParked();
     }
   }
@@ -268,10 +269,10 @@ public final class ProposalTracker implements AutoCloseable {
     CallbackBatch tasks = new CallbackBatch();
     pending.forEach(
         (token, command) -> {
-          PendingProposal overtaken = command.isParked() ? null : remove(token);
-          if (overtaken != null) {
-            overtaken.markCompleted();
-            overtaken.fail(new ProposalFailure.SupersededBySnapshot(), tasks);
+          PendingProposal superseded = command.isParked() ? null : remove(token);
+          if (superseded != null) {
+            superseded.markCompleted();
+            superseded.fail(new ProposalFailure.SupersededBySnapshot(), tasks);
           }
         });
     tasks.dispatch();
@@ -288,9 +289,9 @@ public final class ProposalTracker implements AutoCloseable {
 
   private boolean isOverloaded(Priority priority, long nowNanos) {
     return pending.size() >= ProposalLimits.effectiveLimit(limits.maxPending(), priority)
-        || backlog.bytes() > ProposalLimits.effectiveLimit(limits.backlogBytes(), priority)
+        || backlog.bytes() > ProposalLimits.effectiveLimit(limits.maxBacklogBytes(), priority)
         || backlog.ageNanos(nowNanos)
-            > ProposalLimits.effectiveLimit(limits.backlogAge().toNanos(), priority);
+            > ProposalLimits.effectiveLimit(limits.maxBacklogAge().toNanos(), priority);
   }
 
   private void add(long token, PendingProposal command) {
@@ -333,7 +334,7 @@ public final class ProposalTracker implements AutoCloseable {
 
   /// Returns whether any member lacks support for the command.
   private boolean requiresUpgrade(PendingProposal command) {
-    return !log.hasReached(command.traits.level());
+    return !log.supportsFeatureLevel(command.traits.featureLevel());
   }
 
   private ProposalFailure timeoutFailure(PendingProposal expired) {
@@ -343,9 +344,9 @@ public final class ProposalTracker implements AutoCloseable {
           : new ProposalFailure.NoLeader();
     }
     return new ProposalFailure.TimedOut(
-        leaders.overlapsElection(expired.submittedNanos)
+        leaderChanges.overlapsElection(expired.submittedNanos)
             ? ProposalFailure.TimeoutCause.LEADER_FAILURE
-            : ProposalFailure.TimeoutCause.NONE);
+            : ProposalFailure.TimeoutCause.UNKNOWN);
   }
 
   private @Nullable PendingProposal remove(long token) {
@@ -357,6 +358,6 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   private static void reject(Executor loop, Callback callback, ProposalFailure failure) {
-    loop.execute(() -> callback.failed(failure));
+    loop.execute(() -> callback.onFailed(failure));
   }
 }

@@ -58,7 +58,7 @@ public final class AppliedIndex {
     synchronized (lock) {
       lookaheadIndex = scanned;
       queue.removeIf(
-          waiting -> waiting.index() <= scanned && waiting.read().succeedIfLeaseRequest(tasks));
+          waiting -> waiting.index() <= scanned && waiting.read().completeIfLeaseRequest(tasks));
     }
   }
 
@@ -67,7 +67,7 @@ public final class AppliedIndex {
   void completeOrEnqueue(long readIndex, PendingRead read, CallbackBatch tasks) {
     synchronized (lock) {
       if (readIndex > index) {
-        if (readIndex > lookaheadIndex || !read.succeedIfLeaseRequest(tasks)) {
+        if (readIndex > lookaheadIndex || !read.completeIfLeaseRequest(tasks)) {
           queue.add(new WaitingRead(readIndex, read));
         }
         return;

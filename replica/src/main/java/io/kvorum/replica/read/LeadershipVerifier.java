@@ -21,10 +21,10 @@ import java.util.function.Supplier;
 /// Concurrent checks and reads share one heartbeat round. Thread-safe.
 public final class LeadershipVerifier {
   private final Supplier<RaftStatus> status;
-  private final LinearizableReads.Gate reads;
+  private final LinearizableReads.Barrier reads;
 
   /// @param status supplies the latest status published by the Raft node
-  public LeadershipVerifier(Supplier<RaftStatus> status, LinearizableReads.Gate reads) {
+  public LeadershipVerifier(Supplier<RaftStatus> status, LinearizableReads.Barrier reads) {
     this.status = status;
     this.reads = reads;
   }
@@ -46,9 +46,9 @@ public final class LeadershipVerifier {
         Requirement.LEASES,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
+          public void onReadReady() {
             if (term().equals(OptionalLong.of(term))) {
-              callback.ready();
+              callback.onReadReady();
             } else {
               callback.onFailure(ReadFailure.LEADER_CHANGED);
             }

@@ -36,15 +36,15 @@ public final class LinearizableReads implements AutoCloseable {
   @GuardedBy("lock")
   private final ReadIndexBatcher rounds;
 
-  private volatile OtherMembers otherMembers = OtherMembers.UNKNOWN;
+  private volatile ClusterMode clusterMode = ClusterMode.UNKNOWN;
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
 
   /// Whether another member could have responded to a client since this process started.
-  private enum OtherMembers {
+  private enum ClusterMode {
     UNKNOWN,
-    NONE,
-    SOME
+    SINGLE_MEMBER,
+    MULTI_MEMBER
   }
 
   /// @param firstToken the first token to use. It must exceed every token used before a restart,
@@ -73,7 +73,7 @@ public final class LinearizableReads implements AutoCloseable {
   /// Signals when a linearizable read can proceed. Backed by [#whenReady(Executor, Requirement,
   /// Callback)] in production and by a fake in tests.
   @FunctionalInterface
-  public interface Gate {
+  public interface Barrier {
     /// Invokes `callback` on `loop` once the read can proceed.
     void whenReady(Executor loop, Requirement requirement, Callback callback);
   }
@@ -81,7 +81,7 @@ public final class LinearizableReads implements AutoCloseable {
   /// Receives the outcome exactly once, on the event loop specified by the caller.
   public interface Callback {
     /// Called when the read's requirement is met.
-    void ready();
+    void onReadReady();
 
     /// Called if the read must not proceed.
     void onFailure(ReadFailure failure);
@@ -99,8 +99,8 @@ public final class LinearizableReads implements AutoCloseable {
       loop.execute(() -> callback.onFailure(ReadFailure.STOPPED));
       return;
     }
-    if (otherMembers == OtherMembers.NONE && hasCaughtUp) {
-      loop.execute(callback::ready);
+    if (clusterMode == ClusterMode.SINGLE_MEMBER && hasCaughtUp) {
+      loop.execute(callback::onReadReady);
       return;
     }
     // Lease requests are limited separately and must not fail because of a flood of reads.
@@ -125,9 +125,9 @@ public final class LinearizableReads implements AutoCloseable {
   /// serve clients from then on.
   public void setClusterSize(int members) {
     if (members > 1) {
-      otherMembers = OtherMembers.SOME;
-    } else if (members == 1 && otherMembers == OtherMembers.UNKNOWN) {
-      otherMembers = OtherMembers.NONE;
+      clusterMode = ClusterMode.MULTI_MEMBER;
+    } else if (members == 1 && clusterMode == ClusterMode.UNKNOWN) {
+      clusterMode = ClusterMode.SINGLE_MEMBER;
     }
   }
 

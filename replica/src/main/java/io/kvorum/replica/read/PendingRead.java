@@ -33,12 +33,12 @@ final class PendingRead {
 
   void complete(CallbackBatch tasks) {
     pending.decrementAndGet();
-    tasks.add(loop, callback::ready);
+    tasks.add(loop, callback::onReadReady);
   }
 
   /// Completes this read if it belongs to a lease request. If this returns true, the caller must
   /// remove the read from its list.
-  boolean succeedIfLeaseRequest(CallbackBatch tasks) {
+  boolean completeIfLeaseRequest(CallbackBatch tasks) {
     boolean isLeaseRequest = requirement == Requirement.LEASES;
     if (isLeaseRequest) {
       complete(tasks);

@@ -23,7 +23,7 @@ import java.util.function.Function;
 /// @param version the cluster version; empty until one is set
 public record ClusterState(Alarms alarms, Membership membership, Optional<ClusterVersion> version) {
   /// The storage format version of the membership and cluster version records.
-  public static final int FORMAT = 1;
+  public static final int FORMAT_VERSION = 1;
 
   private static final Comparator<Member> BY_ID =
       (a, b) -> Long.compareUnsigned(a.getId(), b.getId());
@@ -38,13 +38,13 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
         meta.apply(ClusterMetaKey.MEMBERSHIP.key())
             .map(bytes -> ClusterMetaKey.MEMBERSHIP.parse(bytes, Membership.parser()))
             .orElseThrow(() -> new InvariantViolationException("the store was never bootstrapped"));
-    ClusterMetaKey.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT);
+    ClusterMetaKey.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT_VERSION);
     Optional<ClusterVersion> version =
         meta.apply(ClusterMetaKey.CLUSTER_VERSION.key())
             .map(bytes -> ClusterMetaKey.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
     version.ifPresent(
         load -> {
-          ClusterMetaKey.CLUSTER_VERSION.checkFormat(load.getVersion(), FORMAT);
+          ClusterMetaKey.CLUSTER_VERSION.checkFormat(load.getVersion(), FORMAT_VERSION);
           FeatureLevel.checkSupported(load.getFeatureLevel());
         });
     Alarms alarms = meta.apply(ClusterMetaKey.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
@@ -90,7 +90,7 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
 
   /// Writes the initial membership of a new cluster, which must be identical on all members.
   public static void bootstrap(ApplyBatch batch, List<Member> members) {
-    Membership empty = Membership.newBuilder().setVersion(FORMAT).build();
+    Membership empty = Membership.newBuilder().setVersion(FORMAT_VERSION).build();
     batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
   }
 

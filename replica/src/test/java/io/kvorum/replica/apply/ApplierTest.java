@@ -72,9 +72,9 @@ class ApplierTest {
   private final AtomicLong skewNanos = new AtomicLong();
 
   /// How far the applier's clock advances on each read, which makes any command look slow.
-  private volatile long nanosPerReading;
+  private volatile long nanosPerClockRead;
 
-  private volatile Runnable committed = () -> {};
+  private volatile Runnable onCommit = () -> {};
 
   /// Runs a test action on the `apply` thread between batches.
   private final class CommitHook implements ApplyRecorder {
@@ -83,7 +83,7 @@ class ApplierTest {
 
     @Override
     public void recordCommit(long nanos) {
-      committed.run();
+      onCommit.run();
     }
   }
 
@@ -104,7 +104,7 @@ class ApplierTest {
             applyListener,
             new CommitHook(),
             ApplyLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)).withBatch(2, 1 << 20),
-            () -> System.nanoTime() + skewNanos.addAndGet(nanosPerReading));
+            () -> System.nanoTime() + skewNanos.addAndGet(nanosPerClockRead));
     reads =
         new LinearizableReads(
             this::confirm,
@@ -113,7 +113,7 @@ class ApplierTest {
             System::nanoTime,
             1);
     lessor = applier.lessor(status, reads::whenReady);
-    status.lead(TERM);
+    status.becomeLeader(TERM);
     applier.start();
   }
 
@@ -168,7 +168,7 @@ class ApplierTest {
     while (!applyListener.all.contains(new RecordingApplyListener.Notification.Applied(40))) {
       Thread.onSpinWait(); // Raft also waits here
     }
-    applier.committed(List.of(new Entry(new EntryId(6, 41), EntryKind.NORMAL, ByteString.EMPTY)));
+    applier.onCommitted(List.of(new Entry(new EntryId(6, 41), EntryKind.NORMAL, ByteString.EMPTY)));
 
     applier.close();
     assertThat(applyListener.failure).isNotDone();
@@ -182,7 +182,7 @@ class ApplierTest {
 
   @Test
   void leaderElected_firstEntryApplied_keepAliveIsServed() {
-    applier.statusChanged(status.get());
+    applier.onStatusChanged(status.get());
     commit(ByteString.EMPTY);
     submit(
             LogCommand.newBuilder()
@@ -247,7 +247,7 @@ class ApplierTest {
   }
 
   private void grantLease7() {
-    applier.statusChanged(status.get());
+    applier.onStatusChanged(status.get());
     LeaseGrantRequest.Builder grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(LONG_TTL);
     submit(LogCommand.newBuilder().setLeaseGrant(grant)).join();
   }
@@ -273,11 +273,11 @@ class ApplierTest {
     List<String> observed = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> submitted = new CompletableFuture<>();
     CompletableFuture<Void> isBlocked = new CompletableFuture<>();
-    committed =
+    onCommit =
         () -> {
           if (store.liveKeys() > 0 && isBlocked.complete(null)) {
             submitted.join();
-            nanosPerReading = 1_000_000_000;
+            nanosPerClockRead = 1_000_000_000;
             sendRequest.accept(observed);
           }
         };
@@ -314,7 +314,7 @@ class ApplierTest {
   }
 
   private synchronized boolean commit(ByteString payload) {
-    applier.committed(
+    applier.onCommitted(
         List.of(new Entry(new EntryId(TERM, ++lastIndex), EntryKind.NORMAL, payload)));
     return true;
   }
@@ -332,7 +332,7 @@ class ApplierTest {
           }
 
           @Override
-          public void failed(ProposalFailure reason) {
+          public void onFailed(ProposalFailure reason) {
             response.completeExceptionally(new AssertionError(reason.toString()));
           }
         });
@@ -347,7 +347,7 @@ class ApplierTest {
   private static <T> Lessor.Callback<T> future(CompletableFuture<T> response) {
     return new Lessor.Callback<>() {
       @Override
-      public void answered(T result) {
+      public void onSuccess(T result) {
         response.complete(result);
       }
 

@@ -60,14 +60,14 @@ public final class ApplyFixture implements AutoCloseable {
   public static final MemberId MEMBER_5 = new MemberId(5);
   public static final Member INITIAL_MEMBER =
       Member.newBuilder().setId(5).addPeerUrls("http://10.0.0.5:2380").build();
-  public static final int INBOX_REQUESTS = 64;
+  public static final int INBOX_CAPACITY = 64;
 
   /// The clock shared by all components.
   public final ManualClock clock = new ManualClock();
 
   public final ManualLoop loop = new ManualLoop();
   final ManualLoop applyLoop = new ManualLoop();
-  public final ApplyInbox inbox = new ApplyInbox(INBOX_REQUESTS, new ApplyBacklog());
+  public final ApplyInbox inbox = new ApplyInbox(INBOX_CAPACITY, new ApplyBacklog());
 
   /// All proposed entries, including those not yet applied.
   public final List<Entry> log = new ArrayList<>();
@@ -83,7 +83,7 @@ public final class ApplyFixture implements AutoCloseable {
   public final RecordingApplyListener listener = new RecordingApplyListener(_ -> install());
   public final List<ChangeSet> changes = listener.changes;
   public final SimpleTokenProvider tokens = new SimpleTokenProvider(Duration.ofMinutes(5), clock);
-  public final BatchApplier batches;
+  public final BatchApplier batchApplier;
   public final LeaseRequestHandler leases;
   private final List<Path> installed = new ArrayList<>();
   public long term = 3;
@@ -97,7 +97,7 @@ public final class ApplyFixture implements AutoCloseable {
   public Principal principal = Principal.ANONYMOUS;
 
   /// Runs between the chunks of a large command.
-  Runnable onPause = () -> {};
+  Runnable onYield = () -> {};
 
   /// Opens the store in this directory, or creates one for a new cluster.
   public ApplyFixture(Path directory) {
@@ -110,11 +110,11 @@ public final class ApplyFixture implements AutoCloseable {
             this::append,
             new ApplyBacklog(),
             clock);
-    batches = new BatchApplier(store, proposalTracker, listener, ApplyRecorder.NONE, tokens);
-    appliedIndex = batches.appliedIndex();
+    batchApplier = new BatchApplier(store, proposalTracker, listener, ApplyRecorder.NOOP, tokens);
+    appliedIndex = batchApplier.appliedIndex();
     leases =
         new LeaseRequestHandler(
-            batches.leases(),
+            batchApplier.leases(),
             proposalTracker,
             applyLoop,
             LessorLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7)));
@@ -172,17 +172,17 @@ public final class ApplyFixture implements AutoCloseable {
 
   /// Proposes and applies a command that must return this type of response.
   public <M extends MessageLite> M execute(LogCommand.Builder command, Class<M> response) {
-    return response.cast(applied(command).response());
+    return response.cast(executeSuccessfully(command).response());
   }
 
   /// Proposes and applies a command that must not be rejected.
-  public ApplyResult.Applied applied(LogCommand.Builder command) {
+  public ApplyResult.Applied executeSuccessfully(LogCommand.Builder command) {
     ApplyResult result = execute(command);
     assertThat(result).isInstanceOf(ApplyResult.Applied.class);
     return (ApplyResult.Applied) result;
   }
 
-  public Rejection rejection(LogCommand.Builder command) {
+  public Rejection executeRejected(LogCommand.Builder command) {
     ApplyResult result = execute(command);
     assertThat(result).isInstanceOf(ApplyResult.Rejected.class);
     return ((ApplyResult.Rejected) result).rejection();
@@ -196,7 +196,7 @@ public final class ApplyFixture implements AutoCloseable {
   public long put(String key, String value, long lease) {
     PutRequest put =
         PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).setLease(lease).build();
-    return applied(LogCommand.newBuilder().setPut(put)).revision();
+    return executeSuccessfully(LogCommand.newBuilder().setPut(put)).revision();
   }
 
   /// Applies all proposed entries in one batch, then runs the tasks of both loops.
@@ -210,9 +210,9 @@ public final class ApplyFixture implements AutoCloseable {
       int to = Math.min(log.size(), applied + Math.max(1, batchSize));
       List<Entry> batch = List.copyOf(log.subList(applied, to));
       applied = to;
-      batches.apply(batch, clock, onPause);
+      batchApplier.apply(batch, clock, onYield);
     }
-    leases.maybePromote(batches.applied().term(), clock.getAsLong());
+    leases.maybePromote(batchApplier.applied().term(), clock.getAsLong());
     drainLoops();
   }
 
@@ -226,16 +226,18 @@ public final class ApplyFixture implements AutoCloseable {
   public void becomeLeader(long newTerm) {
     term = newTerm;
     leases.onStatusChanged(
-        status(RoleKind.LEADER, MEMBER_5), batches.applied().term(), clock.getAsLong());
+        status(RoleKind.LEADER, MEMBER_5), batchApplier.applied().term(), clock.getAsLong());
     append(ByteString.EMPTY);
     applyAll();
   }
 
   /// Makes another member the leader of a new term.
-  public void follow(long newTerm) {
+  public void becomeFollower(long newTerm) {
     term = newTerm;
     leases.onStatusChanged(
-        status(RoleKind.FOLLOWER, new MemberId(9)), batches.applied().term(), clock.getAsLong());
+        status(RoleKind.FOLLOWER, new MemberId(9)),
+        batchApplier.applied().term(),
+        clock.getAsLong());
     drainLoops();
   }
 
@@ -275,9 +277,9 @@ public final class ApplyFixture implements AutoCloseable {
   public void install(ApplyFixture other, Path directory) {
     other.store.checkpoint(directory);
     installed.add(directory);
-    EntryId last = other.batches.applied();
-    batches.install(new SnapshotMarker(last, Configuration.ofVoters(List.of(MEMBER_5))));
-    leases.onSnapshotInstalled(batches.leases());
+    EntryId last = other.batchApplier.applied();
+    batchApplier.install(new SnapshotMarker(last, Configuration.ofVoters(List.of(MEMBER_5))));
+    leases.onSnapshotInstalled(batchApplier.leases());
     applied = log.size();
     lastIndex = last.index();
     drainLoops();
@@ -322,7 +324,7 @@ public final class ApplyFixture implements AutoCloseable {
     }
 
     @Override
-    public void failed(ProposalFailure failure) {
+    public void onFailed(ProposalFailure failure) {
       events.add(failure);
     }
 

@@ -34,49 +34,49 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BatchApplierTest {
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
   void replayedEntries_submittedAgain_areSkipped() {
-    bench.put("a", "1");
-    bench.put("a", "2");
+    fixture.put("a", "1");
+    fixture.put("a", "2");
 
-    bench.batches.apply(List.copyOf(bench.log), bench.clock, () -> {});
+    fixture.batchApplier.apply(List.copyOf(fixture.log), fixture.clock, () -> {});
 
-    assertThat(bench.store.currentRevision()).isEqualTo(3);
-    assertThat(bench.batches.applied()).isEqualTo(new EntryId(3, 2));
+    assertThat(fixture.store.currentRevision()).isEqualTo(3);
+    assertThat(fixture.batchApplier.applied()).isEqualTo(new EntryId(3, 2));
   }
 
   @Test
   void restart_replayFromStoreIndex_appliesOnlyNewEntries() {
-    bench.put("a", "1");
-    List<Entry> log = new ArrayList<>(bench.log);
-    bench.propose(put("b"));
-    log.add(bench.log.getLast());
-    bench.close();
-    bench = new ApplyFixture(directory);
+    fixture.put("a", "1");
+    List<Entry> log = new ArrayList<>(fixture.log);
+    fixture.propose(put("b"));
+    log.add(fixture.log.getLast());
+    fixture.close();
+    fixture = new ApplyFixture(directory);
 
-    bench.batches.apply(log, bench.clock, () -> {});
+    fixture.batchApplier.apply(log, fixture.clock, () -> {});
 
-    assertThat(bench.keys()).containsExactly("a", "b");
-    assertThat(bench.store.currentRevision()).isEqualTo(3);
+    assertThat(fixture.keys()).containsExactly("a", "b");
+    assertThat(fixture.store.currentRevision()).isEqualTo(3);
   }
 
   @Test
   void missingEntry_stopsMember() {
     Entry third = new Entry(new EntryId(3, 3), EntryKind.NORMAL, ByteString.EMPTY);
 
-    assertThatThrownBy(() -> bench.batches.apply(List.of(third), bench.clock, () -> {}))
+    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(third), fixture.clock, () -> {}))
         .isInstanceOf(InvariantViolationException.class)
         .hasMessageContaining("follows");
   }
@@ -86,20 +86,20 @@ class BatchApplierTest {
     ByteString unknown = LogCommand.newBuilder().setVersion(1).build().toByteString();
     Entry entry = new Entry(new EntryId(3, 1), EntryKind.NORMAL, unknown);
 
-    assertThatThrownBy(() -> bench.batches.apply(List.of(entry), bench.clock, () -> {}))
+    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(entry), fixture.clock, () -> {}))
         .isInstanceOf(IncompatibleVersionException.class)
         .hasMessageContaining("does not know");
   }
 
   @Test
   void leaderNoOpEntry_applied_onlyAdvancesIndex() {
-    bench.append(ByteString.EMPTY);
+    fixture.append(ByteString.EMPTY);
 
-    bench.applyAll();
+    fixture.applyAll();
 
-    assertThat(bench.store.appliedIndex()).isEqualTo(1);
-    assertThat(bench.store.currentRevision()).isEqualTo(1);
-    assertThat(bench.appliedIndex.get()).isEqualTo(1);
+    assertThat(fixture.store.appliedIndex()).isEqualTo(1);
+    assertThat(fixture.store.currentRevision()).isEqualTo(1);
+    assertThat(fixture.appliedIndex.get()).isEqualTo(1);
   }
 
   /// Read-your-writes (spec/api.md §3): by the time a write is acknowledged, it is visible to every
@@ -107,94 +107,95 @@ class BatchApplierTest {
   @Test
   void response_isSentAfterEverythingElseIsPublished() {
     List<String> seen = new ArrayList<>();
-    bench.proposalTracker.submit(
+    fixture.proposalTracker.submit(
         Principal.ANONYMOUS,
         put("a"),
-        bench.loop,
+        fixture.loop,
         new ProposalTracker.Callback() {
           @Override
           public void onApplied(ApplyResult result) {
             seen.add(
                 "revision "
-                    + bench.store.currentRevision()
+                    + fixture.store.currentRevision()
                     + ", "
-                    + bench.changes.size()
+                    + fixture.changes.size()
                     + " change sets");
-            seen.add("applied " + bench.appliedIndex.get());
+            seen.add("applied " + fixture.appliedIndex.get());
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             seen.add(failure.toString());
           }
         });
 
-    bench.applyAll();
+    fixture.applyAll();
 
     assertThat(seen).containsExactly("revision 2, 1 change sets", "applied 1");
   }
 
   @Test
   void commandsOfOneBatch_publishTheirChangesInRevisionOrder() {
-    bench.propose(put("a"));
-    bench.propose(put("b"));
-    bench.propose(put("c"));
+    fixture.propose(put("a"));
+    fixture.propose(put("b"));
+    fixture.propose(put("c"));
 
-    bench.applyAll();
+    fixture.applyAll();
 
-    assertThat(bench.changes).extracting(ChangeSet::revision).containsExactly(2L, 3L, 4L);
+    assertThat(fixture.changes).extracting(ChangeSet::revision).containsExactly(2L, 3L, 4L);
   }
 
   /// Keep-alive responses are sent at a yield point and must not report a revoked lease too early.
   @Test
-  void leaseRevoked_nextPause_itsKeysAreNoLongerVisible() {
+  void leaseRevoked_nextYield_itsKeysAreNoLongerVisible() {
     grant(7);
-    bench.put("a", "1", 7);
+    fixture.put("a", "1", 7);
     List<Boolean> orphaned = new ArrayList<>();
-    bench.onPause =
+    fixture.onYield =
         () ->
             orphaned.add(
-                !bench.batches.leases().all().contains(new LeaseId(7))
-                    && bench.get("a").isPresent());
+                !fixture.batchApplier.leases().registry().contains(new LeaseId(7))
+                    && fixture.get("a").isPresent());
 
-    bench.propose(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
-    bench.propose(put("b"));
-    bench.applyAll();
+    fixture.propose(
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+    fixture.propose(put("b"));
+    fixture.applyAll();
 
     assertThat(orphaned).containsOnly(false);
   }
 
   @Test
-  void manyKeysOnALease_permissionScan_pausesAndReachesTheLastKey() {
+  void manyKeysOnLease_permissionScan_yieldsAndReachesLastKey() {
     grant(7);
-    ApplyBatch filling = bench.store.newBatch();
+    ApplyBatch filling = fixture.store.newBatch();
     WriteTxn txn = filling.write();
     for (int key = 1_000; key < 2_000; key++) {
       var _ = txn.put(bytes("k" + key), ByteString.EMPTY, 7);
     }
     var _ = txn.end();
     var _ = filling.commit(2, 3);
-    AtomicInteger pauses = new AtomicInteger();
-    ApplyBatch batch = bench.store.newBatch(pauses::incrementAndGet);
+    AtomicInteger yields = new AtomicInteger();
+    ApplyBatch batch = fixture.store.newBatch(yields::incrementAndGet);
 
     assertThat(batch.allAttachedKeysMatch(7, key -> !key.equals(bytes("k1999")))).isFalse();
-    assertThat(pauses).hasValueGreaterThan(2);
+    assertThat(yields).hasValueGreaterThan(2);
     assertThat(batch.allAttachedKeysMatch(7, _ -> true)).isTrue();
     batch.rollback();
   }
 
   @Test
-  void largeValue_readByAWrite_isNotHeldByTheResult() {
-    bench.put("a", "x".repeat(100_000));
+  void largeValue_readByWrite_isNotRetainedInResult() {
+    fixture.put("a", "x".repeat(100_000));
     TxnRequest.Builder get = TxnRequest.newBuilder();
     get.addSuccessBuilder().getRequestRangeBuilder().setKey(bytes("a"));
     PutRequest.Builder replace = PutRequest.newBuilder().setKey(bytes("a")).setPrevKv(true);
 
     List<ApplyFixture.Outcome> outcomes =
         List.of(
-            bench.propose(LogCommand.newBuilder().setTxn(get)),
-            bench.propose(LogCommand.newBuilder().setPut(replace)));
-    bench.applyAll();
+            fixture.propose(LogCommand.newBuilder().setTxn(get)),
+            fixture.propose(LogCommand.newBuilder().setPut(replace)));
+    fixture.applyAll();
 
     for (ApplyFixture.Outcome outcome : outcomes) {
       ApplyResult.Applied applied = (ApplyResult.Applied) outcome.result();
@@ -204,7 +205,7 @@ class BatchApplierTest {
   }
 
   private void grant(long id) {
-    bench.applied(
+    fixture.executeSuccessfully(
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60)));
   }
 

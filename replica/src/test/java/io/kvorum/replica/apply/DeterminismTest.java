@@ -57,60 +57,61 @@ class DeterminismTest {
     List<Entry> log;
     int hash;
     List<ChangeSet> changes;
-    try (ApplyFixture asked = new ApplyFixture(directory.resolve("asked" + seed))) {
-      filler.accept(asked, seed);
-      asked.applyAll(1);
-      log = List.copyOf(asked.log);
-      hash = asked.hash();
-      changes = List.copyOf(asked.changes);
+    try (ApplyFixture requested = new ApplyFixture(directory.resolve("asked" + seed))) {
+      filler.accept(requested, seed);
+      requested.applyAll(1);
+      log = List.copyOf(requested.log);
+      hash = requested.hash();
+      changes = List.copyOf(requested.changes);
     }
-    for (int cut : new int[] {7, 64, ENTRIES}) {
-      try (ApplyFixture other = new ApplyFixture(directory.resolve("cut" + cut + "-" + seed))) {
+    for (int batchSize : new int[] {7, 64, ENTRIES}) {
+      try (ApplyFixture other =
+          new ApplyFixture(directory.resolve("cut" + batchSize + "-" + seed))) {
         other.log.addAll(log);
-        other.applyAll(cut);
+        other.applyAll(batchSize);
 
-        assertThat(other.hash()).as("seed %d, batch size %d", seed, cut).isEqualTo(hash);
-        assertThat(other.changes).as("seed %d, batch size %d", seed, cut).isEqualTo(changes);
+        assertThat(other.hash()).as("seed %d, batch size %d", seed, batchSize).isEqualTo(hash);
+        assertThat(other.changes).as("seed %d, batch size %d", seed, batchSize).isEqualTo(changes);
       }
     }
-    assertThat(withRestarts(log, seed)).as("seed %d, restarts", seed).isEqualTo(hash);
+    assertThat(hashWithRestarts(log, seed)).as("seed %d, restarts", seed).isEqualTo(hash);
   }
 
-  private int withRestarts(List<Entry> log, long seed) {
-    Path place = directory.resolve("restarted" + seed);
+  private int hashWithRestarts(List<Entry> log, long seed) {
+    Path position = directory.resolve("restarted" + seed);
     int half = log.size() / 2;
-    try (ApplyFixture first = new ApplyFixture(place)) {
+    try (ApplyFixture first = new ApplyFixture(position)) {
       first.log.addAll(log.subList(0, half));
       first.applyAll(16);
     }
-    try (ApplyFixture second = new ApplyFixture(place)) {
+    try (ApplyFixture second = new ApplyFixture(position)) {
       second.log.addAll(log);
       second.applyAll(16);
       return second.hash();
     }
   }
 
-  private static void fill(ApplyFixture bench, long seed) {
+  private static void fill(ApplyFixture fixture, long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < ENTRIES; i++) {
-      var _ = bench.propose(command(random, bench.term));
+      var _ = fixture.propose(command(random, fixture.term));
     }
   }
 
-  private static void fillWithUsers(ApplyFixture bench, long seed) {
+  private static void fillWithUsers(ApplyFixture fixture, long seed) {
     Random random = new Random(seed);
     for (String name : List.of("alice", "bob")) {
-      var _ = bench.propose(AuthChanges.addUser(name));
-      var _ = bench.propose(AuthChanges.addRole(name));
-      var _ = bench.propose(AuthChanges.grantRole(name, name));
-      var _ = bench.propose(AuthChanges.grant(name, allow(READWRITE, "k", "k3")));
+      var _ = fixture.propose(AuthChanges.addUser(name));
+      var _ = fixture.propose(AuthChanges.addRole(name));
+      var _ = fixture.propose(AuthChanges.grantRole(name, name));
+      var _ = fixture.propose(AuthChanges.grant(name, allow(READWRITE, "k", "k3")));
     }
-    AuthChanges.enableWithRoot().forEach(bench::propose);
+    AuthChanges.enableWithRoot().forEach(fixture::propose);
     for (int i = 0; i < ENTRIES; i++) {
       boolean isChange = random.nextInt(20) == 0;
-      bench.principal =
+      fixture.principal =
           isChange ? Principal.MEMBER : new Principal.User(name(random), Long.MAX_VALUE);
-      var _ = bench.propose(isChange ? authChange(random) : command(random, bench.term));
+      var _ = fixture.propose(isChange ? authChange(random) : command(random, fixture.term));
     }
   }
 

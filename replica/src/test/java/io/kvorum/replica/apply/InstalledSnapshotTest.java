@@ -11,7 +11,7 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.raft.ProposalRejection;
-import io.kvorum.replica.LeaseOutcomes;
+import io.kvorum.replica.RecordingLeaseCallback;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.proposal.ProposalFailure;
@@ -71,7 +71,7 @@ class InstalledSnapshotTest {
     assertThat(behind.leases.list().stream().sorted().map(ListedLease::id))
         .containsExactly(new LeaseId(7));
     assertThat(behind.keys()).isEmpty();
-    assertThat(behind.rejection(grant(7))).isInstanceOf(Rejection.LeaseExists.class);
+    assertThat(behind.executeRejected(grant(7))).isInstanceOf(Rejection.LeaseExists.class);
     assertThat(behind.put("new", "2", 7)).isEqualTo(ahead.store.currentRevision() + 1);
   }
 
@@ -90,13 +90,13 @@ class InstalledSnapshotTest {
 
     install();
 
-    ClusterState state = behind.batches.clusterState();
+    ClusterState state = behind.batchApplier.clusterState();
     assertThat(state.membership().getMembers(0).getName()).isEqualTo("five");
     assertThat(state.alarms().isActive(AlarmType.NOSPACE)).isTrue();
     assertThat(behind.listener.all)
         .contains(new RecordingApplyListener.Notification.Membership(state));
     assertThat(behind.appliedIndex.get()).isEqualTo(ahead.appliedIndex.get());
-    assertThat(behind.rejection(put("more"))).isInstanceOf(Rejection.NoSpace.class);
+    assertThat(behind.executeRejected(put("more"))).isInstanceOf(Rejection.NoSpace.class);
   }
 
   @Test
@@ -116,7 +116,7 @@ class InstalledSnapshotTest {
   void staleLeader_snapshotInstalled_confirmsNoLease() {
     behind.becomeLeader(4);
     behind.clock.advance(Duration.ofSeconds(61)); // the lease has expired
-    LeaseOutcomes<KeepAliveResult> outcomes = new LeaseOutcomes<>();
+    RecordingLeaseCallback<KeepAliveResult> outcomes = new RecordingLeaseCallback<>();
     behind.leases.keepAlive(new LeaseId(8), behind.loop, outcomes, behind.clock.getAsLong());
     ahead.put("a", "1");
     ahead.put("b", "1");

@@ -31,8 +31,8 @@ public final class RecordingApplyListener implements ApplyListener {
   }
 
   @Override
-  public void onChanges(List<ChangeSet> more, long head, long compacted) {
-    changes.addAll(more);
+  public void onChanges(List<ChangeSet> newChanges, long currentRevision, long compacted) {
+    changes.addAll(newChanges);
   }
 
   @Override

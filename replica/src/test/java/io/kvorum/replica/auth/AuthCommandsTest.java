@@ -28,35 +28,35 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests user and role changes and their effect on other commands (spec/api.md §3.7).
 class AuthCommandsTest {
   @TempDir private Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory.resolve("member"));
+    fixture = new ApplyFixture(directory.resolve("member"));
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   private AuthState state() {
-    return bench.store.auth(AuthState::of);
+    return fixture.store.auth(AuthState::of);
   }
 
   private void assertRejected(LogCommand.Builder command, AuthError reason) {
-    assertThat(bench.rejection(command)).isEqualTo(new Rejection.Auth(reason));
+    assertThat(fixture.executeRejected(command)).isEqualTo(new Rejection.Auth(reason));
   }
 
   /// Adds Alice, who can write the prefix `a/`, and enables auth. Later commands are issued by the
   /// member itself.
   private void enableAuth() {
-    bench.applied(AuthChanges.addUser("alice"));
-    bench.applied(AuthChanges.addRole("writer"));
-    bench.applied(AuthChanges.grant("writer", allow(READWRITE, "a/", "a0")));
-    bench.applied(AuthChanges.grantRole("alice", "writer"));
-    AuthChanges.enableWithRoot().forEach(bench::applied);
-    bench.principal = Principal.MEMBER;
+    fixture.executeSuccessfully(AuthChanges.addUser("alice"));
+    fixture.executeSuccessfully(AuthChanges.addRole("writer"));
+    fixture.executeSuccessfully(AuthChanges.grant("writer", allow(READWRITE, "a/", "a0")));
+    fixture.executeSuccessfully(AuthChanges.grantRole("alice", "writer"));
+    AuthChanges.enableWithRoot().forEach(fixture::executeSuccessfully);
+    fixture.principal = Principal.MEMBER;
   }
 
   private Principal.User user(String name) {
@@ -71,12 +71,12 @@ class AuthCommandsTest {
   @Test
   void auth_enabledWithoutRoot_isRejected() {
     assertRejected(AuthChanges.enable(), AuthError.ROOT_USER_MISSING);
-    bench.applied(AuthChanges.addUser("root"));
+    fixture.executeSuccessfully(AuthChanges.addUser("root"));
     assertRejected(AuthChanges.enable(), AuthError.ROOT_ROLE_MISSING);
-    bench.applied(AuthChanges.grantRole("root", "root"));
+    fixture.executeSuccessfully(AuthChanges.grantRole("root", "root"));
     long revision = state().revision();
 
-    bench.applied(AuthChanges.enable());
+    fixture.executeSuccessfully(AuthChanges.enable());
 
     assertThat(state().isEnabled()).isTrue();
     assertThat(state().revision()).isEqualTo(revision);
@@ -84,22 +84,22 @@ class AuthCommandsTest {
 
   @Test
   void usersAndRoles_changed_incrementOnlyAuthRevision() {
-    long currentRevision = bench.store.currentRevision();
+    long currentRevision = fixture.store.currentRevision();
     assertThat(state().revision()).isEqualTo(1);
 
-    bench.applied(AuthChanges.addUser("alice"));
-    bench.applied(AuthChanges.addRole("writer"));
-    bench.applied(AuthChanges.grantRole("alice", "writer"));
-    bench.applied(AuthChanges.grantRole("alice", "writer"));
+    fixture.executeSuccessfully(AuthChanges.addUser("alice"));
+    fixture.executeSuccessfully(AuthChanges.addRole("writer"));
+    fixture.executeSuccessfully(AuthChanges.grantRole("alice", "writer"));
+    fixture.executeSuccessfully(AuthChanges.grantRole("alice", "writer"));
 
     assertThat(state().revision()).as("the second grant changed nothing").isEqualTo(4);
-    assertThat(bench.store.currentRevision()).isEqualTo(currentRevision);
+    assertThat(fixture.store.currentRevision()).isEqualTo(currentRevision);
   }
 
   @Test
   void invalidChanges_areRejectedWithReason() {
-    bench.applied(AuthChanges.addUser("alice"));
-    bench.applied(AuthChanges.addRole("writer"));
+    fixture.executeSuccessfully(AuthChanges.addUser("alice"));
+    fixture.executeSuccessfully(AuthChanges.addRole("writer"));
 
     assertRejected(AuthChanges.addUser(""), AuthError.USER_EMPTY);
     assertRejected(AuthChanges.addUser("alice"), AuthError.USER_EXISTS);
@@ -121,28 +121,28 @@ class AuthCommandsTest {
   @Test
   void root_whileAuthEnabled_cannotBeRemoved() {
     enableAuth();
-    bench.applied(AuthChanges.addRole("root"));
+    fixture.executeSuccessfully(AuthChanges.addRole("root"));
 
     assertRejected(AuthChanges.deleteUser("root"), AuthError.INVALID_MANAGEMENT);
     assertRejected(AuthChanges.revokeRole("root", "root"), AuthError.INVALID_MANAGEMENT);
     assertRejected(AuthChanges.deleteRole("root"), AuthError.INVALID_MANAGEMENT);
-    bench.applied(AuthChanges.disable());
-    bench.applied(AuthChanges.deleteUser("root"));
+    fixture.executeSuccessfully(AuthChanges.disable());
+    fixture.executeSuccessfully(AuthChanges.deleteUser("root"));
   }
 
   @Test
   void permissions_granted_areOrderedAndReplaceThoseForTheSameRange() {
-    bench.applied(AuthChanges.addRole("writer"));
-    bench.applied(AuthChanges.grant("writer", allow(WRITE, "b", "c")));
-    bench.applied(AuthChanges.grant("writer", allow(READ, "a", "")));
-    bench.applied(AuthChanges.grant("writer", allow(READ, "b", "")));
-    bench.applied(AuthChanges.grant("writer", allow(READWRITE, "b", "c")));
+    fixture.executeSuccessfully(AuthChanges.addRole("writer"));
+    fixture.executeSuccessfully(AuthChanges.grant("writer", allow(WRITE, "b", "c")));
+    fixture.executeSuccessfully(AuthChanges.grant("writer", allow(READ, "a", "")));
+    fixture.executeSuccessfully(AuthChanges.grant("writer", allow(READ, "b", "")));
+    fixture.executeSuccessfully(AuthChanges.grant("writer", allow(READWRITE, "b", "c")));
 
     Role writer = state().role("writer").orElseThrow();
 
     assertThat(writer.getKeyPermissionList())
         .containsExactly(allow(READ, "a", ""), allow(READWRITE, "b", "c"), allow(READ, "b", ""));
-    bench.applied(AuthChanges.revoke("writer", "b", "c"));
+    fixture.executeSuccessfully(AuthChanges.revoke("writer", "b", "c"));
     assertThat(state().role("writer").orElseThrow().getKeyPermissionList())
         .containsExactly(allow(READ, "a", ""), allow(READ, "b", ""));
   }
@@ -151,10 +151,10 @@ class AuthCommandsTest {
   void roleDeleted_usersLoseIt() {
     enableAuth();
 
-    bench.applied(AuthChanges.deleteRole("writer"));
+    fixture.executeSuccessfully(AuthChanges.deleteRole("writer"));
 
     assertThat(state().user("alice").orElseThrow().getRolesList()).isEmpty();
-    bench.principal = user("alice");
+    fixture.principal = user("alice");
     assertRejected(put("a/1", 0), AuthError.PERMISSION_DENIED);
   }
 
@@ -162,16 +162,16 @@ class AuthCommandsTest {
   void userCommands_requirePermissions() {
     enableAuth();
 
-    bench.principal = user("alice");
-    bench.applied(put("a/1", 0));
+    fixture.principal = user("alice");
+    fixture.executeSuccessfully(put("a/1", 0));
     assertRejected(put("b/1", 0), AuthError.PERMISSION_DENIED);
     assertRejected(AuthChanges.disable(), AuthError.PERMISSION_DENIED);
-    bench.principal = Principal.ANONYMOUS;
+    fixture.principal = Principal.ANONYMOUS;
     assertRejected(put("a/2", 0), AuthError.USER_EMPTY);
-    bench.principal = user("root");
-    bench.applied(put("b/1", 0));
+    fixture.principal = user("root");
+    fixture.executeSuccessfully(put("b/1", 0));
 
-    assertThat(bench.keys()).containsExactly("a/1", "b/1");
+    assertThat(fixture.keys()).containsExactly("a/1", "b/1");
   }
 
   @Test
@@ -179,30 +179,30 @@ class AuthCommandsTest {
     enableAuth();
     Principal identified = user("alice");
 
-    bench.applied(AuthChanges.addRole("other"));
+    fixture.executeSuccessfully(AuthChanges.addRole("other"));
 
-    bench.principal = identified;
+    fixture.principal = identified;
     assertRejected(put("a/1", 0), AuthError.OLD_REVISION);
   }
 
   @Test
   void leaseWithForbiddenKeys_userCannotAttachKeys() {
     enableAuth();
-    bench.applied(
+    fixture.executeSuccessfully(
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
-    bench.principal = user("alice");
-    bench.applied(put("a/1", 7));
-    bench.applied(put("a/2", 7));
-    bench.principal = Principal.MEMBER;
+    fixture.principal = user("alice");
+    fixture.executeSuccessfully(put("a/1", 7));
+    fixture.executeSuccessfully(put("a/2", 7));
+    fixture.principal = Principal.MEMBER;
 
-    bench.applied(put("b/1", 7));
+    fixture.executeSuccessfully(put("b/1", 7));
 
-    bench.principal = user("alice");
+    fixture.principal = user("alice");
     assertRejected(put("a/3", 7), AuthError.PERMISSION_DENIED);
     assertRejected(
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)),
         AuthError.PERMISSION_DENIED);
-    bench.applied(put("a/1", 0));
+    fixture.executeSuccessfully(put("a/1", 0));
   }
 
   @Test
@@ -212,16 +212,16 @@ class AuthCommandsTest {
         LogCommand.newBuilder()
             .setMemberAttributes(MemberAttributes.newBuilder().setMemberId(5).setName("five"));
 
-    bench.applied(attributes);
+    fixture.executeSuccessfully(attributes);
 
-    bench.principal = user("root");
+    fixture.principal = user("root");
     assertRejected(attributes, AuthError.PERMISSION_DENIED);
     assertRejected(AuthChanges.authenticate("root", 1, "secret"), AuthError.PERMISSION_DENIED);
   }
 
   @Test
   void authenticate_applied_issuesTokenValidUntilUserChanges() {
-    bench.principal = Principal.MEMBER;
+    fixture.principal = Principal.MEMBER;
     assertRejected(AuthChanges.authenticate("alice", 1, "secret"), AuthError.NOT_ENABLED);
     enableAuth();
     long revision = state().revision();
@@ -229,29 +229,29 @@ class AuthCommandsTest {
         AuthChanges.authenticate("alice", revision - 1, "secret"), AuthError.OLD_REVISION);
 
     String rest =
-        bench
+        fixture
             .execute(
                 AuthChanges.authenticate("alice", revision, "secret"), AuthenticateResponse.class)
             .getToken();
 
-    assertThat(rest).isEqualTo("." + bench.appliedIndex.get());
-    assertThat(bench.tokens.resolve("secret" + rest, revision)).contains(user("alice"));
-    bench.applied(AuthChanges.changePassword("alice"));
-    assertThat(bench.tokens.resolve("secret" + rest, revision)).isEmpty();
+    assertThat(rest).isEqualTo("." + fixture.appliedIndex.get());
+    assertThat(fixture.tokens.resolve("secret" + rest, revision)).contains(user("alice"));
+    fixture.executeSuccessfully(AuthChanges.changePassword("alice"));
+    assertThat(fixture.tokens.resolve("secret" + rest, revision)).isEmpty();
   }
 
   @Test
   void auth_disabled_invalidatesAllTokens() {
     enableAuth();
-    bench.execute(AuthChanges.authenticate("alice", state().revision(), "secret"));
-    String token = "secret." + bench.appliedIndex.get();
-    assertThat(bench.tokens.resolve(token, 1)).isPresent();
+    fixture.execute(AuthChanges.authenticate("alice", state().revision(), "secret"));
+    String token = "secret." + fixture.appliedIndex.get();
+    assertThat(fixture.tokens.resolve(token, 1)).isPresent();
 
-    bench.applied(AuthChanges.disable());
+    fixture.executeSuccessfully(AuthChanges.disable());
 
-    assertThat(bench.tokens.resolve(token, 1)).isEmpty();
-    bench.principal = Principal.ANONYMOUS;
-    bench.applied(put("b/1", 0));
+    assertThat(fixture.tokens.resolve(token, 1)).isEmpty();
+    fixture.principal = Principal.ANONYMOUS;
+    fixture.executeSuccessfully(put("b/1", 0));
   }
 
   @Test
@@ -259,13 +259,13 @@ class AuthCommandsTest {
     enableAuth();
     long revision = state().revision();
 
-    bench.close();
-    bench = new ApplyFixture(directory.resolve("member"));
+    fixture.close();
+    fixture = new ApplyFixture(directory.resolve("member"));
 
     assertThat(state().isEnabled()).isTrue();
     assertThat(state().revision()).isEqualTo(revision);
-    bench.principal = user("alice");
-    bench.applied(put("a/1", 0));
+    fixture.principal = user("alice");
+    fixture.executeSuccessfully(put("a/1", 0));
     assertRejected(put("b/1", 0), AuthError.PERMISSION_DENIED);
   }
 
@@ -275,11 +275,11 @@ class AuthCommandsTest {
     try (ApplyFixture behind = new ApplyFixture(directory.resolve("behind"))) {
       behind.tokens.register("alice", SimpleTokenProvider.hashOf("secret"), 1);
 
-      behind.install(bench, directory.resolve("checkpoint"));
+      behind.install(fixture, directory.resolve("checkpoint"));
 
       assertThat(behind.store.auth(AuthState::of).isEnabled()).isTrue();
       behind.principal = Principal.ANONYMOUS;
-      assertThat(behind.rejection(put("a/1", 0)))
+      assertThat(behind.executeRejected(put("a/1", 0)))
           .isEqualTo(new Rejection.Auth(AuthError.USER_EMPTY));
       assertThat(behind.tokens.resolve("secret.1", 1))
           .as("may have been invalidated in the meantime")
@@ -290,10 +290,10 @@ class AuthCommandsTest {
   @Test
   void unusedToken_expiresAfterTtl() {
     enableAuth();
-    bench.execute(AuthChanges.authenticate("alice", state().revision(), "secret"));
+    fixture.execute(AuthChanges.authenticate("alice", state().revision(), "secret"));
 
-    bench.clock.advance(Duration.ofMinutes(5));
+    fixture.clock.advance(Duration.ofMinutes(5));
 
-    assertThat(bench.tokens.resolve("secret." + bench.appliedIndex.get(), 1)).isEmpty();
+    assertThat(fixture.tokens.resolve("secret." + fixture.appliedIndex.get(), 1)).isEmpty();
   }
 }

@@ -81,10 +81,11 @@ class AuthStateTest {
 
   @Test
   void authDisabled_everythingIsAllowed() {
-    AuthState off = state.with(state.status().toBuilder().setEnabled(false).build());
+    AuthState disabled = state.with(state.status().toBuilder().setEnabled(false).build());
 
-    assertThat(off.authorize(Principal.ANONYMOUS, RequiredAccess.ROOT, leased)).isEmpty();
-    assertThat(off.authorize(Principal.ANONYMOUS, RequiredAccess.MEMBERS_ONLY, leased)).isEmpty();
+    assertThat(disabled.authorize(Principal.ANONYMOUS, RequiredAccess.ROOT, leased)).isEmpty();
+    assertThat(disabled.authorize(Principal.ANONYMOUS, RequiredAccess.MEMBERS_ONLY, leased))
+        .isEmpty();
   }
 
   @Test
@@ -204,14 +205,14 @@ class AuthStateTest {
   /// Matches which of these requests etcd allows, and its errors for the others.
   @Test
   void leaseWithoutKeys_read_needsAnyUser() {
-    Principal outdated = new Principal.User("alice", REVISION - 1);
+    Principal stale = new Principal.User("alice", REVISION - 1);
     assertThat(checkLeaseRead(BOB)).isEmpty();
-    assertThat(checkLeaseRead(outdated)).isEmpty();
+    assertThat(checkLeaseRead(stale)).isEmpty();
     assertThat(checkLeaseRead(Principal.ANONYMOUS)).contains(AuthError.USER_EMPTY);
 
     attached = Map.of(LEASE, List.of("a"));
 
-    assertThat(checkLeaseRead(outdated)).contains(AuthError.OLD_REVISION);
+    assertThat(checkLeaseRead(stale)).contains(AuthError.OLD_REVISION);
     assertThat(checkLeaseRead(new Principal.User("root", REVISION - 1))).isEmpty();
   }
 
@@ -224,16 +225,16 @@ class AuthStateTest {
   @Test
   void unknownUserNames_areAuthenticatedButHaveNoPermissions() {
     Principal unknownUser = new Principal.User("stranger", REVISION);
-    Principal nameless = new Principal.User("", REVISION);
+    Principal unnamed = new Principal.User("", REVISION);
 
     assertThat(checkRead(unknownUser, "a", "")).contains(AuthError.PERMISSION_DENIED);
-    assertThat(checkRead(nameless, "a", "")).contains(AuthError.PERMISSION_DENIED);
+    assertThat(checkRead(unnamed, "a", "")).contains(AuthError.PERMISSION_DENIED);
     assertThat(state.authorize(unknownUser, RequiredAccess.ROOT, leased))
         .contains(AuthError.USER_NOT_FOUND);
-    assertThat(state.authorize(nameless, RequiredAccess.ROOT, leased))
+    assertThat(state.authorize(unnamed, RequiredAccess.ROOT, leased))
         .contains(AuthError.USER_EMPTY);
     assertThat(state.authorize(unknownUser, RequiredAccess.ANY_USER, leased)).isEmpty();
-    assertThat(state.authorize(nameless, RequiredAccess.ANY_USER, leased)).isEmpty();
+    assertThat(state.authorize(unnamed, RequiredAccess.ANY_USER, leased)).isEmpty();
   }
 
   @Test
@@ -285,7 +286,7 @@ class AuthStateTest {
   }
 
   private static RequiredAccess readAccess(String key, String rangeEnd) {
-    return RequiredAccess.ofRead(
+    return RequiredAccess.forRead(
         RangeRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(rangeEnd)).build());
   }
 

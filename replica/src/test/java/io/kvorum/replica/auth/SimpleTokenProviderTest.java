@@ -84,7 +84,7 @@ class SimpleTokenProviderTest {
 
   @Test
   void userWithManyTokens_authenticatesAgain_losesOldest() {
-    for (int i = 0; i <= SimpleTokenProvider.MAX_PER_USER; i++) {
+    for (int i = 0; i <= SimpleTokenProvider.MAX_TOKENS_PER_USER; i++) {
       tokens.register("alice", SimpleTokenProvider.hashOf("secret" + i), 100 + i);
     }
 
@@ -94,7 +94,7 @@ class SimpleTokenProviderTest {
 
   @Test
   void userAtTheLimit_authenticatesAgain_losesTheLeastRecentlyUsedToken() {
-    for (int i = 0; i < SimpleTokenProvider.MAX_PER_USER; i++) {
+    for (int i = 0; i < SimpleTokenProvider.MAX_TOKENS_PER_USER; i++) {
       tokens.register("alice", SimpleTokenProvider.hashOf("secret" + i), 100 + i);
     }
     clock.advance(Duration.ofSeconds(1));
@@ -112,7 +112,7 @@ class SimpleTokenProviderTest {
   void tokenInUse_manyOthersAreIssuedAndExpire_staysValid() {
     tokens.register("alice", HASH, 42);
 
-    for (int i = 0; i < 3 * SimpleTokenProvider.MAX_PER_USER; i++) {
+    for (int i = 0; i < 3 * SimpleTokenProvider.MAX_TOKENS_PER_USER; i++) {
       clock.advance(TTL.dividedBy(10));
       tokens.register("alice", SimpleTokenProvider.hashOf("secret" + i), 100 + i);
 

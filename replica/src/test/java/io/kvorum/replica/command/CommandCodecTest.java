@@ -27,12 +27,12 @@ class CommandCodecTest {
     assertThat(ProposalId.of(decoded)).isEqualTo(ID);
   }
 
-  static List<Principal> requesters() {
+  static List<Principal> principals() {
     return List.of(Principal.ANONYMOUS, Principal.MEMBER, new Principal.User("alice", 300));
   }
 
   @ParameterizedTest
-  @MethodSource("requesters")
+  @MethodSource("principals")
   void command_encodedAndDecoded_keepsPrincipal(Principal principal) {
     assertThat(Principal.of(decoded(principal, put()))).isEqualTo(principal);
   }
@@ -55,7 +55,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void transactionNestedAsDeepAsTheLimitAllows_decodes() {
+  void transactionAtMaxNestingDepth_decodes() {
     TxnRequest txn = TxnRequest.getDefaultInstance();
     for (int level = 0; level < 127; level++) {
       txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(txn)).build();
@@ -67,7 +67,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void commandOfAnotherFormat_decoded_stopsTheMember() {
+  void unknownCommandFormat_decoded_stopsMember() {
     ByteString newer = LogCommand.newBuilder().setVersion(2).build().toByteString();
 
     assertThatThrownBy(() -> CommandCodec.decode(newer))

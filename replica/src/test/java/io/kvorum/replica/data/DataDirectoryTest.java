@@ -32,8 +32,8 @@ class DataDirectoryTest {
     return DataDirectory.open(root, Optional.empty(), () -> initialMember(CLUSTER, MEMBER));
   }
 
-  private static Foundation initialMember(long cluster, MemberId member) {
-    return new Foundation(cluster, member, List.of(), Foundation.Kind.FOUNDER);
+  private static BootstrapInfo initialMember(long cluster, MemberId member) {
+    return new BootstrapInfo(cluster, member, List.of(), BootstrapInfo.Kind.NEW_CLUSTER);
   }
 
   private void bootstrap() throws DataDirectoryException, IOException {
@@ -89,7 +89,7 @@ class DataDirectoryTest {
 
     try (DataDirectory directory = open()) {
       assertThat(directory.bootstrap()).isPresent();
-      assertThat(directory.wal().toFile().list()).containsExactly(DataDirectory.ETCD_GUARD);
+      assertThat(directory.wal().toFile().list()).containsExactly(DataDirectory.ETCD_GUARD_FILE);
     }
   }
 
@@ -116,7 +116,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void newerFormat_opened_isRejectedWithBothNumbers() throws Exception {
+  void newerFormat_opened_isRejectedWithBothVersions() throws Exception {
     bootstrap();
     Path identity = root.resolve("member").resolve(StoreIdentity.FILE_NAME);
     Files.writeString(identity, "format=2\nanything=else\n");
@@ -162,7 +162,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void logWithoutIdentity_opened_isRejectedAndKept() throws Exception {
+  void logWithoutIdentity_opened_isRejectedAndPreserved() throws Exception {
     bootstrap();
     Files.delete(root.resolve("member").resolve(StoreIdentity.FILE_NAME));
 
@@ -192,7 +192,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void directoryWithoutTheEtcdGuard_opened_getsIt() throws Exception {
+  void directoryWithoutEtcdGuard_opened_guardIsCreated() throws Exception {
     bootstrap();
     Path guard = root.resolve("member/wal/kvorum.wal");
     Files.delete(guard);
@@ -203,8 +203,9 @@ class DataDirectoryTest {
   }
 
   @Test
-  void joiningMember_opened_hasTheEtcdGuardBeforeItsLog() throws Exception {
-    Foundation joiner = new Foundation(CLUSTER, MEMBER, List.of(), Foundation.Kind.JOINER);
+  void joiningMember_opened_createsEtcdGuardBeforeLog() throws Exception {
+    BootstrapInfo joiner =
+        new BootstrapInfo(CLUSTER, MEMBER, List.of(), BootstrapInfo.Kind.EXISTING_CLUSTER);
 
     DataDirectory.open(root, Optional.empty(), () -> joiner).close();
 

@@ -26,8 +26,8 @@ class DiskMonitorTest {
   void latency_grows_failsReadinessAndThenLiveness(long millis, boolean isReady, boolean isLive) {
     latency = Duration.ofMillis(millis);
 
-    assertThat(monitor.readinessProblem().isEmpty()).isEqualTo(isReady);
-    assertThat(monitor.livenessProblem().isEmpty()).isEqualTo(isLive);
+    assertThat(monitor.checkReadiness().isEmpty()).isEqualTo(isReady);
+    assertThat(monitor.checkLiveness().isEmpty()).isEqualTo(isLive);
   }
 
   @Test

@@ -10,15 +10,15 @@ import org.junit.jupiter.api.Test;
 class FlushSchedulerTest {
   private final AtomicLong applied = new AtomicLong(1_000);
   private int flushes;
-  private final FlushScheduler schedule =
+  private final FlushScheduler scheduler =
       new FlushScheduler(100, applied::get, () -> flushes++, 950, () -> 0);
 
   private void tickAtSeconds(long seconds) {
-    schedule.tick(TimeUnit.SECONDS.toNanos(seconds));
+    scheduler.tick(TimeUnit.SECONDS.toNanos(seconds));
   }
 
   @Test
-  void enoughEntriesApplied_flushes_andAgainAfterAsManyMore() {
+  void entryThresholdReached_flushesEachTime() {
     tickAtSeconds(0);
     assertThat(flushes).isZero();
 
@@ -26,7 +26,7 @@ class FlushSchedulerTest {
     tickAtSeconds(1);
     assertThat(flushes).isEqualTo(1);
 
-    schedule.onStateDurable(1_050);
+    scheduler.onStateDurable(1_050);
     tickAtSeconds(100);
     assertThat(flushes).isEqualTo(1);
 
@@ -38,7 +38,7 @@ class FlushSchedulerTest {
   @Test
   void stateFlushedForAnotherReason_doesNotFlushAgain() {
     applied.set(2_000);
-    schedule.onStateDurable(1_950);
+    scheduler.onStateDurable(1_950);
 
     tickAtSeconds(1);
 
@@ -49,7 +49,7 @@ class FlushSchedulerTest {
   void manyEntriesPerSecond_flushesOnlyEveryFewSeconds() {
     for (int tenths = 0; tenths < 100; tenths++) {
       applied.addAndGet(1_000);
-      schedule.tick(TimeUnit.MILLISECONDS.toNanos(tenths * 100L));
+      scheduler.tick(TimeUnit.MILLISECONDS.toNanos(tenths * 100L));
     }
 
     assertThat(flushes).isEqualTo(2);

@@ -79,7 +79,7 @@ class DuplicateKeyDetectorTest {
     for (int seed = 0; seed < rounds; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       TxnRequest transaction = RandomTransactions.next(random);
-      boolean expected = PairwiseDuplicates.in(transaction);
+      boolean expected = NaiveDuplicateKeyDetector.hasDuplicates(transaction);
       duplicates += expected ? 1 : 0;
 
       assertThat(DuplicateKeyDetector.hasDuplicates(transaction))

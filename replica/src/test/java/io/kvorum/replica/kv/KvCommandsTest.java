@@ -26,65 +26,67 @@ import org.junit.jupiter.api.io.TempDir;
 /// spec/api.md §8 by number.
 class KvCommandsTest {
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   /// Case 1.
   @Test
   void freshStore_firstPut_isRevisionTwo() {
-    assertThat(bench.store.currentRevision()).isEqualTo(1);
+    assertThat(fixture.store.currentRevision()).isEqualTo(1);
 
-    long revision = bench.put("a", "x");
+    long revision = fixture.put("a", "x");
 
     assertThat(revision).isEqualTo(2);
-    assertThat(bench.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 2, 1, 0));
+    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 2, 1, 0));
   }
 
   @Test
   void existingKey_putAgain_keepsCreateRevisionAndIncrementsVersion() {
-    bench.put("a", "x");
+    fixture.put("a", "x");
 
-    bench.put("a", "x");
+    fixture.put("a", "x");
 
-    assertThat(bench.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
+    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
   }
 
   /// Case 15.
   @Test
   void emptyValueReplaced_withPrevKv_isPresentAndEmpty() {
-    bench.put("a", "");
+    fixture.put("a", "");
 
-    PutResponse response = bench.execute(put(putRequest("a").setPrevKv(true)), PutResponse.class);
-    PutResponse ofNewKey = bench.execute(put(putRequest("b").setPrevKv(true)), PutResponse.class);
+    PutResponse response = fixture.execute(put(putRequest("a").setPrevKv(true)), PutResponse.class);
+    PutResponse newKeyResponse =
+        fixture.execute(put(putRequest("b").setPrevKv(true)), PutResponse.class);
 
     assertThat(response.hasPrevKv()).isTrue();
     assertThat(response.getPrevKv().getValue().isEmpty()).isTrue();
-    assertThat(ofNewKey.hasPrevKv()).isFalse();
+    assertThat(newKeyResponse.hasPrevKv()).isFalse();
     assertThat(response.hasHeader()).isFalse();
   }
 
   @Test
   void unknownLease_put_isRejectedBeforeTheMissingKey() {
-    Rejection rejection = bench.rejection(put(putRequest("a").setLease(7).setIgnoreValue(true)));
+    Rejection rejection =
+        fixture.executeRejected(put(putRequest("a").setLease(7).setIgnoreValue(true)));
 
     assertThat(rejection).isEqualTo(new Rejection.LeaseNotFound(new LeaseId(7)));
-    assertThat(bench.store.currentRevision()).isEqualTo(1);
+    assertThat(fixture.store.currentRevision()).isEqualTo(1);
   }
 
   @Test
   void missingKey_ignoreValueOrLease_isRejected() {
-    assertThat(bench.rejection(put(putRequest("a").setIgnoreValue(true))))
+    assertThat(fixture.executeRejected(put(putRequest("a").setIgnoreValue(true))))
         .isEqualTo(new Rejection.KeyNotFound());
-    assertThat(bench.rejection(put(putRequest("a").setIgnoreLease(true))))
+    assertThat(fixture.executeRejected(put(putRequest("a").setIgnoreLease(true))))
         .isEqualTo(new Rejection.KeyNotFound());
   }
 
@@ -92,33 +94,34 @@ class KvCommandsTest {
   @Test
   void ignoreValueWithoutLease_oldLeaseRevoked_keySurvives() {
     grant(7);
-    bench.put("a", "x", 7);
+    fixture.put("a", "x", 7);
 
-    bench.execute(put(putRequest("a").setValue(bytes("")).setIgnoreValue(true)));
-    bench.execute(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+    fixture.execute(put(putRequest("a").setValue(bytes("")).setIgnoreValue(true)));
+    fixture.execute(
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
 
-    assertThat(bench.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
+    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
   }
 
   @Test
   void ignoreLease_valueReplaced_staysAttached() {
     grant(7);
-    bench.put("a", "x", 7);
+    fixture.put("a", "x", 7);
 
-    bench.execute(put(putRequest("a").setValue(bytes("y")).setIgnoreLease(true)));
+    fixture.execute(put(putRequest("a").setValue(bytes("y")).setIgnoreLease(true)));
 
-    assertThat(bench.get("a")).contains(new KeyValue(bytes("a"), bytes("y"), 2, 3, 2, 7));
-    assertThat(bench.store.attachedKeys(7)).containsExactly(bytes("a"));
+    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("y"), 2, 3, 2, 7));
+    assertThat(fixture.store.attachedKeys(7)).containsExactly(bytes("a"));
   }
 
   @Test
   void rangeDeleted_withPrevKv_returnsKeysInOrderInOneRevision() {
-    bench.put("b", "2");
-    bench.put("a", "1");
-    bench.put("c", "3");
+    fixture.put("b", "2");
+    fixture.put("a", "1");
+    fixture.put("c", "3");
 
     DeleteRangeResponse response =
-        bench.execute(
+        fixture.execute(
             delete(
                 DeleteRangeRequest.newBuilder()
                     .setKey(bytes("a"))
@@ -130,21 +133,23 @@ class KvCommandsTest {
     assertThat(response.getPrevKvsList())
         .extracting(pair -> pair.getKey().toStringUtf8())
         .containsExactly("a", "b");
-    assertThat(bench.store.currentRevision()).isEqualTo(5);
-    assertThat(bench.changes.getLast().changes()).hasSize(2);
-    assertThat(bench.keys()).containsExactly("c");
+    assertThat(fixture.store.currentRevision()).isEqualTo(5);
+    assertThat(fixture.changes.getLast().changes()).hasSize(2);
+    assertThat(fixture.keys()).containsExactly("c");
   }
 
   /// Cases 6 and 19.
   @Test
   void nothingDeleted_revisionIsUnchanged() {
-    bench.put("a", "1");
+    fixture.put("a", "1");
 
     long missing =
-        bench.applied(delete(DeleteRangeRequest.newBuilder().setKey(bytes("z")))).revision();
+        fixture
+            .executeSuccessfully(delete(DeleteRangeRequest.newBuilder().setKey(bytes("z"))))
+            .revision();
     long backwards =
-        bench
-            .applied(
+        fixture
+            .executeSuccessfully(
                 delete(DeleteRangeRequest.newBuilder().setKey(bytes("d")).setRangeEnd(bytes("b"))))
             .revision();
 
@@ -155,29 +160,29 @@ class KvCommandsTest {
   /// Cases 3 and 5.
   @Test
   void compaction_repeatedOrAtFutureRevision_isRejected() {
-    bench.put("a", "1");
-    bench.put("a", "2");
+    fixture.put("a", "1");
+    fixture.put("a", "2");
 
-    assertThat(bench.applied(compaction(3)).revision()).isEqualTo(3);
-    assertThat(bench.rejection(compaction(3)))
+    assertThat(fixture.executeSuccessfully(compaction(3)).revision()).isEqualTo(3);
+    assertThat(fixture.executeRejected(compaction(3)))
         .isEqualTo(new Rejection.Compacted(new RevisionBounds(3, 3)));
-    assertThat(bench.rejection(compaction(4)))
+    assertThat(fixture.executeRejected(compaction(4)))
         .isEqualTo(new Rejection.FutureRevision(new RevisionBounds(4, 3)));
-    assertThat(bench.get("a")).isPresent();
+    assertThat(fixture.get("a")).isPresent();
   }
 
   @Test
   void compactionAtZero_firstTime_succeedsOnce() {
-    bench.applied(compaction(0));
+    fixture.executeSuccessfully(compaction(0));
 
-    assertThat(bench.rejection(compaction(0)))
+    assertThat(fixture.executeRejected(compaction(0)))
         .isEqualTo(new Rejection.Compacted(new RevisionBounds(0, 0)));
-    assertThat(bench.rejection(compaction(-3)))
+    assertThat(fixture.executeRejected(compaction(-3)))
         .isEqualTo(new Rejection.Compacted(new RevisionBounds(-3, 0)));
   }
 
   private void grant(long id) {
-    bench.execute(
+    fixture.execute(
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60)));
   }
 

@@ -35,7 +35,7 @@ class RequestValidatorTest {
   private static final RequestOp NO_OPERATION = RequestOp.getDefaultInstance();
   private static final Compare COMPARE = Compare.newBuilder().setKey(bytes("c")).build();
 
-  private final RequestValidator checks = new RequestValidator(MAX_TXN_OPERATIONS);
+  private final RequestValidator validator = new RequestValidator(MAX_TXN_OPERATIONS);
 
   static Stream<Arguments> ranges() {
     return Stream.of(
@@ -46,23 +46,25 @@ class RequestValidatorTest {
             ValidationError.EMPTY_KEY),
         arguments(
             "72: sort_order 200",
-            keyed().setSortOrderValue(200),
+            rangeWithKey().setSortOrderValue(200),
             ValidationError.INVALID_SORT_OPTION),
         arguments(
             "72: sort_target 100",
-            keyed().setSortTargetValue(100),
+            rangeWithKey().setSortTargetValue(100),
             ValidationError.INVALID_SORT_OPTION),
         arguments(
-            "sort order -1", keyed().setSortOrderValue(-1), ValidationError.INVALID_SORT_OPTION));
+            "sort order -1",
+            rangeWithKey().setSortOrderValue(-1),
+            ValidationError.INVALID_SORT_OPTION));
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("ranges")
   void invalidRange_validated_reportsError(
       String name, RangeRequest.Builder range, ValidationError validationError) {
-    assertThat(checks.check(range.build())).contains(validationError);
-    assertThat(checks.checkStream(range.build())).contains(validationError);
-    assertThat(checks.check(txn(RequestOp.newBuilder().setRequestRange(range).build())))
+    assertThat(validator.check(range.build())).contains(validationError);
+    assertThat(validator.checkStream(range.build())).contains(validationError);
+    assertThat(validator.check(txn(RequestOp.newBuilder().setRequestRange(range).build())))
         .contains(validationError);
   }
 
@@ -70,75 +72,76 @@ class RequestValidatorTest {
   void rangeOfEverySortOption_checked_passes() {
     for (SortOrder order : List.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND)) {
       for (SortTarget target : List.of(SortTarget.KEY, SortTarget.VERSION, SortTarget.VALUE)) {
-        RangeRequest request = keyed().setSortOrder(order).setSortTarget(target).build();
+        RangeRequest request = rangeWithKey().setSortOrder(order).setSortTarget(target).build();
 
-        assertThat(checks.check(request)).isEmpty();
+        assertThat(validator.check(request)).isEmpty();
       }
     }
   }
 
   static Stream<Arguments> streams() {
     return Stream.of(
-        arguments(keyed(), Optional.empty()),
-        arguments(keyed().setSortOrder(SortOrder.ASCEND), Optional.empty()),
-        arguments(keyed().setSortTarget(SortTarget.MOD), Optional.empty()),
+        arguments(rangeWithKey(), Optional.empty()),
+        arguments(rangeWithKey().setSortOrder(SortOrder.ASCEND), Optional.empty()),
+        arguments(rangeWithKey().setSortTarget(SortTarget.MOD), Optional.empty()),
         arguments(
-            keyed().setSortOrder(SortOrder.ASCEND).setSortTarget(SortTarget.MOD),
-            Optional.of(ValidationError.STREAM_WITH_SORT_ORDER)),
+            rangeWithKey().setSortOrder(SortOrder.ASCEND).setSortTarget(SortTarget.MOD),
+            Optional.of(ValidationError.STREAM_SORT_UNSUPPORTED)),
         arguments(
-            keyed().setSortOrder(SortOrder.DESCEND),
-            Optional.of(ValidationError.STREAM_WITH_SORT_ORDER)),
+            rangeWithKey().setSortOrder(SortOrder.DESCEND),
+            Optional.of(ValidationError.STREAM_SORT_UNSUPPORTED)),
         arguments(
-            keyed().setMinModRevision(-1),
-            Optional.of(ValidationError.STREAM_WITH_REVISION_FILTER)),
+            rangeWithKey().setMinModRevision(-1),
+            Optional.of(ValidationError.STREAM_FILTER_UNSUPPORTED)),
         arguments(
-            keyed().setMaxModRevision(4), Optional.of(ValidationError.STREAM_WITH_REVISION_FILTER)),
+            rangeWithKey().setMaxModRevision(4),
+            Optional.of(ValidationError.STREAM_FILTER_UNSUPPORTED)),
         arguments(
-            keyed().setMinCreateRevision(5),
-            Optional.of(ValidationError.STREAM_WITH_REVISION_FILTER)),
+            rangeWithKey().setMinCreateRevision(5),
+            Optional.of(ValidationError.STREAM_FILTER_UNSUPPORTED)),
         arguments(
-            keyed().setMaxCreateRevision(6),
-            Optional.of(ValidationError.STREAM_WITH_REVISION_FILTER)));
+            rangeWithKey().setMaxCreateRevision(6),
+            Optional.of(ValidationError.STREAM_FILTER_UNSUPPORTED)));
   }
 
   @ParameterizedTest
   @MethodSource("streams")
-  void rangeStream_checked_takesKeyOrderWithoutFiltersOnly(
+  void rangeStream_validated_allowsOnlyKeyOrderWithoutFilters(
       RangeRequest.Builder range, Optional<ValidationError> expected) {
-    assertThat(checks.checkStream(range.build())).isEqualTo(expected);
+    assertThat(validator.checkStream(range.build())).isEqualTo(expected);
   }
 
   static Stream<Arguments> puts() {
-    PutRequest.Builder keyed = PutRequest.newBuilder().setKey(bytes("k"));
+    PutRequest.Builder rangeWithKey = PutRequest.newBuilder().setKey(bytes("k"));
     return Stream.of(
         arguments(PutRequest.newBuilder(), Optional.of(ValidationError.EMPTY_KEY)),
         arguments(
             PutRequest.newBuilder().setValue(bytes("v")).setIgnoreValue(true),
             Optional.of(ValidationError.EMPTY_KEY)),
         arguments(
-            keyed.clone().setIgnoreValue(true).setValue(bytes("v")),
+            rangeWithKey.clone().setIgnoreValue(true).setValue(bytes("v")),
             Optional.of(ValidationError.VALUE_PROVIDED)),
         arguments(
-            keyed.clone().setIgnoreLease(true).setLease(7),
+            rangeWithKey.clone().setIgnoreLease(true).setLease(7),
             Optional.of(ValidationError.LEASE_PROVIDED)),
         arguments(
-            keyed
+            rangeWithKey
                 .clone()
                 .setIgnoreValue(true)
                 .setValue(bytes("v"))
                 .setIgnoreLease(true)
                 .setLease(7),
             Optional.of(ValidationError.VALUE_PROVIDED)),
-        arguments(keyed.clone().setIgnoreValue(true).setLease(7), Optional.empty()),
-        arguments(keyed.clone().setIgnoreLease(true).setValue(bytes("v")), Optional.empty()),
-        arguments(keyed.clone(), Optional.empty()));
+        arguments(rangeWithKey.clone().setIgnoreValue(true).setLease(7), Optional.empty()),
+        arguments(rangeWithKey.clone().setIgnoreLease(true).setValue(bytes("v")), Optional.empty()),
+        arguments(rangeWithKey.clone(), Optional.empty()));
   }
 
   @ParameterizedTest
   @MethodSource("puts")
   void put_validated_reportsFirstError(PutRequest.Builder put, Optional<ValidationError> expected) {
-    assertThat(checks.check(put.build())).isEqualTo(expected);
-    assertThat(checks.check(txn(RequestOp.newBuilder().setRequestPut(put).build())))
+    assertThat(validator.check(put.build())).isEqualTo(expected);
+    assertThat(validator.check(txn(RequestOp.newBuilder().setRequestPut(put).build())))
         .isEqualTo(expected);
   }
 
@@ -146,8 +149,8 @@ class RequestValidatorTest {
   void deleteWithoutKey_checked_isRejected() {
     DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setRangeEnd(bytes("z")).build();
 
-    assertThat(checks.check(request)).contains(ValidationError.EMPTY_KEY);
-    assertThat(checks.check(txn(RequestOp.newBuilder().setRequestDeleteRange(request).build())))
+    assertThat(validator.check(request)).contains(ValidationError.EMPTY_KEY);
+    assertThat(validator.check(txn(RequestOp.newBuilder().setRequestDeleteRange(request).build())))
         .contains(ValidationError.EMPTY_KEY);
   }
 
@@ -203,32 +206,33 @@ class RequestValidatorTest {
   @MethodSource("transactions")
   void transaction_validated_reportsFirstError(
       String name, TxnRequest transaction, Optional<ValidationError> expected) {
-    assertThat(checks.check(transaction)).isEqualTo(expected);
+    assertThat(validator.check(transaction)).isEqualTo(expected);
   }
 
   @Test
-  void nestedLevels_eachOfOneOperation_passUpTo127() {
-    assertThat(checks.check(nest(127, put("deep")))).isEmpty();
-    assertThat(checks.check(nest(128, put("deep")))).contains(ValidationError.TOO_MANY_OPERATIONS);
+  void oneOperationPerLevel_passesUpToDepth127() {
+    assertThat(validator.check(nest(127, put("deep")))).isEmpty();
+    assertThat(validator.check(nest(128, put("deep"))))
+        .contains(ValidationError.TOO_MANY_OPERATIONS);
   }
 
   @Test
-  void nestedTransaction_afterItsParentsLongestList_hasTheRestOfTheBudget() {
+  void nestedTransaction_getsBudgetRemainingAfterParentsLongestList() {
     TxnRequest fits = txn(nested(txn(copies(125, range("r")), List.of())), range("a"), range("b"));
     TxnRequest doesNot =
         txn(nested(txn(copies(126, range("r")), List.of())), range("a"), range("b"));
 
-    assertThat(checks.check(fits)).isEmpty();
-    assertThat(checks.check(doesNot)).contains(ValidationError.TOO_MANY_OPERATIONS);
+    assertThat(validator.check(fits)).isEmpty();
+    assertThat(validator.check(doesNot)).contains(ValidationError.TOO_MANY_OPERATIONS);
   }
 
   @Test
   void nestedEmptyTransaction_budgetExhausted_passes() {
-    assertThat(checks.check(nest(127, nested()))).isEmpty();
+    assertThat(validator.check(nest(127, nested()))).isEmpty();
   }
 
   @Test
-  void largerOperationBudget_deepNest_isStillBounded() {
+  void largerOperationBudget_nestingDepthIsStillBounded() {
     RequestValidator generous = new RequestValidator(100_000);
 
     assertThat(generous.check(nest(128, put("deep")))).isEmpty();
@@ -237,7 +241,7 @@ class RequestValidatorTest {
     assertThat(generous.check(txn(copies(100_000, range("r")), List.of()))).isEmpty();
   }
 
-  private static RangeRequest.Builder keyed() {
+  private static RangeRequest.Builder rangeWithKey() {
     return RangeRequest.newBuilder().setKey(bytes("k"));
   }
 

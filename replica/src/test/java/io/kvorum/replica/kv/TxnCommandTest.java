@@ -32,26 +32,26 @@ import org.junit.jupiter.api.io.TempDir;
 /// number.
 class TxnCommandTest {
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
   void compareSucceeds_successBranchRuns_inOneRevision() {
-    bench.put("a", "1");
+    fixture.put("a", "1");
 
     TxnResponse response =
         run(
             TxnRequest.newBuilder()
-                .addCompare(created("a", 2))
+                .addCompare(createRevisionEquals("a", 2))
                 .addSuccess(put("b", "x"))
                 .addSuccess(put("c", "y"))
                 .addFailure(put("d", "z")));
@@ -59,27 +59,27 @@ class TxnCommandTest {
     assertThat(response.getSucceeded()).isTrue();
     assertThat(response.hasHeader()).isFalse();
     assertThat(response.getResponsesCount()).isEqualTo(2);
-    assertThat(bench.store.currentRevision()).isEqualTo(3);
-    assertThat(bench.changes.getLast().changes()).hasSize(2);
-    assertThat(bench.keys()).containsExactly("a", "b", "c");
+    assertThat(fixture.store.currentRevision()).isEqualTo(3);
+    assertThat(fixture.changes.getLast().changes()).hasSize(2);
+    assertThat(fixture.keys()).containsExactly("a", "b", "c");
   }
 
   @Test
   void putsWithIgnoreValue_copyMoreThanSixteenMebibytes_areRejected() {
     TxnRequest.Builder touches = TxnRequest.newBuilder();
     for (int i = 0; i < 16; i++) {
-      bench.put("key-" + i, "v".repeat(1 << 20));
+      fixture.put("key-" + i, "v".repeat(1 << 20));
       touches.addSuccess(
           put(PutRequest.newBuilder().setKey(bytes("key-" + i)).setIgnoreValue(true)));
     }
     assertThat(run(touches).getResponsesCount()).isEqualTo(16);
-    bench.put("key-0", "v".repeat((1 << 20) + 1));
-    long currentRevision = bench.store.currentRevision();
+    fixture.put("key-0", "v".repeat((1 << 20) + 1));
+    long currentRevision = fixture.store.currentRevision();
 
-    Rejection rejection = bench.rejection(txn(touches));
+    Rejection rejection = fixture.executeRejected(txn(touches));
 
-    assertThat(rejection).isEqualTo(new Rejection.KeptValuesTooLarge());
-    assertThat(bench.store.currentRevision()).isEqualTo(currentRevision);
+    assertThat(rejection).isEqualTo(new Rejection.RetainedValuesTooLarge());
+    assertThat(fixture.store.currentRevision()).isEqualTo(currentRevision);
   }
 
   @Test
@@ -87,18 +87,18 @@ class TxnCommandTest {
     TxnResponse response =
         run(
             TxnRequest.newBuilder()
-                .addCompare(created("a", 2))
+                .addCompare(createRevisionEquals("a", 2))
                 .addSuccess(put("b", "x"))
                 .addFailure(put("d", "z")));
 
     assertThat(response.getSucceeded()).isFalse();
-    assertThat(bench.keys()).containsExactly("d");
+    assertThat(fixture.keys()).containsExactly("d");
   }
 
   /// Case 7.
   @Test
   void rangesAroundPut_seeStateAtTheirPosition() {
-    bench.put("a", "1");
+    fixture.put("a", "1");
 
     TxnResponse response =
         run(
@@ -108,15 +108,18 @@ class TxnCommandTest {
                 .addSuccess(range("b", 0)));
 
     assertThat(response.getResponses(0).getResponseRange().getCount()).isZero();
-    assertThat(response.getResponses(0).getResponseRange().getHeader()).isEqualTo(only(2));
-    assertThat(response.getResponses(1).getResponsePut().getHeader()).isEqualTo(only(3));
+    assertThat(response.getResponses(0).getResponseRange().getHeader())
+        .isEqualTo(headerWithRevision(2));
+    assertThat(response.getResponses(1).getResponsePut().getHeader())
+        .isEqualTo(headerWithRevision(3));
     assertThat(response.getResponses(2).getResponseRange().getKvs(0).getModRevision()).isEqualTo(3);
-    assertThat(response.getResponses(2).getResponseRange().getHeader()).isEqualTo(only(3));
+    assertThat(response.getResponses(2).getResponseRange().getHeader())
+        .isEqualTo(headerWithRevision(3));
   }
 
   @Test
   void deletes_innerHeaders_haveNewRevisionAfterFirstChange() {
-    bench.put("a", "1");
+    fixture.put("a", "1");
 
     TxnResponse response =
         run(
@@ -125,17 +128,20 @@ class TxnCommandTest {
                 .addSuccess(delete("a"))
                 .addSuccess(delete("z")));
 
-    assertThat(response.getResponses(0).getResponseDeleteRange().getHeader()).isEqualTo(only(2));
-    assertThat(response.getResponses(1).getResponseDeleteRange().getHeader()).isEqualTo(only(3));
-    assertThat(response.getResponses(2).getResponseDeleteRange().getHeader()).isEqualTo(only(3));
+    assertThat(response.getResponses(0).getResponseDeleteRange().getHeader())
+        .isEqualTo(headerWithRevision(2));
+    assertThat(response.getResponses(1).getResponseDeleteRange().getHeader())
+        .isEqualTo(headerWithRevision(3));
+    assertThat(response.getResponses(2).getResponseDeleteRange().getHeader())
+        .isEqualTo(headerWithRevision(3));
   }
 
   /// Case 6.
   @Test
   void nothingChanged_revisionIsUnchanged() {
-    bench.put("a", "1");
+    fixture.put("a", "1");
 
-    var applied = bench.applied(txn(TxnRequest.newBuilder().addSuccess(delete("z"))));
+    var applied = fixture.executeSuccessfully(txn(TxnRequest.newBuilder().addSuccess(delete("z"))));
 
     assertThat(applied.revision()).isEqualTo(2);
   }
@@ -149,7 +155,7 @@ class TxnCommandTest {
                 .addSuccess(
                     nested(
                         TxnRequest.newBuilder()
-                            .addCompare(created("a", 0))
+                            .addCompare(createRevisionEquals("a", 0))
                             .addSuccess(put("absent", "x"))
                             .addFailure(put("present", "x")))));
 
@@ -157,9 +163,9 @@ class TxnCommandTest {
     assertThat(inner.getSucceeded()).isTrue();
     assertThat(inner.hasHeader()).isTrue();
     assertThat(inner.getHeader()).isEqualTo(ResponseHeader.getDefaultInstance());
-    assertThat(inner.getResponses(0).getResponsePut().getHeader()).isEqualTo(only(2));
-    assertThat(bench.keys()).containsExactly("a", "absent");
-    assertThat(bench.store.currentRevision()).isEqualTo(2);
+    assertThat(inner.getResponses(0).getResponsePut().getHeader()).isEqualTo(headerWithRevision(2));
+    assertThat(fixture.keys()).containsExactly("a", "absent");
+    assertThat(fixture.store.currentRevision()).isEqualTo(2);
   }
 
   @Test
@@ -171,36 +177,36 @@ class TxnCommandTest {
 
     run(txn);
 
-    assertThat(bench.keys()).containsExactly("deep");
+    assertThat(fixture.keys()).containsExactly("deep");
   }
 
   /// Case 8.
   @Test
   void rangeAtCompactedOrFutureRevision_rejectsWholeTxn() {
-    bench.put("a", "1");
-    bench.put("a", "2");
-    bench.applied(
+    fixture.put("a", "1");
+    fixture.put("a", "2");
+    fixture.executeSuccessfully(
         LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(3)));
 
     Rejection compacted =
-        bench.rejection(
+        fixture.executeRejected(
             txn(TxnRequest.newBuilder().addSuccess(put("b", "x")).addSuccess(range("a", 2))));
     Rejection future =
-        bench.rejection(
+        fixture.executeRejected(
             txn(TxnRequest.newBuilder().addSuccess(put("b", "x")).addSuccess(range("a", 4))));
 
     assertThat(compacted).isEqualTo(new Rejection.Compacted(new RevisionBounds(2, 3)));
     assertThat(future).isEqualTo(new Rejection.FutureRevision(new RevisionBounds(4, 3)));
-    assertThat(bench.keys()).containsExactly("a");
-    assertThat(bench.store.currentRevision()).isEqualTo(3);
+    assertThat(fixture.keys()).containsExactly("a");
+    assertThat(fixture.store.currentRevision()).isEqualTo(3);
   }
 
   @Test
   void negativeRevision_isComparedAsIs() {
-    bench.put("a", "1");
+    fixture.put("a", "1");
 
     Rejection rejection =
-        bench.rejection(
+        fixture.executeRejected(
             txn(TxnRequest.newBuilder().addSuccess(put("b", "x")).addSuccess(range("a", -2))));
 
     assertThat(rejection).isEqualTo(new Rejection.Compacted(new RevisionBounds(-2, -1)));
@@ -208,8 +214,8 @@ class TxnCommandTest {
 
   @Test
   void explicitRevision_readsHistoryAlongsideOwnWrites() {
-    bench.put("a", "1");
-    bench.put("a", "2");
+    fixture.put("a", "1");
+    fixture.put("a", "2");
 
     TxnResponse response =
         run(
@@ -228,8 +234,8 @@ class TxnCommandTest {
   /// the transaction.
   @Test
   void rangesBetweenChanges_readAfterCommit_seeStateAtTheirPosition() {
-    bench.put("a", "1");
-    bench.put("b", "2");
+    fixture.put("a", "1");
+    fixture.put("b", "2");
     RequestOp all = range("a", "z");
     RequestOp deleteWithPairs =
         RequestOp.newBuilder()
@@ -273,7 +279,7 @@ class TxnCommandTest {
     String large = "x".repeat((int) CommandReads.MAX_INLINE_BYTES);
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (String key : List.of("a", "b", "c")) {
-      bench.put(key, key + large);
+      fixture.put(key, key + large);
       txn.addSuccess(put(PutRequest.newBuilder().setKey(bytes(key)).setPrevKv(true)));
     }
 
@@ -307,14 +313,14 @@ class TxnCommandTest {
             .addSuccess(put(PutRequest.newBuilder().setKey(bytes("c")).setIgnoreValue(true)));
 
     assertThat(
-            bench.rejection(
+            fixture.executeRejected(
                 txn(TxnRequest.newBuilder().addSuccess(put("a", "1")).addSuccess(nested(lease)))))
         .isEqualTo(new Rejection.LeaseNotFound(new LeaseId(7)));
     assertThat(
-            bench.rejection(
+            fixture.executeRejected(
                 txn(TxnRequest.newBuilder().addSuccess(put("c", "1")).addSuccess(nested(kept)))))
         .isEqualTo(new Rejection.KeyNotFound());
-    assertThat(bench.keys()).isEmpty();
+    assertThat(fixture.keys()).isEmpty();
   }
 
   @Test
@@ -333,8 +339,8 @@ class TxnCommandTest {
 
   /// Case 11, and the special rule for open-ended deletes.
   @Test
-  void keyDeletedThenKept_inOneTransaction_doesNotBreak() {
-    bench.put("a", "1");
+  void keyDeletedThenPutWithIgnoreValue_inOneTransaction_isHandled() {
+    fixture.put("a", "1");
 
     run(
         TxnRequest.newBuilder()
@@ -342,8 +348,8 @@ class TxnCommandTest {
             .addSuccess(delete("a"))
             .addSuccess(put(PutRequest.newBuilder().setKey(bytes("a")).setIgnoreValue(true))));
 
-    assertThat(bench.get("a").orElseThrow().version()).isEqualTo(1);
-    assertThat(bench.get("a").orElseThrow().value()).isEqualTo(bytes(""));
+    assertThat(fixture.get("a").orElseThrow().version()).isEqualTo(1);
+    assertThat(fixture.get("a").orElseThrow().value()).isEqualTo(bytes(""));
   }
 
   /// Case 12.
@@ -360,18 +366,18 @@ class TxnCommandTest {
               .setResult(result)
               .setValue(bytes("v"));
 
-      assertThat(holds(guard)).as("%s", result).isFalse();
+      assertThat(evaluate(guard)).as("%s", result).isFalse();
     }
-    assertThat(holds(created("a", 0))).isTrue();
+    assertThat(evaluate(createRevisionEquals("a", 0))).isTrue();
   }
 
   /// Case 13.
   @Test
   void rangeCompare_oneKeyUnleased_fails() {
-    bench.execute(
+    fixture.execute(
         LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
-    bench.put("a", "1", 7);
-    bench.put("b", "1", 7);
+    fixture.put("a", "1", 7);
+    fixture.put("b", "1", 7);
     Compare.Builder leased =
         Compare.newBuilder()
             .setKey(bytes("a"))
@@ -380,16 +386,16 @@ class TxnCommandTest {
             .setResult(CompareResult.GREATER)
             .setLease(0);
 
-    assertThat(holds(leased)).isTrue();
-    bench.put("c", "1");
+    assertThat(evaluate(leased)).isTrue();
+    fixture.put("c", "1");
 
-    assertThat(holds(leased)).isFalse();
+    assertThat(evaluate(leased)).isFalse();
   }
 
   @Test
   void rangeCompare_overManyPages_checksEveryKey() {
     for (int i = 0; i < 300; i++) {
-      bench.put("k%03d".formatted(i), "v");
+      fixture.put("k%03d".formatted(i), "v");
     }
     Compare.Builder firstVersion =
         Compare.newBuilder()
@@ -399,29 +405,29 @@ class TxnCommandTest {
             .setResult(CompareResult.EQUAL)
             .setVersion(1);
 
-    assertThat(holds(firstVersion)).isTrue();
-    bench.put("k299", "again");
+    assertThat(evaluate(firstVersion)).isTrue();
+    fixture.put("k299", "again");
 
-    assertThat(holds(firstVersion)).isFalse();
+    assertThat(evaluate(firstVersion)).isFalse();
   }
 
   @Test
   void emptyRangeCompare_behavesLikeMissingKey() {
-    assertThat(holds(created("a", 0).setRangeEnd(bytes("b")))).isTrue();
-    assertThat(holds(created("a", 0).setRangeEnd(bytes("A")))).isTrue();
-    assertThat(holds(created("a", 4).setRangeEnd(bytes("b")))).isFalse();
+    assertThat(evaluate(createRevisionEquals("a", 0).setRangeEnd(bytes("b")))).isTrue();
+    assertThat(evaluate(createRevisionEquals("a", 0).setRangeEnd(bytes("A")))).isTrue();
+    assertThat(evaluate(createRevisionEquals("a", 4).setRangeEnd(bytes("b")))).isFalse();
   }
 
-  private boolean holds(Compare.Builder guard) {
+  private boolean evaluate(Compare.Builder guard) {
     return run(TxnRequest.newBuilder().addCompare(guard)).getSucceeded();
   }
 
   private TxnResponse run(TxnRequest.Builder txn) {
-    return bench.execute(txn(txn), TxnResponse.class);
+    return fixture.execute(txn(txn), TxnResponse.class);
   }
 
   private Rejection rejectionOf(RequestOp... operations) {
-    return bench.rejection(txn(TxnRequest.newBuilder().addAllSuccess(List.of(operations))));
+    return fixture.executeRejected(txn(TxnRequest.newBuilder().addAllSuccess(List.of(operations))));
   }
 
   private static RequestOp wrapInTxn(RequestOp operation) {
@@ -432,7 +438,7 @@ class TxnCommandTest {
     return LogCommand.newBuilder().setTxn(txn);
   }
 
-  private static Compare.Builder created(String key, long revision) {
+  private static Compare.Builder createRevisionEquals(String key, long revision) {
     return Compare.newBuilder()
         .setKey(bytes(key))
         .setTarget(CompareTarget.CREATE)
@@ -470,7 +476,7 @@ class TxnCommandTest {
     return RequestOp.newBuilder().setRequestTxn(txn).build();
   }
 
-  private static ResponseHeader only(long revision) {
+  private static ResponseHeader headerWithRevision(long revision) {
     return ResponseHeader.newBuilder().setRevision(revision).build();
   }
 }

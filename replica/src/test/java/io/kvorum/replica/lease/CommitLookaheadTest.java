@@ -22,7 +22,7 @@ class CommitLookaheadTest {
   private static final LeaseId LEASE_8 = new LeaseId(8);
 
   private final LeaseRegistry leaseRegistry = new LeaseRegistry();
-  private final CommitLookahead ahead = new CommitLookahead(leaseRegistry);
+  private final CommitLookahead lookahead = new CommitLookahead(leaseRegistry);
 
   CommitLookaheadTest() {
     leaseRegistry.grant(Lease.granted(LEASE_7, 60, new LeaseGeneration(1)));
@@ -31,37 +31,37 @@ class CommitLookaheadTest {
 
   @Test
   void overlappingBatches_scanned_indexIsTheLastEntry() {
-    ahead.scan(List.of(put(21, 0), put(22, 7)));
-    ahead.scan(List.of(put(22, 7), put(23, 0)));
+    lookahead.scan(List.of(put(21, 0), put(22, 7)));
+    lookahead.scan(List.of(put(22, 7), put(23, 0)));
 
-    assertThat(ahead.index()).isEqualTo(23);
-    assertThat(ahead.staysAlive(LEASE_7)).isTrue();
+    assertThat(lookahead.index()).isEqualTo(23);
+    assertThat(lookahead.remainsValid(LEASE_7)).isTrue();
   }
 
   @Test
-  void followingRevoke_leavesOtherLeasesAlive() {
+  void upcomingRevoke_leavesOtherLeasesAlive() {
     LogCommand.Builder revoke =
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
 
-    ahead.scan(List.of(entry(21, revoke)));
+    lookahead.scan(List.of(entry(21, revoke)));
 
-    assertThat(ahead.staysAlive(LEASE_7)).isFalse();
-    assertThat(ahead.staysAlive(LEASE_8)).isTrue();
-    assertThat(ahead.staysAlive(new LeaseId(9))).isFalse();
+    assertThat(lookahead.remainsValid(LEASE_7)).isFalse();
+    assertThat(lookahead.remainsValid(LEASE_8)).isTrue();
+    assertThat(lookahead.remainsValid(new LeaseId(9))).isFalse();
   }
 
   /// A revoke may be denied, or the lease granted again.
   @Test
-  void followingRevokes_lastOnePublished_leaseCountsAsAliveAgain() {
+  void upcomingRevokes_lastOnePublished_leaseCountsAsAliveAgain() {
     LogCommand.Builder revoke =
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
-    ahead.scan(List.of(entry(21, revoke), entry(22, revoke)));
+    lookahead.scan(List.of(entry(21, revoke), entry(22, revoke)));
 
-    ahead.advanceTo(21);
-    assertThat(ahead.staysAlive(LEASE_7)).isFalse();
+    lookahead.advanceTo(21);
+    assertThat(lookahead.remainsValid(LEASE_7)).isFalse();
 
-    ahead.advanceTo(22);
-    assertThat(ahead.staysAlive(LEASE_7)).isTrue();
+    lookahead.advanceTo(22);
+    assertThat(lookahead.remainsValid(LEASE_7)).isTrue();
   }
 
   private static Entry put(long index, long lease) {

@@ -8,13 +8,13 @@ import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
-import io.kvorum.replica.LeaseOutcomes;
 import io.kvorum.replica.LocalPeerHandler;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.RecordingLeaseCallback;
 import io.kvorum.replica.membership.MemberChangeProposer;
+import io.kvorum.replica.peer.InMemoryPeerNetwork;
 import io.kvorum.replica.peer.ManualLocalLessor;
-import io.kvorum.replica.peer.Network;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.peer.RecordingLeaderOperations;
 import io.kvorum.replica.peer.StubHashSource;
@@ -34,9 +34,11 @@ class ForwardingLessorTest {
 
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
-  private final Network network = new Network();
-  private final LeaseOutcomes<KeepAliveResult> keepAliveResults = new LeaseOutcomes<>();
-  private final LeaseOutcomes<TimeToLiveResult> ttlResults = new LeaseOutcomes<>();
+  private final InMemoryPeerNetwork inMemoryPeerNetwork = new InMemoryPeerNetwork();
+  private final RecordingLeaseCallback<KeepAliveResult> keepAliveResults =
+      new RecordingLeaseCallback<>();
+  private final RecordingLeaseCallback<TimeToLiveResult> ttlResults =
+      new RecordingLeaseCallback<>();
   private final Node one = new Node(ONE);
   private final Node two = new Node(TWO);
   private final Node three = new Node(THREE);
@@ -56,8 +58,13 @@ class ForwardingLessorTest {
 
     Node(MemberId self) {
       status = new FakeRaftStatus(self);
-      calls = new PeerRpc(self.value() << 32, network.of(self), PeerRpc.Limits.DEFAULT, clock);
-      network.join(
+      calls =
+          new PeerRpc(
+              self.value() << 32,
+              inMemoryPeerNetwork.transportFor(self),
+              PeerRpc.Limits.DEFAULT,
+              clock);
+      inMemoryPeerNetwork.join(
           self,
           calls,
           new LocalPeerHandler(
@@ -72,17 +79,17 @@ class ForwardingLessorTest {
       settle();
     }
 
-    void reject(LeaseFailure why) {
-      member.keepAlives.remove().fail(why);
+    void reject(LeaseFailure reason) {
+      member.keepAlives.remove().fail(reason);
       settle();
     }
   }
 
   @BeforeEach
   void electMemberTwo() {
-    one.status.follow(TWO, 3);
-    two.status.lead(3);
-    three.status.follow(TWO, 3);
+    one.status.becomeFollower(TWO, 3);
+    two.status.becomeLeader(3);
+    three.status.becomeFollower(TWO, 3);
   }
 
   @Test
@@ -97,17 +104,17 @@ class ForwardingLessorTest {
 
   @Test
   void keepAlive_onLeader_isHandledLocally() {
-    one.status.lead(4);
+    one.status.becomeLeader(4);
 
     keepAlive(LEASE_7);
     one.respond(renewed(60));
 
     assertThat(keepAliveResults.all).containsExactly(renewed(60));
-    assertThat(network.all).isEmpty();
+    assertThat(inMemoryPeerNetwork.all).isEmpty();
   }
 
   @Test
-  void keepAliveOfAMissingLease_atAFollower_isGone() {
+  void keepAliveForMissingLease_onFollower_isNotFound() {
     keepAlive(LEASE_7);
     two.respond(new KeepAliveResult.NotFound());
 
@@ -120,24 +127,24 @@ class ForwardingLessorTest {
     lessor.keepAlive(LEASE_8, loop, keepAliveResults);
     settle();
 
-    assertThat(network.all).hasSize(1);
+    assertThat(inMemoryPeerNetwork.all).hasSize(1);
     assertThat(two.member.keepAlives).hasSize(2);
   }
 
   @Test
   void leaderDies_keepAliveIsRetriedOnNewLeader() {
     keepAlive(LEASE_7);
-    network.disconnect(TWO);
+    inMemoryPeerNetwork.disconnect(TWO);
     one.calls.onConnectionLost(TWO);
     loop.runAll();
 
     for (int i = 0; i < 5; i++) {
       tick(TICK); // member 1 has not noticed yet
     }
-    one.status.loseLeader(3);
+    one.status.clearLeader(3);
     tick(TICK);
-    one.status.follow(THREE, 4);
-    three.status.lead(4);
+    one.status.becomeFollower(THREE, 4);
+    three.status.becomeLeader(4);
     tick(TICK);
     three.respond(renewed(60));
 
@@ -148,8 +155,8 @@ class ForwardingLessorTest {
   void leaderNeverResponds_successorElected_keepAliveIsRetriedImmediately() {
     keepAlive(LEASE_7);
 
-    one.status.follow(THREE, 4);
-    three.status.lead(4);
+    one.status.becomeFollower(THREE, 4);
+    three.status.becomeLeader(4);
     tick(TICK);
     tick(TICK);
 
@@ -160,11 +167,11 @@ class ForwardingLessorTest {
 
   @Test
   void keepAliveStuckAtThisLeader_successorElected_isForwardedAndCompletesOnce() {
-    one.status.lead(4);
+    one.status.becomeLeader(4);
     keepAlive(LEASE_7);
 
-    one.status.follow(THREE, 5);
-    three.status.lead(5);
+    one.status.becomeFollower(THREE, 5);
+    three.status.becomeLeader(5);
     tick(TICK);
     three.respond(renewed(60));
     one.respond(renewed(30));
@@ -174,13 +181,13 @@ class ForwardingLessorTest {
 
   @Test
   void targetNoLongerLeader_keepAliveIsRetriedOnNewLeader() {
-    two.status.follow(THREE, 4);
-    three.status.lead(4);
+    two.status.becomeFollower(THREE, 4);
+    three.status.becomeLeader(4);
     keepAlive(LEASE_7);
     two.reject(LeaseFailure.NOT_PRIMARY);
     assertThat(keepAliveResults.all).isEmpty();
 
-    one.status.follow(THREE, 4);
+    one.status.becomeFollower(THREE, 4);
     tick(TICK);
     three.respond(renewed(60));
 
@@ -194,8 +201,8 @@ class ForwardingLessorTest {
     two.reject(LeaseFailure.LEADER_CHANGED);
     assertThat(keepAliveResults.all).isEmpty();
 
-    one.status.follow(THREE, 4);
-    three.status.lead(4);
+    one.status.becomeFollower(THREE, 4);
+    three.status.becomeLeader(4);
     tick(TICK);
     three.respond(renewed(50));
 
@@ -205,22 +212,22 @@ class ForwardingLessorTest {
   @Test
   void leaderUnresponsive_keepAliveIsRetriedOnlyAfterAttemptTimeout() {
     keepAlive(LEASE_7);
-    network.dropInFlight();
+    inMemoryPeerNetwork.dropInFlight();
     tick(Duration.ofMillis(1_999));
-    assertThat(network.all).hasSize(1);
+    assertThat(inMemoryPeerNetwork.all).hasSize(1);
 
     tick(Duration.ofMillis(1));
     tick(TICK);
 
-    assertThat(network.all).hasSize(2);
+    assertThat(inMemoryPeerNetwork.all).hasSize(2);
   }
 
   @Test
   void localLeadershipLost_keepAliveIsRetriedOnNewLeader() {
-    one.status.lead(4);
+    one.status.becomeLeader(4);
     keepAlive(LEASE_7);
-    one.status.follow(TWO, 5);
-    two.status.lead(5);
+    one.status.becomeFollower(TWO, 5);
+    two.status.becomeLeader(5);
     one.member.keepAlives.remove().fail(LeaseFailure.NOT_PRIMARY);
     loop.runAll();
 
@@ -232,7 +239,7 @@ class ForwardingLessorTest {
 
   @Test
   void noLeaderForTheRequestTimeout_fails() {
-    one.status.loseLeader(3);
+    one.status.clearLeader(3);
     keepAlive(LEASE_7);
 
     tick(Duration.ofMillis(6_999));
@@ -247,7 +254,7 @@ class ForwardingLessorTest {
   @Test
   void leaderSilentForTheRequestTimeout_fails() {
     keepAlive(LEASE_7);
-    network.disconnect(TWO);
+    inMemoryPeerNetwork.disconnect(TWO);
 
     tick(Duration.ofSeconds(7));
 
@@ -256,7 +263,7 @@ class ForwardingLessorTest {
 
   @Test
   void responseAfterRequestTimeout_isDropped() {
-    one.status.lead(4);
+    one.status.becomeLeader(4);
     keepAlive(LEASE_7);
     tick(Duration.ofSeconds(7));
 
@@ -267,9 +274,9 @@ class ForwardingLessorTest {
 
   @Test
   void eventLoopMissesTicks_keepAliveIsSentOnce() {
-    one.status.loseLeader(3);
+    one.status.clearLeader(3);
     keepAlive(LEASE_7);
-    one.status.follow(TWO, 4);
+    one.status.becomeFollower(TWO, 4);
 
     lessor.tick(clock.advance(TICK));
     lessor.tick(clock.advance(TICK));
@@ -307,17 +314,17 @@ class ForwardingLessorTest {
   void timeToLive_onFollower_comesFromLeader() {
     lessor.timeToLive(LEASE_7, loop, ttlResults);
     settle();
-    two.member.timesToLive.remove().respond(new TimeToLiveResult.Alive(59, 60));
+    two.member.ttlRequests.remove().respond(new TimeToLiveResult.Alive(59, 60));
     settle();
 
     assertThat(ttlResults.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
   }
 
   @Test
-  void timeToLiveOfAMissingLease_atAFollower_isAbsent() {
+  void timeToLiveForMissingLease_onFollower_isAbsent() {
     lessor.timeToLive(LEASE_7, loop, ttlResults);
     settle();
-    two.member.timesToLive.remove().respond(new TimeToLiveResult.NotFound());
+    two.member.ttlRequests.remove().respond(new TimeToLiveResult.NotFound());
     settle();
 
     assertThat(ttlResults.all).containsExactly(new TimeToLiveResult.NotFound());
@@ -325,9 +332,9 @@ class ForwardingLessorTest {
 
   @Test
   void leases_areListedFromLocalState() {
-    LeaseOutcomes<List<ListedLease>> listed = new LeaseOutcomes<>();
+    RecordingLeaseCallback<List<ListedLease>> listed = new RecordingLeaseCallback<>();
 
-    lessor.leases(loop, listed);
+    lessor.listLeases(loop, listed);
     loop.runAll();
 
     assertThat(listed.all).containsExactly(List.of(new ListedLease(new LeaseId(99), 0)));
@@ -342,8 +349,8 @@ class ForwardingLessorTest {
     settle();
   }
 
-  private void tick(Duration later) {
-    long nowNanos = clock.advance(later);
+  private void tick(Duration elapsed) {
+    long nowNanos = clock.advance(elapsed);
     lessor.tick(nowNanos);
     one.calls.tick(nowNanos);
     settle();
@@ -351,7 +358,7 @@ class ForwardingLessorTest {
 
   private void settle() {
     loop.runAll();
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
     loop.runAll();
   }
 }

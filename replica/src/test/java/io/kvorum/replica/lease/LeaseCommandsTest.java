@@ -24,162 +24,162 @@ class LeaseCommandsTest {
   private static final LeaseId LEASE_7 = new LeaseId(7);
 
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   /// Case 38.
   @Test
-  void grants_repeatedOrTooLong_areRejected() {
-    LeaseGrantResponse granted = bench.execute(grant(7, 60), LeaseGrantResponse.class);
+  void grants_duplicateIdOrTtlTooLarge_areRejected() {
+    LeaseGrantResponse granted = fixture.execute(grant(7, 60), LeaseGrantResponse.class);
 
     assertThat(granted.getID()).isEqualTo(7);
     assertThat(granted.getTTL()).isEqualTo(60);
-    assertThat(bench.rejection(grant(7, 60))).isEqualTo(new Rejection.LeaseExists(LEASE_7));
-    assertThat(bench.rejection(grant(7, 9_000_000_001L)))
+    assertThat(fixture.executeRejected(grant(7, 60))).isEqualTo(new Rejection.LeaseExists(LEASE_7));
+    assertThat(fixture.executeRejected(grant(7, 9_000_000_001L)))
         .isEqualTo(new Rejection.LeaseTtlTooLarge(9_000_000_001L));
-    assertThat(bench.store.currentRevision()).isEqualTo(1);
+    assertThat(fixture.store.currentRevision()).isEqualTo(1);
   }
 
   /// Case 37.
   @Test
   void extremeIds_workThroughRestartAndRevoke() {
     for (long id : new long[] {-1, Long.MAX_VALUE, Long.MIN_VALUE}) {
-      bench.execute(grant(id, 60));
-      bench.put("k" + id, "v", id);
+      fixture.execute(grant(id, 60));
+      fixture.put("k" + id, "v", id);
     }
 
     restart();
 
     for (long id : new long[] {-1, Long.MAX_VALUE, Long.MIN_VALUE}) {
-      bench.applied(revoke(id));
+      fixture.executeSuccessfully(revoke(id));
     }
-    assertThat(bench.keys()).isEmpty();
+    assertThat(fixture.keys()).isEmpty();
   }
 
   @Test
   void leaseWithKeys_revoked_deletesThemSortedInOneRevision() {
-    bench.execute(grant(7, 60));
-    bench.put("c", "1", 7);
-    bench.put("a", "1", 7);
-    bench.put("b", "1");
+    fixture.execute(grant(7, 60));
+    fixture.put("c", "1", 7);
+    fixture.put("a", "1", 7);
+    fixture.put("b", "1");
 
-    long revision = bench.applied(revoke(7)).revision();
+    long revision = fixture.executeSuccessfully(revoke(7)).revision();
 
     assertThat(revision).isEqualTo(5);
-    assertThat(bench.changes.getLast().changes())
+    assertThat(fixture.changes.getLast().changes())
         .extracting(change -> change.keyValue().key().toStringUtf8())
         .containsExactly("a", "c");
-    assertThat(bench.keys()).containsExactly("b");
+    assertThat(fixture.keys()).containsExactly("b");
   }
 
   /// Case 39.
   @Test
   void leaseWithoutKeys_revoked_isRemovedWithoutNewRevision() {
-    bench.execute(grant(7, 60));
+    fixture.execute(grant(7, 60));
 
-    assertThat(bench.applied(revoke(7)).revision()).isEqualTo(1);
-    assertThat(bench.rejection(revoke(7))).isEqualTo(new Rejection.LeaseNotFound(LEASE_7));
+    assertThat(fixture.executeSuccessfully(revoke(7)).revision()).isEqualTo(1);
+    assertThat(fixture.executeRejected(revoke(7))).isEqualTo(new Rejection.LeaseNotFound(LEASE_7));
   }
 
   /// Case 42.
   @Test
   void keysMovedOrDetached_oldLeaseRevokedAfterRestart_survive() {
-    bench.execute(grant(7, 60));
-    bench.execute(grant(8, 60));
-    bench.put("moved", "1", 7);
-    bench.put("moved", "2", 8);
-    bench.put("detached", "1", 7);
-    bench.put("detached", "2");
-    bench.put("kept", "1", 7);
+    fixture.execute(grant(7, 60));
+    fixture.execute(grant(8, 60));
+    fixture.put("moved", "1", 7);
+    fixture.put("moved", "2", 8);
+    fixture.put("detached", "1", 7);
+    fixture.put("detached", "2");
+    fixture.put("kept", "1", 7);
 
     restart();
-    bench.applied(revoke(7));
+    fixture.executeSuccessfully(revoke(7));
 
-    assertThat(bench.keys()).containsExactly("detached", "moved");
+    assertThat(fixture.keys()).containsExactly("detached", "moved");
   }
 
   @Test
   void expiryOfManyLeases_inOneEntry_givesEachItsRevision() {
-    bench.execute(grant(7, 60));
-    bench.execute(grant(8, 60));
-    bench.put("a", "1", 7);
-    bench.put("b", "1", 8);
-    long currentRevision = bench.store.currentRevision();
+    fixture.execute(grant(7, 60));
+    fixture.execute(grant(8, 60));
+    fixture.put("a", "1", 7);
+    fixture.put("b", "1", 8);
+    long currentRevision = fixture.store.currentRevision();
 
-    bench.execute(expiry(bench.term, new long[][] {{7, 1}, {8, 2}}));
+    fixture.execute(expiry(fixture.term, new long[][] {{7, 1}, {8, 2}}));
 
-    assertThat(bench.store.currentRevision()).isEqualTo(currentRevision + 2);
-    assertThat(bench.keys()).isEmpty();
+    assertThat(fixture.store.currentRevision()).isEqualTo(currentRevision + 2);
+    assertThat(fixture.keys()).isEmpty();
   }
 
   @Test
   void expiryDecidedInAnotherTerm_isIgnored() {
-    bench.execute(grant(7, 60));
+    fixture.execute(grant(7, 60));
 
-    bench.execute(expiry(bench.term - 1, new long[][] {{7, 1}}));
+    fixture.execute(expiry(fixture.term - 1, new long[][] {{7, 1}}));
 
-    assertThat(bench.batches.leases().all().contains(LEASE_7)).isTrue();
+    assertThat(fixture.batchApplier.leases().registry().contains(LEASE_7)).isTrue();
   }
 
   @Test
   void leaseRegranted_expiryOfPreviousGeneration_isIgnored() {
-    bench.execute(grant(7, 60));
-    bench.execute(revoke(7));
-    bench.execute(grant(7, 60));
+    fixture.execute(grant(7, 60));
+    fixture.execute(revoke(7));
+    fixture.execute(grant(7, 60));
 
-    bench.execute(expiry(bench.term, new long[][] {{7, 1}}));
+    fixture.execute(expiry(fixture.term, new long[][] {{7, 1}}));
 
-    assertThat(bench.batches.leases().all().contains(LEASE_7)).isTrue();
+    assertThat(fixture.batchApplier.leases().registry().contains(LEASE_7)).isTrue();
   }
 
   @Test
   void checkpoint_restart_keepsRemainingTtl() {
-    bench.execute(grant(7, 60));
-    bench.execute(checkpoint(bench.term, 1, 40_000));
+    fixture.execute(grant(7, 60));
+    fixture.execute(checkpoint(fixture.term, 1, 40_000));
 
     restart();
 
     assertThat(remainingMillis()).isEqualTo(40_000);
-    bench.execute(checkpoint(bench.term, 1, 0));
+    fixture.execute(checkpoint(fixture.term, 1, 0));
     restart();
     assertThat(remainingMillis()).isEqualTo(60_000);
   }
 
   @Test
   void checkpointOfAnotherTermOrGeneration_isIgnored() {
-    bench.execute(grant(7, 60));
+    fixture.execute(grant(7, 60));
 
-    bench.execute(checkpoint(bench.term - 1, 1, 40_000));
-    bench.execute(checkpoint(bench.term, 2, 40_000));
+    fixture.execute(checkpoint(fixture.term - 1, 1, 40_000));
+    fixture.execute(checkpoint(fixture.term, 2, 40_000));
 
     assertThat(remainingMillis()).isEqualTo(60_000);
   }
 
   @Test
   void keyAttached_toTheStore_isListedByLease() {
-    bench.execute(grant(7, 60));
-    bench.put("b", "1", 7);
-    bench.put("a", "1", 7);
+    fixture.execute(grant(7, 60));
+    fixture.put("b", "1", 7);
+    fixture.put("a", "1", 7);
 
-    assertThat(bench.store.attachedKeys(7)).containsExactly(bytes("a"), bytes("b"));
+    assertThat(fixture.store.attachedKeys(7)).containsExactly(bytes("a"), bytes("b"));
   }
 
   private long remainingMillis() {
-    return bench.batches.leases().all().find(LEASE_7).orElseThrow().remainingMillis();
+    return fixture.batchApplier.leases().registry().find(LEASE_7).orElseThrow().remainingMillis();
   }
 
   private void restart() {
-    bench.close();
-    bench = new ApplyFixture(directory);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
   }
 
   private static LogCommand.Builder grant(long id, long ttlSeconds) {

@@ -8,7 +8,7 @@ import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
-import io.kvorum.replica.LeaseOutcomes;
+import io.kvorum.replica.RecordingLeaseCallback;
 import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -24,62 +24,62 @@ class LeaseRequestHandlerTest {
   private static final LeaseId LEASE_7 = new LeaseId(7);
 
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
-    bench.becomeLeader(3);
+    fixture = new ApplyFixture(directory);
+    fixture.becomeLeader(3);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
   void lease_expired_isRevokedWithItsKeysOnNextTick() {
     grant(7, 10);
-    bench.put("a", "1", 7);
+    fixture.put("a", "1", 7);
 
-    bench.tick(Duration.ofMillis(9_999));
-    assertThat(bench.keys()).containsExactly("a");
-    bench.tick(Duration.ofMillis(1));
+    fixture.tick(Duration.ofMillis(9_999));
+    assertThat(fixture.keys()).containsExactly("a");
+    fixture.tick(Duration.ofMillis(1));
 
-    assertThat(bench.keys()).isEmpty();
-    assertThat(bench.batches.leases().all().size()).isZero();
+    assertThat(fixture.keys()).isEmpty();
+    assertThat(fixture.batchApplier.leases().registry().size()).isZero();
   }
 
   @Test
   void lease_keptAlive_survivesWithoutLogEntries() {
     grant(7, 10);
-    bench.put("a", "1", 7);
-    int logged = bench.log.size();
+    fixture.put("a", "1", 7);
+    int logged = fixture.log.size();
 
     for (int i = 0; i < 30; i++) {
       assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAliveResult.Renewed(10));
-      bench.tick(Duration.ofSeconds(3));
+      fixture.tick(Duration.ofSeconds(3));
     }
 
-    assertThat(bench.keys()).containsExactly("a");
-    assertThat(bench.log).hasSize(logged);
+    assertThat(fixture.keys()).containsExactly("a");
+    assertThat(fixture.log).hasSize(logged);
   }
 
   /// Case 39.
   @Test
-  void missingLease_keepAliveIsGone_timeToLiveIsAbsent() {
+  void missingLease_keepAliveIsNotFound_timeToLiveIsAbsent() {
     assertThat(keepAlive(LEASE_7).all).containsExactly(new KeepAliveResult.NotFound());
     assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLiveResult.NotFound());
   }
 
   @Test
-  void expiredLease_keptAliveBeforeItsRevoke_waitsAndIsGone() {
+  void expiredLease_keptAliveBeforeRevoke_waitsThenIsNotFound() {
     grant(7, 10);
-    bench.clock.advance(Duration.ofSeconds(10));
+    fixture.clock.advance(Duration.ofSeconds(10));
 
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
     assertThat(response.all).isEmpty();
-    bench.tick(Duration.ofMillis(500));
+    fixture.tick(Duration.ofMillis(500));
 
     assertThat(response.all).containsExactly(new KeepAliveResult.NotFound());
   }
@@ -87,11 +87,11 @@ class LeaseRequestHandlerTest {
   @Test
   void expiredLease_revokeNeverApplied_keepAliveTimesOut() {
     grant(7, 10);
-    bench.clock.advance(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
+    fixture.clock.advance(Duration.ofSeconds(10));
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
 
-    bench.leases.tick(bench.clock.advance(Duration.ofSeconds(7)));
-    bench.drainLoops();
+    fixture.leases.tick(fixture.clock.advance(Duration.ofSeconds(7)));
+    fixture.drainLoops();
 
     assertThat(response.all).containsExactly(LeaseFailure.TIMED_OUT);
   }
@@ -99,7 +99,7 @@ class LeaseRequestHandlerTest {
   @Test
   void timeToLive_returnsTruncatedRemainingTtl() {
     grant(7, 10);
-    bench.clock.advance(Duration.ofMillis(2_500));
+    fixture.clock.advance(Duration.ofMillis(2_500));
 
     assertThat(timeToLive(LEASE_7).all).containsExactly(new TimeToLiveResult.Alive(7, 10));
   }
@@ -107,8 +107,8 @@ class LeaseRequestHandlerTest {
   @Test
   void idleLease_restart_keepsRemainingTtl() {
     grant(7, 100);
-    bench.tick(Duration.ofSeconds(10));
-    bench.tick(Duration.ofSeconds(10));
+    fixture.tick(Duration.ofSeconds(10));
+    fixture.tick(Duration.ofSeconds(10));
 
     restart();
 
@@ -118,12 +118,12 @@ class LeaseRequestHandlerTest {
   @Test
   void checkpointedLease_keptAlive_respondsOnlyAfterClearIsApplied() {
     grant(7, 100);
-    bench.tick(Duration.ofSeconds(10));
+    fixture.tick(Duration.ofSeconds(10));
 
-    LeaseOutcomes<KeepAliveResult> first = keepAlive(LEASE_7);
-    LeaseOutcomes<KeepAliveResult> second = keepAlive(LEASE_7);
+    RecordingLeaseCallback<KeepAliveResult> first = keepAlive(LEASE_7);
+    RecordingLeaseCallback<KeepAliveResult> second = keepAlive(LEASE_7);
     assertThat(first.all).isEmpty();
-    bench.applyAll();
+    fixture.applyAll();
 
     assertThat(first.all).containsExactly(new KeepAliveResult.Renewed(100));
     assertThat(second.all).containsExactly(new KeepAliveResult.Renewed(100));
@@ -135,42 +135,43 @@ class LeaseRequestHandlerTest {
   void manyCheckpointedLeases_keptAliveTogether_areClearedByOneEntry() {
     grant(7, 100);
     grant(8, 100);
-    bench.tick(Duration.ofSeconds(10));
-    int logged = bench.log.size();
+    fixture.tick(Duration.ofSeconds(10));
+    int logged = fixture.log.size();
 
-    bench.leases.keepAlive(LEASE_7, bench.loop, new LeaseOutcomes<>(), now());
-    bench.leases.keepAlive(new LeaseId(8), bench.loop, new LeaseOutcomes<>(), now());
-    bench.drainLoops();
+    fixture.leases.keepAlive(LEASE_7, fixture.loop, new RecordingLeaseCallback<>(), now());
+    fixture.leases.keepAlive(new LeaseId(8), fixture.loop, new RecordingLeaseCallback<>(), now());
+    fixture.drainLoops();
 
-    assertThat(bench.log).hasSize(logged + 1);
-    LogCommand clear = CommandCodec.decode(bench.log.getLast().payload());
+    assertThat(fixture.log).hasSize(logged + 1);
+    LogCommand clear = CommandCodec.decode(fixture.log.getLast().payload());
     assertThat(clear.getLeaseCheckpoints().getCheckpointsCount()).isEqualTo(2);
   }
 
   @Test
-  void clearOfUnknownOutcome_keepAliveFails_andTheNextOneClearsAgain() {
+  void indeterminateClear_keepAliveFails_andNextOneClearsAgain() {
     grant(7, 100);
-    bench.tick(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAliveResult> first = keepAlive(LEASE_7);
+    fixture.tick(Duration.ofSeconds(10));
+    RecordingLeaseCallback<KeepAliveResult> first = keepAlive(LEASE_7);
 
-    bench.proposalTracker.tick(bench.clock.advance(Duration.ofSeconds(7)));
-    bench.drainLoops();
+    fixture.proposalTracker.tick(fixture.clock.advance(Duration.ofSeconds(7)));
+    fixture.drainLoops();
     assertThat(first.all).containsExactly(LeaseFailure.TIMED_OUT);
-    LeaseOutcomes<KeepAliveResult> second = keepAlive(LEASE_7);
+    RecordingLeaseCallback<KeepAliveResult> second = keepAlive(LEASE_7);
     assertThat(second.all).isEmpty();
-    bench.applyAll();
+    fixture.applyAll();
 
     assertThat(second.all).containsExactly(new KeepAliveResult.Renewed(100));
   }
 
   @Test
-  void revokedWhileClearIsInFlight_keepAliveIsGone() {
+  void revokedWhileClearIsInFlight_keepAliveIsNotFound() {
     grant(7, 100);
-    bench.tick(Duration.ofSeconds(10));
-    bench.propose(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
+    fixture.tick(Duration.ofSeconds(10));
+    fixture.propose(
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
 
-    bench.applyAll();
+    fixture.applyAll();
 
     assertThat(response.all).containsExactly(new KeepAliveResult.NotFound());
   }
@@ -179,65 +180,65 @@ class LeaseRequestHandlerTest {
   @Test
   void leadershipRegained_leaseGetsFullTtlPlusGrace() {
     grant(7, 10);
-    bench.put("a", "1", 7);
-    bench.clock.advance(Duration.ofSeconds(9));
-    bench.follow(4);
-    bench.clock.advance(Duration.ofSeconds(60));
-    bench.becomeLeader(5);
+    fixture.put("a", "1", 7);
+    fixture.clock.advance(Duration.ofSeconds(9));
+    fixture.becomeFollower(4);
+    fixture.clock.advance(Duration.ofSeconds(60));
+    fixture.becomeLeader(5);
 
-    bench.tick(Duration.ofMillis(10_999));
-    assertThat(bench.keys()).containsExactly("a");
-    bench.tick(Duration.ofMillis(1));
+    fixture.tick(Duration.ofMillis(10_999));
+    assertThat(fixture.keys()).containsExactly("a");
+    fixture.tick(Duration.ofMillis(1));
 
-    assertThat(bench.keys()).isEmpty();
+    assertThat(fixture.keys()).isEmpty();
   }
 
   @Test
   void follower_neitherExpiresLeasesNorServesRequests() {
     grant(7, 10);
-    bench.put("a", "1", 7);
-    bench.follow(4);
+    fixture.put("a", "1", 7);
+    fixture.becomeFollower(4);
 
-    bench.tick(Duration.ofHours(1));
+    fixture.tick(Duration.ofHours(1));
 
-    assertThat(bench.keys()).containsExactly("a");
+    assertThat(fixture.keys()).containsExactly("a");
     assertThat(keepAlive(LEASE_7).all).containsExactly(LeaseFailure.NOT_PRIMARY);
   }
 
   @Test
   void leadershipLost_waitingKeepAliveFails_andItsExpiryIsIgnored() {
     grant(7, 10);
-    bench.clock.advance(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
-    bench.leases.tick(bench.clock.advance(Duration.ofMillis(500)));
+    fixture.clock.advance(Duration.ofSeconds(10));
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
+    fixture.leases.tick(fixture.clock.advance(Duration.ofMillis(500)));
 
-    bench.follow(4);
-    bench.drainLoops();
+    fixture.becomeFollower(4);
+    fixture.drainLoops();
 
     assertThat(response.all).containsExactly(LeaseFailure.NOT_PRIMARY);
   }
 
   @Test
   void noLeaderYet_requestWaitsForOne() {
-    bench.close();
-    bench = new ApplyFixture(directory);
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
     assertThat(response.all).isEmpty();
 
-    bench.becomeLeader(4);
-    bench.drainLoops();
+    fixture.becomeLeader(4);
+    fixture.drainLoops();
 
     assertThat(response.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   @Test
   void noLeaderElected_requestTimesOut() {
-    bench.close();
-    bench = new ApplyFixture(directory);
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
 
-    bench.leases.tick(bench.clock.advance(Duration.ofSeconds(7)));
-    bench.drainLoops();
+    fixture.leases.tick(fixture.clock.advance(Duration.ofSeconds(7)));
+    fixture.drainLoops();
 
     assertThat(response.all).containsExactly(LeaseFailure.NO_LEADER);
   }
@@ -245,26 +246,26 @@ class LeaseRequestHandlerTest {
   @Test
   void manyLeases_expire_inBoundedEntries() {
     for (int id = 1; id <= 1_200; id++) {
-      bench.propose(grantOf(id, 10));
+      fixture.propose(grantOf(id, 10));
     }
-    bench.applyAll();
+    fixture.applyAll();
 
-    bench.tick(Duration.ofSeconds(10));
+    fixture.tick(Duration.ofSeconds(10));
 
-    assertThat(bench.batches.leases().all().size()).isEqualTo(700);
-    bench.tick(Duration.ofMillis(500));
-    bench.tick(Duration.ofMillis(500));
-    assertThat(bench.batches.leases().all().size()).isZero();
+    assertThat(fixture.batchApplier.leases().registry().size()).isEqualTo(700);
+    fixture.tick(Duration.ofMillis(500));
+    fixture.tick(Duration.ofMillis(500));
+    assertThat(fixture.batchApplier.leases().registry().size()).isZero();
   }
 
   @Test
   void memberStops_waitingRequestsFail() {
     grant(7, 10);
-    bench.clock.advance(Duration.ofSeconds(10));
-    LeaseOutcomes<KeepAliveResult> response = keepAlive(LEASE_7);
+    fixture.clock.advance(Duration.ofSeconds(10));
+    RecordingLeaseCallback<KeepAliveResult> response = keepAlive(LEASE_7);
 
-    bench.leases.close();
-    bench.loop.runAll();
+    fixture.leases.close();
+    fixture.loop.runAll();
 
     assertThat(response.all).containsExactly(LeaseFailure.STOPPED);
   }
@@ -274,21 +275,21 @@ class LeaseRequestHandlerTest {
     grant(7, 100);
     grant(8, 10);
 
-    assertThat(bench.leases.list().stream().sorted().map(ListedLease::id))
+    assertThat(fixture.leases.list().stream().sorted().map(ListedLease::id))
         .containsExactly(new LeaseId(8), LEASE_7);
-    bench.follow(4);
-    assertThat(bench.leases.list().stream().sorted().map(ListedLease::id))
+    fixture.becomeFollower(4);
+    assertThat(fixture.leases.list().stream().sorted().map(ListedLease::id))
         .containsExactly(LEASE_7, new LeaseId(8));
   }
 
   private void restart() {
-    bench.close();
-    bench = new ApplyFixture(directory);
-    bench.becomeLeader(9);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    fixture.becomeLeader(9);
   }
 
   private void grant(long id, long ttlSeconds) {
-    bench.applied(grantOf(id, ttlSeconds));
+    fixture.executeSuccessfully(grantOf(id, ttlSeconds));
   }
 
   private static LogCommand.Builder grantOf(long id, long ttlSeconds) {
@@ -296,21 +297,21 @@ class LeaseRequestHandlerTest {
         .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds));
   }
 
-  private LeaseOutcomes<KeepAliveResult> keepAlive(LeaseId lease) {
-    LeaseOutcomes<KeepAliveResult> outcomes = new LeaseOutcomes<>();
-    bench.leases.keepAlive(lease, bench.loop, outcomes, now());
-    bench.drainLoops();
+  private RecordingLeaseCallback<KeepAliveResult> keepAlive(LeaseId lease) {
+    RecordingLeaseCallback<KeepAliveResult> outcomes = new RecordingLeaseCallback<>();
+    fixture.leases.keepAlive(lease, fixture.loop, outcomes, now());
+    fixture.drainLoops();
     return outcomes;
   }
 
-  private LeaseOutcomes<TimeToLiveResult> timeToLive(LeaseId lease) {
-    LeaseOutcomes<TimeToLiveResult> outcomes = new LeaseOutcomes<>();
-    bench.leases.timeToLive(lease, bench.loop, outcomes, now());
-    bench.drainLoops();
+  private RecordingLeaseCallback<TimeToLiveResult> timeToLive(LeaseId lease) {
+    RecordingLeaseCallback<TimeToLiveResult> outcomes = new RecordingLeaseCallback<>();
+    fixture.leases.timeToLive(lease, fixture.loop, outcomes, now());
+    fixture.drainLoops();
     return outcomes;
   }
 
   private long now() {
-    return bench.clock.getAsLong();
+    return fixture.clock.getAsLong();
   }
 }

@@ -10,8 +10,8 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
-import io.kvorum.replica.LeaseOutcomes;
-import io.kvorum.replica.ManualReadGate;
+import io.kvorum.replica.ManualReadBarrier;
+import io.kvorum.replica.RecordingLeaseCallback;
 import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
@@ -31,23 +31,25 @@ class LocalLessorTest {
 
   @TempDir Path directory;
   private final FakeRaftStatus status = new FakeRaftStatus(ApplyFixture.MEMBER_5);
-  private final ManualReadGate reads = new ManualReadGate();
-  private final LeaseOutcomes<KeepAliveResult> keptAlive = new LeaseOutcomes<>();
-  private final LeaseOutcomes<TimeToLiveResult> timeLeft = new LeaseOutcomes<>();
-  private ApplyFixture bench;
+  private final ManualReadBarrier reads = new ManualReadBarrier();
+  private final RecordingLeaseCallback<KeepAliveResult> keepAliveResults =
+      new RecordingLeaseCallback<>();
+  private final RecordingLeaseCallback<TimeToLiveResult> ttlResults =
+      new RecordingLeaseCallback<>();
+  private ApplyFixture fixture;
   private LocalLessor lessor;
 
   @BeforeEach
-  void lead() {
-    bench = new ApplyFixture(directory);
-    bench.becomeLeader(3);
-    status.lead(3);
-    lessor = new LocalLessor(bench.leases, bench.inbox, status, reads);
+  void setUpLeader() {
+    fixture = new ApplyFixture(directory);
+    fixture.becomeLeader(3);
+    status.becomeLeader(3);
+    lessor = new LocalLessor(fixture.leases, fixture.inbox, status, reads);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
@@ -58,28 +60,29 @@ class LocalLessorTest {
         .as("an earlier leadership confirmation does not count")
         .isZero();
 
-    bench.serveRequests();
+    fixture.serveRequests();
     assertThat(reads.requirement()).isEqualTo(Requirement.LEASES);
     confirm();
-    assertThat(keptAlive.all).isEmpty();
-    bench.serveRequests();
+    assertThat(keepAliveResults.all).isEmpty();
+    fixture.serveRequests();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
     assertThat(reads.pendingCount()).isZero();
   }
 
   /// Another member applied the revoke and responded to its client before the leader applied it.
   @Test
-  void leaseRevokedButNotAppliedLocally_keptAlive_isGone() {
+  void leaseRevokedButNotAppliedLocally_keptAlive_isNotFound() {
     grant(60);
     keepAlive();
-    bench.serveRequests();
+    fixture.serveRequests();
     confirm();
 
-    bench.applied(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
-    bench.serveRequests();
+    fixture.executeSuccessfully(
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
+    fixture.serveRequests();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
   /// The next leader does not know about this renewal, so it must not be acknowledged.
@@ -87,25 +90,25 @@ class LocalLessorTest {
   void deposedLeader_renewed_doesNotAcknowledge() {
     grant(60);
     keepAlive();
-    bench.serveRequests();
+    fixture.serveRequests();
 
-    status.follow(SUCCESSOR, 4);
+    status.becomeFollower(SUCCESSOR, 4);
     confirm();
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.LEADER_CHANGED);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.LEADER_CHANGED);
   }
 
   @Test
-  void unknownLease_isGoneOnceReadIndexIsApplied() {
+  void unknownLease_isNotFoundOnceReadIndexIsApplied() {
     keepAlive();
-    bench.serveRequests();
-    assertThat(keptAlive.all).isEmpty();
+    fixture.serveRequests();
+    assertThat(keepAliveResults.all).isEmpty();
 
     confirm();
-    assertThat(keptAlive.all).isEmpty();
-    bench.serveRequests();
+    assertThat(keepAliveResults.all).isEmpty();
+    fixture.serveRequests();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.NotFound());
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.NotFound());
     assertThat(reads.pendingCount()).isZero();
   }
 
@@ -113,65 +116,67 @@ class LocalLessorTest {
   @Test
   void leaseGrantedButNotAppliedLocally_keptAlive_isRenewed() {
     keepAlive();
-    bench.serveRequests();
+    fixture.serveRequests();
     confirm();
 
     grant(60);
-    bench.serveRequests();
-    assertThat(keptAlive.all).as("leadership is not confirmed for the latest renewal").isEmpty();
+    fixture.serveRequests();
+    assertThat(keepAliveResults.all)
+        .as("leadership is not confirmed for the latest renewal")
+        .isEmpty();
     confirm();
 
-    assertThat(keptAlive.all).containsExactly(new KeepAliveResult.Renewed(60));
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
   void timeToLive_isReadOnceReadIndexIsApplied() {
     grant(60);
-    lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
-    bench.clock.advance(Duration.ofMillis(500));
+    lessor.timeToLive(LEASE_7, fixture.loop, ttlResults);
+    fixture.clock.advance(Duration.ofMillis(500));
 
     confirm();
-    bench.serveRequests();
+    fixture.serveRequests();
 
-    assertThat(timeLeft.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
+    assertThat(ttlResults.all).containsExactly(new TimeToLiveResult.Alive(59, 60));
   }
 
   @Test
   void notLeader_rejectsImmediately() {
-    status.follow(SUCCESSOR, 4);
+    status.becomeFollower(SUCCESSOR, 4);
 
     keepAlive();
-    lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
-    bench.loop.runAll();
+    lessor.timeToLive(LEASE_7, fixture.loop, ttlResults);
+    fixture.loop.runAll();
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.NOT_PRIMARY);
-    assertThat(timeLeft.all).containsExactly(LeaseFailure.NOT_PRIMARY);
-    assertThat(bench.inbox.takeTasks()).isEmpty();
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.NOT_PRIMARY);
+    assertThat(ttlResults.all).containsExactly(LeaseFailure.NOT_PRIMARY);
+    assertThat(fixture.inbox.takeTasks()).isEmpty();
     assertThat(reads.pendingCount()).isZero();
   }
 
   @Test
   void renewalFails_errorIsPropagated() {
     grant(10);
-    bench.clock.advance(Duration.ofSeconds(10));
+    fixture.clock.advance(Duration.ofSeconds(10));
     keepAlive();
-    bench.serveRequests();
+    fixture.serveRequests();
 
-    bench.leases.tick(bench.clock.advance(Duration.ofSeconds(7)));
-    bench.drainLoops();
+    fixture.leases.tick(fixture.clock.advance(Duration.ofSeconds(7)));
+    fixture.drainLoops();
 
-    assertThat(keptAlive.all).containsExactly(LeaseFailure.TIMED_OUT);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TIMED_OUT);
   }
 
   @Test
   void readFails_errorIsPropagated() {
     for (ReadFailure failure : ReadFailure.values()) {
-      lessor.timeToLive(LEASE_7, bench.loop, timeLeft);
+      lessor.timeToLive(LEASE_7, fixture.loop, ttlResults);
       reads.fail(failure);
     }
-    bench.loop.runAll();
+    fixture.loop.runAll();
 
-    assertThat(timeLeft.all)
+    assertThat(ttlResults.all)
         .containsExactly(
             LeaseFailure.TIMED_OUT,
             LeaseFailure.LEADER_CHANGED,
@@ -181,33 +186,33 @@ class LocalLessorTest {
 
   @Test
   void applyThreadFullOrStopped_requestFails() {
-    LeaseOutcomes<List<ListedLease>> listed = new LeaseOutcomes<>();
-    for (int i = 0; i < ApplyFixture.INBOX_REQUESTS + 1; i++) {
-      lessor.leases(bench.loop, listed);
+    RecordingLeaseCallback<List<ListedLease>> listed = new RecordingLeaseCallback<>();
+    for (int i = 0; i < ApplyFixture.INBOX_CAPACITY + 1; i++) {
+      lessor.listLeases(fixture.loop, listed);
     }
-    bench.loop.runAll();
+    fixture.loop.runAll();
     assertThat(listed.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
     listed.all.clear();
 
-    bench.inbox.close();
-    lessor.leases(bench.loop, listed);
-    bench.loop.runAll();
+    fixture.inbox.close();
+    lessor.listLeases(fixture.loop, listed);
+    fixture.loop.runAll();
 
     assertThat(listed.all).containsExactly(LeaseFailure.STOPPED);
   }
 
   private void grant(long ttlSeconds) {
-    bench.applied(
+    fixture.executeSuccessfully(
         LogCommand.newBuilder()
             .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(ttlSeconds)));
   }
 
   private void keepAlive() {
-    lessor.keepAlive(LEASE_7, bench.loop, keptAlive);
+    lessor.keepAlive(LEASE_7, fixture.loop, keepAliveResults);
   }
 
   private void confirm() {
     reads.confirm();
-    bench.loop.runAll();
+    fixture.loop.runAll();
   }
 }

@@ -20,20 +20,20 @@ class HeapLimitsTest {
   @Test
   void defaultHeap_scaled_keepsDefaultLimits() {
     assertThat(raft(standard)).isEqualTo(DEFAULTS);
-    assertThat(standard.watches()).isEqualTo(WatchLimits.DEFAULT);
+    assertThat(standard.watchLimits()).isEqualTo(WatchLimits.DEFAULT);
     assertThat(standard.maxLeases()).isGreaterThanOrEqualTo(500_000);
   }
 
   @Test
   void smallHeap_followerFallsBehind_logAndCachesFit40MiB() {
     RaftOptions core = raft(small).core();
-    WatchLimits watches = small.watches();
+    WatchLimits watches = small.watchLimits();
 
     long bytes =
         2 * core.limits().applyBytes()
-            + core.tail().bytes()
+            + core.retention().bytes()
             + core.replication().windowBytes()
-            + small.cache(StoreOptions.defaults().recordCacheBytes())
+            + small.scaleCacheSize(StoreOptions.defaults().recordCacheBytes())
             + watches.ring().bytes()
             + watches.maxPendingBytes()
             + 2 * watches.slice().bytes()
@@ -45,6 +45,6 @@ class HeapLimitsTest {
   }
 
   private static RaftNodeOptions raft(HeapLimits heap) {
-    return heap.raft(DEFAULTS.self(), DEFAULTS.core(), DEFAULTS.tick());
+    return heap.raftOptions(DEFAULTS.self(), DEFAULTS.core(), DEFAULTS.tick());
   }
 }

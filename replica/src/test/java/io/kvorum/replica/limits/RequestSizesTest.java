@@ -10,13 +10,13 @@ class RequestSizesTest {
   private static final long HEAP_BYTES = 512L << 20;
 
   @Test
-  void largestRequestOfAnyMember_replicated_fitsAMessageToAPeer() {
+  void largestRequest_replicated_fitsInPeerMessage() {
     long maxBytes = RequestSizes.maxRequestBytes(HEAP_BYTES);
 
-    PeerLimits peers = PeerLimits.defaults(RequestSizes.peerMessageBytes(HEAP_BYTES));
+    PeerLimits peers = PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(HEAP_BYTES));
 
     assertThat((long) peers.messageBytes()).isGreaterThan(maxBytes + (1 << 20));
-    assertThat(RequestSizes.peerMessageBytes(Long.MAX_VALUE))
+    assertThat(RequestSizes.maxPeerMessageBytes(Long.MAX_VALUE))
         .isGreaterThan(RequestSizes.MAX_REQUEST_BYTES);
   }
 
@@ -24,8 +24,8 @@ class RequestSizesTest {
   void largestRequest_withOverhead_fitsReadAndQueueLimits() {
     RequestSizes sizes = new RequestSizes(RequestSizes.MAX_REQUEST_BYTES);
 
-    assertThat(sizes.decodedBytes()).isGreaterThan(sizes.requestBytes());
-    assertThat(sizes.readBytes()).isGreaterThan(sizes.decodedBytes());
+    assertThat(sizes.maxDecodedBytes()).isGreaterThan(sizes.requestBytes());
+    assertThat(sizes.maxReceivedBytes()).isGreaterThan(sizes.maxDecodedBytes());
     assertThat(sizes.maxQueuedBytes()).isGreaterThan(sizes.requestBytes());
   }
 }

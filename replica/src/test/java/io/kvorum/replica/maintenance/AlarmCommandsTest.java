@@ -29,16 +29,16 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests alarms against spec/api.md §3.6. The comments cite cases of spec/api.md §8 by number.
 class AlarmCommandsTest {
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
@@ -64,7 +64,7 @@ class AlarmCommandsTest {
             raised(-2, AlarmType.NOSPACE));
     assertThat(alarm(AlarmAction.GET, 0, AlarmType.CORRUPT))
         .containsExactly(raised(7, AlarmType.CORRUPT));
-    assertThat(bench.batches.clusterState().alarms().all()).hasSize(3);
+    assertThat(fixture.batchApplier.clusterState().alarms().all()).hasSize(3);
   }
 
   @Test
@@ -73,7 +73,7 @@ class AlarmCommandsTest {
     AlarmRequest unknown =
         AlarmRequest.newBuilder().setActionValue(9).setAlarm(AlarmType.NOSPACE).build();
     assertThat(
-            bench
+            fixture
                 .execute(LogCommand.newBuilder().setAlarm(unknown), AlarmResponse.class)
                 .getAlarmsList())
         .isEmpty();
@@ -93,31 +93,38 @@ class AlarmCommandsTest {
   /// Cases 59 and 60.
   @Test
   void noSpace_raisedForAnyMember_blocksOnlyCommandsThatUseSpace() {
-    bench.execute(grant(8));
-    bench.put("a", "1");
+    fixture.execute(grant(8));
+    fixture.put("a", "1");
     alarm(AlarmAction.ACTIVATE, 99, AlarmType.NOSPACE);
 
     for (LogCommand.Builder refused :
-        List.of(put(), grant(7), grantTooLong(), txn(true), nestedPut())) {
-      assertThat(bench.rejection(refused)).isEqualTo(new Rejection.NoSpace());
+        List.of(put(), grant(7), grantWithExcessiveTtl(), txn(true), nestedPut())) {
+      assertThat(fixture.executeRejected(refused)).isEqualTo(new Rejection.NoSpace());
     }
     for (LogCommand.Builder allowed : List.of(txn(false), delete(), revoke(8), compaction())) {
-      assertThat(bench.execute(allowed)).isInstanceOf(ApplyResult.Applied.class);
+      assertThat(fixture.execute(allowed)).isInstanceOf(ApplyResult.Applied.class);
     }
     alarm(AlarmAction.DEACTIVATE, 99, AlarmType.NOSPACE);
-    assertThat(bench.put("b", "1")).isEqualTo(4);
+    assertThat(fixture.put("b", "1")).isEqualTo(4);
   }
 
   /// Case 61.
   @Test
   void corrupt_raised_blocksAllChangesAndIsCheckedFirst() {
-    bench.execute(grant(8));
+    fixture.execute(grant(8));
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE);
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT);
 
     for (LogCommand.Builder refused :
-        List.of(put(), delete(), txn(false), compaction(), grant(7), grantTooLong(), revoke(8))) {
-      assertThat(bench.rejection(refused)).isEqualTo(new Rejection.Corrupt());
+        List.of(
+            put(),
+            delete(),
+            txn(false),
+            compaction(),
+            grant(7),
+            grantWithExcessiveTtl(),
+            revoke(8))) {
+      assertThat(fixture.executeRejected(refused)).isEqualTo(new Rejection.Corrupt());
     }
   }
 
@@ -125,15 +132,15 @@ class AlarmCommandsTest {
   void alarms_surviveRestart() {
     alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE);
 
-    bench.close();
-    bench = new ApplyFixture(directory);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
 
-    assertThat(bench.batches.clusterState().alarms().isActive(AlarmType.NOSPACE)).isTrue();
-    assertThat(bench.rejection(put())).isEqualTo(new Rejection.NoSpace());
+    assertThat(fixture.batchApplier.clusterState().alarms().isActive(AlarmType.NOSPACE)).isTrue();
+    assertThat(fixture.executeRejected(put())).isEqualTo(new Rejection.NoSpace());
   }
 
   /// Returns a grant that, with no alarm active, is rejected for its TTL.
-  private static LogCommand.Builder grantTooLong() {
+  private static LogCommand.Builder grantWithExcessiveTtl() {
     return LogCommand.newBuilder()
         .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(9_000_000_001L));
   }
@@ -141,7 +148,7 @@ class AlarmCommandsTest {
   private List<AlarmMember> alarm(AlarmAction action, long member, AlarmType type) {
     AlarmRequest request =
         AlarmRequest.newBuilder().setAction(action).setMemberID(member).setAlarm(type).build();
-    return bench
+    return fixture
         .execute(LogCommand.newBuilder().setAlarm(request), AlarmResponse.class)
         .getAlarmsList();
   }

@@ -19,40 +19,40 @@ class AutoCompactorTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
   private boolean isLeader = true;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
   void periodic_periodPassed_compactsAtTheOldestSampleThenEveryInterval() {
-    AutoCompactor compactions =
-        scheduled(new CompactionPolicy.Periodic(Duration.ofMinutes(10), now()));
+    AutoCompactor compactor =
+        newCompactor(new CompactionPolicy.Periodic(Duration.ofMinutes(10), now()));
 
-    assertThat(compactedDuring(compactions, 9)).isEmpty();
-    assertThat(compactedDuring(compactions, 2)).containsExactly(1L);
-    assertThat(compactedDuring(compactions, 9)).isEmpty();
-    assertThat(compactedDuring(compactions, 3)).containsExactly(11L);
+    assertThat(compactedDuring(compactor, 9)).isEmpty();
+    assertThat(compactedDuring(compactor, 2)).containsExactly(1L);
+    assertThat(compactedDuring(compactor, 9)).isEmpty();
+    assertThat(compactedDuring(compactor, 3)).containsExactly(11L);
   }
 
   @Test
   void periodic_revisionUnchanged_doesNotCompact() {
-    bench.put("a", "1");
-    AutoCompactor compactions =
-        scheduled(new CompactionPolicy.Periodic(Duration.ofMinutes(10), now()));
+    fixture.put("a", "1");
+    AutoCompactor compactor =
+        newCompactor(new CompactionPolicy.Periodic(Duration.ofMinutes(10), now()));
 
     List<Long> compacted = new ArrayList<>();
     for (int minute = 0; minute < 60; minute++) {
-      tick(compactions, MINUTE);
-      compacted.add(bench.store.compactedRevision());
+      tick(compactor, MINUTE);
+      compacted.add(fixture.store.compactedRevision());
     }
 
     assertThat(compacted.stream().distinct()).containsExactly(-1L, 2L);
@@ -60,70 +60,70 @@ class AutoCompactorTest {
 
   @Test
   void revision_everyFiveMinutes_retainsLatestRevisions() {
-    AutoCompactor compactions = scheduled(new CompactionPolicy.ByRevision(3, now()));
+    AutoCompactor compactor = newCompactor(new CompactionPolicy.ByRevision(3, now()));
 
-    assertThat(compactedDuring(compactions, 4)).isEmpty();
-    assertThat(compactedDuring(compactions, 2)).containsExactly(3L);
-    assertThat(compactedDuring(compactions, 5)).containsExactly(8L);
+    assertThat(compactedDuring(compactor, 4)).isEmpty();
+    assertThat(compactedDuring(compactor, 2)).containsExactly(3L);
+    assertThat(compactedDuring(compactor, 5)).containsExactly(8L);
   }
 
   @Test
   void follower_neverProposes_andActsOnceItLeads() {
     isLeader = false;
-    AutoCompactor compactions =
-        scheduled(new CompactionPolicy.Periodic(Duration.ofMinutes(10), now()));
+    AutoCompactor compactor =
+        newCompactor(new CompactionPolicy.Periodic(Duration.ofMinutes(10), now()));
 
-    assertThat(compactedDuring(compactions, 30)).isEmpty();
+    assertThat(compactedDuring(compactor, 30)).isEmpty();
     isLeader = true;
 
-    assertThat(compactedDuring(compactions, 1)).isNotEmpty();
+    assertThat(compactedDuring(compactor, 1)).isNotEmpty();
   }
 
   @Test
   void alreadyCompacted_countsAsSuccess() {
-    AutoCompactor compactions = scheduled(new CompactionPolicy.ByRevision(3, now()));
+    AutoCompactor compactor = newCompactor(new CompactionPolicy.ByRevision(3, now()));
     for (int i = 0; i < 9; i++) {
-      bench.put("a", "1");
+      fixture.put("a", "1");
     }
-    bench.applied(
+    fixture.executeSuccessfully(
         LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(8)));
 
-    tick(compactions, Duration.ofMinutes(5));
-    tick(compactions, MINUTE);
-    int logged = bench.log.size();
-    tick(compactions, Duration.ofMinutes(5));
+    tick(compactor, Duration.ofMinutes(5));
+    tick(compactor, MINUTE);
+    int logged = fixture.log.size();
+    tick(compactor, Duration.ofMinutes(5));
 
-    assertThat(bench.log).hasSize(logged);
+    assertThat(fixture.log).hasSize(logged);
   }
 
-  private AutoCompactor scheduled(CompactionPolicy schedule) {
-    AutoCompactor compactions =
+  private AutoCompactor newCompactor(CompactionPolicy policy) {
+    AutoCompactor compactor =
         new AutoCompactor(
-            schedule, bench.store::currentRevision, () -> isLeader, bench.proposalTracker);
-    compactions.tick(now());
-    return compactions;
+            policy, fixture.store::currentRevision, () -> isLeader, fixture.proposalTracker);
+    compactor.tick(now());
+    return compactor;
   }
 
   /// Puts one key per minute and returns the revisions at which the history was compacted.
-  private List<Long> compactedDuring(AutoCompactor compactions, int minutes) {
+  private List<Long> compactedDuring(AutoCompactor compactor, int minutes) {
     List<Long> revisions = new ArrayList<>();
     for (int minute = 0; minute < minutes; minute++) {
-      bench.put("a", "1");
-      long before = bench.store.compactedRevision();
-      tick(compactions, MINUTE);
-      if (bench.store.compactedRevision() != before) {
-        revisions.add(bench.store.compactedRevision());
+      fixture.put("a", "1");
+      long before = fixture.store.compactedRevision();
+      tick(compactor, MINUTE);
+      if (fixture.store.compactedRevision() != before) {
+        revisions.add(fixture.store.compactedRevision());
       }
     }
     return revisions;
   }
 
-  private void tick(AutoCompactor compactions, Duration by) {
-    compactions.tick(bench.clock.advance(by));
-    bench.applyAll();
+  private void tick(AutoCompactor compactor, Duration by) {
+    compactor.tick(fixture.clock.advance(by));
+    fixture.applyAll();
   }
 
   private long now() {
-    return bench.clock.getAsLong();
+    return fixture.clock.getAsLong();
   }
 }

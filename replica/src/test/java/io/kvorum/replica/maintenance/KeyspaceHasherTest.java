@@ -11,7 +11,7 @@ import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.replica.maintenance.KeyspaceHasher.CompactionHashing;
 import io.kvorum.replica.peer.PeerResponse.CompactedRevision;
 import io.kvorum.replica.peer.PeerResponse.FutureRevision;
-import io.kvorum.replica.peer.PeerResponse.Hashed;
+import io.kvorum.replica.peer.PeerResponse.HashSuccess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,17 +25,17 @@ class KeyspaceHasherTest {
   @TempDir Path directory;
   private final List<Throwable> failures = new ArrayList<>();
   private MvccStore store;
-  private KeyspaceHasher hashes;
+  private KeyspaceHasher hasher;
 
   @BeforeEach
   void open() {
     store = MvccStore.open(directory.resolve("db"), StoreOptions.defaults());
-    hashes = new KeyspaceHasher(store, CompactionHashing.ENABLED, failures::add);
+    hasher = new KeyspaceHasher(store, CompactionHashing.ENABLED, failures::add);
   }
 
   @AfterEach
   void close() {
-    hashes.close();
+    hasher.close();
     store.close();
     assertThat(failures).isEmpty();
   }
@@ -56,8 +56,8 @@ class KeyspaceHasherTest {
 
   /// Triggers hashing of a new compaction and waits for it by queuing a second hash behind it.
   private void tick() {
-    hashes.tick();
-    hashes.hashAt(0).join();
+    hasher.tick();
+    hasher.hashAt(0).join();
   }
 
   @Test
@@ -66,17 +66,17 @@ class KeyspaceHasherTest {
     put("b");
     compact(2);
 
-    assertThat(hashes.hashAt(0).join()).isEqualTo(hashes.hashAt(3).join());
-    assertThat(hashes.hashAt(3).join())
+    assertThat(hasher.hashAt(0).join()).isEqualTo(hasher.hashAt(3).join());
+    assertThat(hasher.hashAt(3).join())
         .isInstanceOfSatisfying(
-            Hashed.class,
-            hashed -> {
-              assertThat(hashed.result().revision()).isEqualTo(3);
-              assertThat(hashed.result().compactRevision()).isEqualTo(2);
-              assertThat(hashed.currentRevision()).isEqualTo(3);
+            HashSuccess.class,
+            hashSuccess -> {
+              assertThat(hashSuccess.result().revision()).isEqualTo(3);
+              assertThat(hashSuccess.result().compactRevision()).isEqualTo(2);
+              assertThat(hashSuccess.currentRevision()).isEqualTo(3);
             });
-    assertThat(hashes.hashAt(4).join()).isEqualTo(new FutureRevision(3));
-    assertThat(hashes.hashAt(1).join()).isEqualTo(new CompactedRevision(2));
+    assertThat(hasher.hashAt(4).join()).isEqualTo(new FutureRevision(3));
+    assertThat(hasher.hashAt(1).join()).isEqualTo(new CompactedRevision(2));
   }
 
   @Test
@@ -85,15 +85,15 @@ class KeyspaceHasherTest {
     put("b");
     compact(2);
     tick();
-    HashResult kept = hashes.compactionHashes().getFirst();
+    HashResult retained = hasher.compactionHashes().getFirst();
     put("c");
     compact(3);
     tick();
 
-    assertThat(kept.revision()).isEqualTo(2);
-    assertThat(kept.compactRevision()).isEqualTo(2);
-    assertThat(hashes.hashAt(2).join()).isEqualTo(new Hashed(kept, 4));
-    assertThat(hashes.compactionHashes()).extracting(HashResult::revision).containsExactly(3L, 2L);
+    assertThat(retained.revision()).isEqualTo(2);
+    assertThat(retained.compactRevision()).isEqualTo(2);
+    assertThat(hasher.hashAt(2).join()).isEqualTo(new HashSuccess(retained, 4));
+    assertThat(hasher.compactionHashes()).extracting(HashResult::revision).containsExactly(3L, 2L);
   }
 
   @Test
@@ -105,7 +105,7 @@ class KeyspaceHasherTest {
 
     tick();
 
-    assertThat(hashes.compactionHashes()).extracting(HashResult::revision).containsExactly(3L);
+    assertThat(hasher.compactionHashes()).extracting(HashResult::revision).containsExactly(3L);
   }
 
   @Test
@@ -116,7 +116,7 @@ class KeyspaceHasherTest {
       tick();
     }
 
-    assertThat(hashes.compactionHashes())
+    assertThat(hasher.compactionHashes())
         .extracting(HashResult::revision)
         .containsExactlyElementsOf(LongStream.rangeClosed(4, 13).map(i -> 17 - i).boxed().toList());
   }
@@ -128,12 +128,12 @@ class KeyspaceHasherTest {
     put("b");
     compact(2);
     tick();
-    HashResult early = hashes.compactionHashes().getFirst();
+    HashResult early = hasher.compactionHashes().getFirst();
     put("c");
     store.compactPhysically(2).join();
     try (KeyspaceHasher late =
         new KeyspaceHasher(store, CompactionHashing.DISABLED, failures::add)) {
-      assertThat(late.hashAt(2).join()).isEqualTo(new Hashed(early, 4));
+      assertThat(late.hashAt(2).join()).isEqualTo(new HashSuccess(early, 4));
     }
   }
 

@@ -17,8 +17,8 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.peer.InMemoryPeerNetwork;
 import io.kvorum.replica.peer.ManualLocalLessor;
-import io.kvorum.replica.peer.Network;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.peer.RecordingLeaderOperations;
 import io.kvorum.replica.peer.StubHashSource;
@@ -43,7 +43,7 @@ class ChangeRouterTest {
 
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
-  private final Network network = new Network();
+  private final InMemoryPeerNetwork inMemoryPeerNetwork = new InMemoryPeerNetwork();
   private final Node one = new Node(ONE);
   private final Node two = new Node(TWO);
   private final List<Object> outcomes = new ArrayList<>();
@@ -60,8 +60,12 @@ class ChangeRouterTest {
       raft = new RecordingLeaderOperations(status);
       leader = new MemberChangeProposer(raft);
       PeerRpc calls =
-          new PeerRpc(self.value() << 32, network.of(self), PeerRpc.Limits.DEFAULT, clock);
-      network.join(
+          new PeerRpc(
+              self.value() << 32,
+              inMemoryPeerNetwork.transportFor(self),
+              PeerRpc.Limits.DEFAULT,
+              clock);
+      inMemoryPeerNetwork.join(
           self,
           calls,
           new LocalPeerHandler(
@@ -84,8 +88,8 @@ class ChangeRouterTest {
 
   @BeforeEach
   void electMemberTwo() {
-    one.status.follow(TWO, 3);
-    two.status.lead(3);
+    one.status.becomeFollower(TWO, 3);
+    two.status.becomeLeader(3);
     one.proposalTracker.onLeaderChanged(Optional.of(TWO));
   }
 
@@ -101,11 +105,11 @@ class ChangeRouterTest {
           }
 
           @Override
-          public void failed(ProposalFailure failure) {
+          public void onFailed(ProposalFailure failure) {
             outcomes.add(failure);
           }
         });
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
   }
 
   private static MemberChange.Builder removeChange() {
@@ -145,11 +149,11 @@ class ChangeRouterTest {
 
     assertThat(
             two.leader.onRejected(
-                two.raft.all.getFirst().token(), ProposalRejection.CHANGE_PENDING))
+                two.raft.all.getFirst().token(), ProposalRejection.CONF_CHANGE_PENDING))
         .isTrue();
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
     one.proposalTracker.tick(clock.advance(Duration.ofMillis(100)));
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
 
     assertThat(two.raft.all).hasSize(2);
     assertThat(outcomes).isEmpty();
@@ -157,10 +161,10 @@ class ChangeRouterTest {
 
   @Test
   void change_cannotBeSent_isRetriedOnNextLeader() {
-    network.disconnect(TWO);
+    inMemoryPeerNetwork.disconnect(TWO);
     change(one, removeChange());
 
-    one.status.lead(4);
+    one.status.becomeLeader(4);
     one.proposalTracker.onLeaderChanged(Optional.of(ONE));
 
     assertThat(two.raft.all).isEmpty();
@@ -172,15 +176,15 @@ class ChangeRouterTest {
     change(one, removeChange());
     two.leader.tick();
     two.leader.tick();
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
 
     one.proposalTracker.tick(clock.advance(Duration.ofMillis(100)));
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
 
     assertThat(two.raft.all).hasSize(1);
     assertThat(
             two.leader.onRejected(
-                two.raft.all.getFirst().token(), ProposalRejection.CHANGE_PENDING))
+                two.raft.all.getFirst().token(), ProposalRejection.CONF_CHANGE_PENDING))
         .as("already completed")
         .isFalse();
   }
@@ -188,7 +192,7 @@ class ChangeRouterTest {
   @Test
   void promotion_ofLaggingLearner_isRejectedOnBothMembers() {
     two.raft.matched.put(new MemberId(LEARNER), 899L);
-    two.status.leadWithLog(3, 1_000);
+    two.status.becomeLeaderWithLog(3, 1_000);
 
     change(one, promoteChange());
     change(two, promoteChange());

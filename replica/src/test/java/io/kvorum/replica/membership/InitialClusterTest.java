@@ -33,7 +33,7 @@ class InitialClusterTest {
         "n1=http://10.0.0.1:2380,n2=http://10.0.0.1:2380|initial cluster"
             + " n1=http://10.0.0.1:2380,n2=http://10.0.0.1:2380 has duplicate url",
       })
-  void clusterThatCannotStart_newCluster_isRejectedWithItsReason(String text, String reason)
+  void invalidInitialCluster_newCluster_isRejectedWithReason(String text, String reason)
       throws Exception {
     InitialCluster cluster = cluster(text, InitialCluster.State.NEW);
 

@@ -35,7 +35,7 @@ class LeadershipTransferManagerTest {
     }
     ClusterState cluster = new ClusterState(Alarms.NONE, members.build(), Optional.empty());
     FakeRaftStatus status = new FakeRaftStatus(SELF);
-    status.lead(4);
+    status.becomeLeader(4);
     RecordingLeaderOperations raft = new RecordingLeaderOperations(status);
     raft.stalled.add(new MemberId(2));
 

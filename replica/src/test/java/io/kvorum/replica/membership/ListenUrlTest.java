@@ -27,7 +27,7 @@ class ListenUrlTest {
   }
 
   @Test
-  void socketFileUrl_parsed_keepsHostAndPathAsFile() throws Exception {
+  void unixSocketUrl_parsed_usesHostAndPathAsFile() throws Exception {
     assertThat(ListenUrl.of("unix://localhost:20000").host()).isEqualTo("localhost:20000");
   }
 

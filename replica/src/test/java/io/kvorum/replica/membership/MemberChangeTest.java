@@ -26,16 +26,16 @@ class MemberChangeTest {
   private static final MemberId INITIAL_MEMBER = new MemberId(ApplyFixture.INITIAL_MEMBER.getId());
 
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   private static LogCommand.Builder addCommand(long id, String url, boolean learner) {
@@ -59,12 +59,12 @@ class MemberChangeTest {
   }
 
   private void assertRejected(LogCommand.Builder command, MembershipError rejection) {
-    assertThat(bench.execute(command))
+    assertThat(fixture.execute(command))
         .isEqualTo(new ApplyResult.Rejected(new Rejection.Membership(rejection)));
   }
 
   private List<Configuration> configurations() {
-    return bench.listener.all.stream()
+    return fixture.listener.all.stream()
         .filter(Notification.Configured.class::isInstance)
         .map(notification -> ((Notification.Configured) notification).configuration())
         .toList();
@@ -74,23 +74,23 @@ class MemberChangeTest {
   void learner_addedPromotedRemoved_changesTheConfigurationEachTime() {
     MemberId added = new MemberId(70);
 
-    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
-    bench.applied(promoteCommand(70));
-    bench.applied(removeCommand(70));
+    fixture.executeSuccessfully(addCommand(70, "http://10.0.0.7:2380", true));
+    fixture.executeSuccessfully(promoteCommand(70));
+    fixture.executeSuccessfully(removeCommand(70));
 
     assertThat(configurations())
         .containsExactly(
             Configuration.of(List.of(INITIAL_MEMBER), List.of(added)),
             Configuration.ofVoters(List.of(INITIAL_MEMBER, added)),
             Configuration.ofVoters(List.of(INITIAL_MEMBER)));
-    assertThat(bench.batches.clusterState().isRemoved(added)).isTrue();
+    assertThat(fixture.batchApplier.clusterState().isRemoved(added)).isTrue();
   }
 
   @Test
   void invalidChange_changesNothingButIsStillReported() {
-    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
-    bench.applied(removeCommand(70));
-    var before = bench.batches.clusterState();
+    fixture.executeSuccessfully(addCommand(70, "http://10.0.0.7:2380", true));
+    fixture.executeSuccessfully(removeCommand(70));
+    var before = fixture.batchApplier.clusterState();
 
     assertRejected(
         addCommand(INITIAL_MEMBER.value(), "http://10.0.0.8:2380", false),
@@ -104,7 +104,7 @@ class MemberChangeTest {
     assertRejected(promoteCommand(INITIAL_MEMBER.value()), MembershipError.NOT_A_LEARNER);
     assertRejected(promoteCommand(99), MembershipError.MEMBER_NOT_FOUND);
 
-    assertThat(bench.batches.clusterState()).isEqualTo(before);
+    assertThat(fixture.batchApplier.clusterState()).isEqualTo(before);
     assertThat(configurations()).hasSize(2 + 7);
     assertThat(configurations().getLast())
         .isEqualTo(Configuration.ofVoters(List.of(INITIAL_MEMBER)));
@@ -119,30 +119,30 @@ class MemberChangeTest {
 
   @Test
   void learner_forcedAsSoleMember_becomesVoter_andOthersStayRemoved() {
-    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
-    bench.applied(addCommand(71, "http://10.0.0.8:2380", false));
+    fixture.executeSuccessfully(addCommand(70, "http://10.0.0.7:2380", true));
+    fixture.executeSuccessfully(addCommand(71, "http://10.0.0.8:2380", false));
 
-    bench.applied(forceSoleMemberCommand(70, "http://elsewhere:2380"));
+    fixture.executeSuccessfully(forceSoleMemberCommand(70, "http://elsewhere:2380"));
 
-    ClusterState state = bench.batches.clusterState();
+    ClusterState state = fixture.batchApplier.clusterState();
     assertThat(configurations().getLast()).isEqualTo(Configuration.ofVoters(List.of(LEARNER)));
     assertThat(state.membership().getMembers(0).getPeerUrlsList())
         .containsExactly("http://10.0.0.7:2380");
     assertThat(state.membership().getRemovedList()).containsExactly(INITIAL_MEMBER.value(), 71L);
     assertRejected(addCommand(71, "http://10.0.0.9:2380", false), MembershipError.MEMBER_EXISTS);
 
-    bench.applied(forceSoleMemberCommand(70, "http://elsewhere:2380"));
-    assertThat(bench.batches.clusterState()).as("after reapplying").isEqualTo(state);
+    fixture.executeSuccessfully(forceSoleMemberCommand(70, "http://elsewhere:2380"));
+    assertThat(fixture.batchApplier.clusterState()).as("after reapplying").isEqualTo(state);
   }
 
   @Test
   void removedMember_forcedAsSoleMember_isMemberAgain() {
-    bench.applied(addCommand(70, "http://10.0.0.7:2380", false));
-    bench.applied(removeCommand(70));
+    fixture.executeSuccessfully(addCommand(70, "http://10.0.0.7:2380", false));
+    fixture.executeSuccessfully(removeCommand(70));
 
-    bench.applied(forceSoleMemberCommand(70, "http://10.0.0.70:2380"));
+    fixture.executeSuccessfully(forceSoleMemberCommand(70, "http://10.0.0.70:2380"));
 
-    ClusterState state = bench.batches.clusterState();
+    ClusterState state = fixture.batchApplier.clusterState();
     assertThat(configurations().getLast()).isEqualTo(Configuration.ofVoters(List.of(LEARNER)));
     assertThat(state.membership().getMembers(0).getPeerUrlsList())
         .containsExactly("http://10.0.0.70:2380");
@@ -151,24 +151,24 @@ class MemberChangeTest {
 
   @Test
   void secondLearner_exceedsLimit_isRejected() {
-    bench.applied(addCommand(70, "http://10.0.0.7:2380", true));
+    fixture.executeSuccessfully(addCommand(70, "http://10.0.0.7:2380", true));
 
     assertRejected(addCommand(71, "http://10.0.0.8:2380", true), MembershipError.TOO_MANY_LEARNERS);
   }
 
   @Test
   void addresses_changed_areReportedAndSurviveRestart() {
-    bench.applied(
+    fixture.executeSuccessfully(
         LogCommand.newBuilder()
             .setMemberAddresses(
                 MemberAddresses.newBuilder()
                     .setMemberId(INITIAL_MEMBER.value())
                     .addPeerUrls("http://10.0.0.99:2380")));
 
-    assertThat(bench.listener.all).hasAtLeastOneElementOfType(Notification.Membership.class);
-    bench.close();
-    bench = new ApplyFixture(directory);
-    assertThat(bench.batches.clusterState().membership().getMembers(0).getPeerUrlsList())
+    assertThat(fixture.listener.all).hasAtLeastOneElementOfType(Notification.Membership.class);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    assertThat(fixture.batchApplier.clusterState().membership().getMembers(0).getPeerUrlsList())
         .containsExactly("http://10.0.0.99:2380");
   }
 }

@@ -24,21 +24,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MembershipCommandsTest {
   @TempDir Path directory;
-  private ApplyFixture bench;
+  private ApplyFixture fixture;
 
   @BeforeEach
   void open() {
-    bench = new ApplyFixture(directory);
+    fixture = new ApplyFixture(directory);
   }
 
   @AfterEach
   void close() {
-    bench.close();
+    fixture.close();
   }
 
   @Test
   void member_publishesAttributes_areListedAndSurviveRestart() {
-    bench.applied(attributes(5));
+    fixture.executeSuccessfully(attributes(5));
 
     Member expected =
         Member.newBuilder()
@@ -47,54 +47,54 @@ class MembershipCommandsTest {
             .addPeerUrls("http://10.0.0.5:2380")
             .addClientUrls("http://10.0.0.5:2379")
             .build();
-    assertThat(bench.batches.clusterState().membership().getMembersList())
+    assertThat(fixture.batchApplier.clusterState().membership().getMembersList())
         .containsExactly(expected);
-    bench.close();
-    bench = new ApplyFixture(directory);
-    assertThat(bench.batches.clusterState().membership().getMembersList())
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    assertThat(fixture.batchApplier.clusterState().membership().getMembersList())
         .containsExactly(expected);
   }
 
   @Test
   void nonMember_publishesAttributes_isIgnored() {
-    bench.applied(attributes(6));
+    fixture.executeSuccessfully(attributes(6));
 
-    assertThat(bench.batches.clusterState().membership().getMembersList())
+    assertThat(fixture.batchApplier.clusterState().membership().getMembersList())
         .containsExactly(ApplyFixture.INITIAL_MEMBER);
   }
 
   @Test
   void clusterVersion_set_isPublishedAndSurvivesRestart() {
-    assertThat(bench.batches.clusterState().version()).isEmpty();
+    assertThat(fixture.batchApplier.clusterState().version()).isEmpty();
 
-    bench.applied(
+    fixture.executeSuccessfully(
         LogCommand.newBuilder()
             .setClusterVersion(ClusterVersion.newBuilder().setVersion("3.7.0").setFeatureLevel(1)));
 
-    bench.close();
-    bench = new ApplyFixture(directory);
-    var version = bench.batches.clusterState().version().orElseThrow();
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    var version = fixture.batchApplier.clusterState().version().orElseThrow();
     assertThat(version.getClusterVersion()).isEqualTo("3.7.0");
     assertThat(version.getFeatureLevel()).isEqualTo(1);
   }
 
   @Test
   void clusterVersion_lowerVersionOrLevelSet_neverDecreases() {
-    bench.applied(version("3.9.0", 1));
+    fixture.executeSuccessfully(version("3.9.0", 1));
 
-    bench.applied(version("3.10.0", 0));
+    fixture.executeSuccessfully(version("3.10.0", 0));
     assertClusterVersion("3.10.0", 1);
-    bench.applied(version("3.9.0", 1));
+    fixture.executeSuccessfully(version("3.9.0", 1));
     assertClusterVersion("3.10.0", 1);
-    bench.applied(version("whatever", 1));
+    fixture.executeSuccessfully(version("whatever", 1));
     assertClusterVersion("3.10.0", 1);
   }
 
   @Test
   void unsupportedLevel_set_stopsMember() {
-    var _ = bench.propose(version("3.7.0", FeatureLevel.latest() + 1));
+    var _ = fixture.propose(version("3.7.0", FeatureLevel.latest() + 1));
 
-    assertThatThrownBy(bench::applyAll)
+    assertThatThrownBy(fixture::applyAll)
         .isInstanceOf(IncompatibleVersionException.class)
         .hasMessageContaining("feature level " + (FeatureLevel.latest() + 1));
   }
@@ -122,7 +122,7 @@ class MembershipCommandsTest {
   }
 
   private void assertClusterVersion(String version, int level) {
-    var reached = bench.batches.clusterState().version().orElseThrow();
+    var reached = fixture.batchApplier.clusterState().version().orElseThrow();
     assertThat(reached.getClusterVersion()).isEqualTo(version);
     assertThat(reached.getFeatureLevel()).isEqualTo(level);
   }

@@ -49,25 +49,25 @@ class ReconfigurationValidatorTest {
   }
 
   private Optional<MembershipError> rejectionOf(MemberChange.Builder change) {
-    return checking(ReconfigurationChecks.STRICT).validate(change.build());
+    return validatorWith(ReconfigurationChecks.STRICT).validate(change.build());
   }
 
-  private ReconfigurationValidator checking(ReconfigurationChecks checks) {
+  private ReconfigurationValidator validatorWith(ReconfigurationChecks checks) {
     ClusterState state =
         new ClusterState(
             Alarms.NONE, Membership.newBuilder().addAllMembers(members).build(), Optional.empty());
     return new ReconfigurationValidator(SELF, checks, 1, () -> state, connections);
   }
 
-  private static MemberChange.Builder adding(boolean learner) {
+  private static MemberChange.Builder addChange(boolean learner) {
     return MemberChange.newBuilder().setAdded(MemberChange.Added.newBuilder().setLearner(learner));
   }
 
-  private static MemberChange.Builder removing(long id) {
+  private static MemberChange.Builder removeChange(long id) {
     return MemberChange.newBuilder().setRemoved(id);
   }
 
-  private static MemberChange.Builder promoting(long id) {
+  private static MemberChange.Builder promoteChange(long id) {
     return MemberChange.newBuilder().setPromoted(id);
   }
 
@@ -84,7 +84,7 @@ class ReconfigurationValidatorTest {
     connect(2, 3, 4);
     clock.advance(Duration.ofSeconds(5));
 
-    assertThat(rejectionOf(adding(false)).map(Enum::name).orElse("")).isEqualTo(rejection);
+    assertThat(rejectionOf(addChange(false)).map(Enum::name).orElse("")).isEqualTo(rejection);
   }
 
   @Test
@@ -93,13 +93,16 @@ class ReconfigurationValidatorTest {
     connect(2, 3);
 
     clock.advance(Duration.ofMillis(4_999));
-    assertThat(rejectionOf(adding(true))).contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(addChange(true))).contains(MembershipError.UNHEALTHY);
     clock.advance(Duration.ofMillis(1));
-    assertThat(rejectionOf(adding(false))).isEmpty();
+    assertThat(rejectionOf(addChange(false))).isEmpty();
     connections.onDisconnected(new MemberId(3), INCOMING);
-    assertThat(rejectionOf(adding(false))).as("a fourth voter").contains(MembershipError.UNHEALTHY);
-    assertThat(rejectionOf(adding(true))).as("a learner").contains(MembershipError.UNHEALTHY);
-    assertThat(checking(ReconfigurationChecks.OFF).validate(adding(false).build())).isEmpty();
+    assertThat(rejectionOf(addChange(false)))
+        .as("a fourth voter")
+        .contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(addChange(true))).as("a learner").contains(MembershipError.UNHEALTHY);
+    assertThat(validatorWith(ReconfigurationChecks.OFF).validate(addChange(false).build()))
+        .isEmpty();
   }
 
   /// The new learner counts as a voter that is not connected.
@@ -119,32 +122,32 @@ class ReconfigurationValidatorTest {
     connect(IntStream.rangeClosed(2, connected).toArray());
     clock.advance(Duration.ofSeconds(5));
 
-    assertThat(rejectionOf(adding(true)).map(Enum::name).orElse("")).isEqualTo(rejection);
+    assertThat(rejectionOf(addChange(true)).map(Enum::name).orElse("")).isEqualTo(rejection);
   }
 
   @Test
   void voter_removed_mustLeaveAStartedMajority() {
     voters(1, 1);
-    assertThat(rejectionOf(removing(1))).contains(MembershipError.NOT_ENOUGH_STARTED);
+    assertThat(rejectionOf(removeChange(1))).contains(MembershipError.NOT_ENOUGH_STARTED);
 
     members.clear();
     voters(3, 2);
-    assertThat(rejectionOf(removing(2))).contains(MembershipError.NOT_ENOUGH_STARTED);
-    assertThat(rejectionOf(removing(9))).contains(MembershipError.MEMBER_NOT_FOUND);
+    assertThat(rejectionOf(removeChange(2))).contains(MembershipError.NOT_ENOUGH_STARTED);
+    assertThat(rejectionOf(removeChange(9))).contains(MembershipError.MEMBER_NOT_FOUND);
   }
 
   @Test
-  void voterThatIsUp_removedWhileTooFewOthersAre_isRejected() {
+  void liveVoter_removedWithoutRemainingQuorum_isRejected() {
     voters(3, 3);
     connect(2);
     clock.advance(Duration.ofSeconds(5));
 
-    assertThat(rejectionOf(removing(2))).contains(MembershipError.UNHEALTHY);
-    assertThat(rejectionOf(removing(3))).as("a voter that is down").isEmpty();
-    assertThat(rejectionOf(removing(1))).as("this member").contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(removeChange(2))).contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(removeChange(3))).as("a voter that is down").isEmpty();
+    assertThat(rejectionOf(removeChange(1))).as("this member").contains(MembershipError.UNHEALTHY);
     connect(3);
     clock.advance(Duration.ofSeconds(5));
-    assertThat(rejectionOf(removing(2))).isEmpty();
+    assertThat(rejectionOf(removeChange(2))).isEmpty();
   }
 
   @Test
@@ -152,7 +155,7 @@ class ReconfigurationValidatorTest {
     voters(1, 1);
     members.add(Member.newBuilder().setId(7).setLearner(true).build());
 
-    assertThat(rejectionOf(removing(7))).isEmpty();
+    assertThat(rejectionOf(removeChange(7))).isEmpty();
   }
 
   @Test
@@ -160,8 +163,8 @@ class ReconfigurationValidatorTest {
     voters(3, 1);
     members.add(Member.newBuilder().setId(7).setLearner(true).build());
 
-    assertThat(rejectionOf(promoting(7))).contains(MembershipError.NOT_ENOUGH_STARTED);
-    assertThat(rejectionOf(promoting(8))).contains(MembershipError.MEMBER_NOT_FOUND);
+    assertThat(rejectionOf(promoteChange(7))).contains(MembershipError.NOT_ENOUGH_STARTED);
+    assertThat(rejectionOf(promoteChange(8))).contains(MembershipError.MEMBER_NOT_FOUND);
   }
 
   @ParameterizedTest
@@ -172,18 +175,18 @@ class ReconfigurationValidatorTest {
     Map<MemberId, Long> matches = Map.of(new MemberId(7), matched);
 
     assertThat(
-            ReconfigurationValidator.validateOnLeader(promoting(7).build(), leader, matches)
+            ReconfigurationValidator.validateOnLeader(promoteChange(7).build(), leader, matches)
                 .map(Enum::name)
                 .orElse(""))
         .isEqualTo(rejection);
-    assertThat(ReconfigurationValidator.validateOnLeader(promoting(8).build(), leader, matches))
+    assertThat(ReconfigurationValidator.validateOnLeader(promoteChange(8).build(), leader, matches))
         .contains(MembershipError.LEARNER_NOT_READY);
     assertThat(
             ReconfigurationValidator.validateOnLeader(
-                promoting(SELF.value()).build(), leader, matches))
+                promoteChange(SELF.value()).build(), leader, matches))
         .as("the leader, rejected because it is not a learner")
         .isEmpty();
-    assertThat(ReconfigurationValidator.validateOnLeader(removing(8).build(), leader, matches))
+    assertThat(ReconfigurationValidator.validateOnLeader(removeChange(8).build(), leader, matches))
         .isEmpty();
   }
 
@@ -205,7 +208,7 @@ class ReconfigurationValidatorTest {
   }
 
   private int maxLearners() {
-    return checking(ReconfigurationChecks.STRICT)
+    return validatorWith(ReconfigurationChecks.STRICT)
         .newAddChange(List.of("http://127.0.0.1:1"), true, 0)
         .getAdded()
         .getMaxLearners();

@@ -25,7 +25,7 @@ class RemoteClusterVersionTest {
     assertThat(
             RemoteClusterVersion.parse(
                 "{\"etcdserver\":\"3.7.0\",\"etcdcluster\":\"not_decided\"}"))
-        .isEqualTo(new RemoteClusterVersion(Optional.empty(), FeatureLevel.FIRST));
+        .isEqualTo(new RemoteClusterVersion(Optional.empty(), FeatureLevel.INITIAL));
   }
 
   @Test

@@ -48,8 +48,8 @@ class CallCodecTest {
             new PeerResponse.Change(ChangeError.NONE),
             new PeerResponse.Change(ChangeError.RETRYABLE),
             new PeerResponse.Change(ChangeError.LEARNER_NOT_READY),
-            new PeerResponse.Change(ChangeError.ILLEGAL),
-            new PeerResponse.Hashed(new HashResult(-17, -1, 4711), 4712),
+            new PeerResponse.Change(ChangeError.INVALID),
+            new PeerResponse.HashSuccess(new HashResult(-17, -1, 4711), 4712),
             new PeerResponse.FutureRevision(4000),
             new PeerResponse.CompactedRevision(5000),
             new PeerResponse.Version("3.7.0", 2))) {

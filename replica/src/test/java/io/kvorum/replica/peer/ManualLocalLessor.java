@@ -15,11 +15,11 @@ import java.util.concurrent.Executor;
 /// immediately.
 public final class ManualLocalLessor implements Lessor {
   public final Queue<PendingRequest<KeepAliveResult>> keepAlives = new ArrayDeque<>();
-  public final Queue<PendingRequest<TimeToLiveResult>> timesToLive = new ArrayDeque<>();
+  public final Queue<PendingRequest<TimeToLiveResult>> ttlRequests = new ArrayDeque<>();
 
   public record PendingRequest<T>(LeaseId lease, Executor loop, Callback<T> callback) {
     public void respond(T response) {
-      loop.execute(() -> callback.answered(response));
+      loop.execute(() -> callback.onSuccess(response));
     }
 
     public void fail(LeaseFailure failure) {
@@ -34,11 +34,11 @@ public final class ManualLocalLessor implements Lessor {
 
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
-    timesToLive.add(new PendingRequest<>(lease, loop, callback));
+    ttlRequests.add(new PendingRequest<>(lease, loop, callback));
   }
 
   @Override
-  public void leases(Executor loop, Callback<List<ListedLease>> callback) {
-    loop.execute(() -> callback.answered(List.of(new ListedLease(new LeaseId(99), 0))));
+  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
+    loop.execute(() -> callback.onSuccess(List.of(new ListedLease(new LeaseId(99), 0))));
   }
 }

@@ -11,44 +11,48 @@ import java.util.concurrent.Executor;
 /// Queues peer requests until the test responds to them.
 final class ManualPeerHandler implements PeerHandler {
   final List<PendingRequest<PeerResponse.KeepAlive>> keepAlives = new ArrayList<>();
-  final List<PendingRequest<PeerResponse.TimeToLive>> timesToLive = new ArrayList<>();
+  final List<PendingRequest<PeerResponse.TimeToLive>> ttlRequests = new ArrayList<>();
 
   final List<ByteString> changes = new ArrayList<>();
 
   final Map<Long, Reply<PeerResponse.Hash>> hashes = new TreeMap<>();
 
-  record PendingRequest<A extends PeerResponse>(LeaseId lease, Executor replies, Reply<A> reply) {
-    void respond(A response) {
-      replies.execute(() -> reply.respond(response));
+  record PendingRequest<RespT extends PeerResponse>(
+      LeaseId lease, Executor replyExecutor, Reply<RespT> reply) {
+    void respond(RespT response) {
+      replyExecutor.execute(() -> reply.respond(response));
     }
 
-    void reject(CallFailure.RejectionReason why) {
-      replies.execute(() -> reply.reject(why));
+    void reject(CallFailure.RejectionReason reason) {
+      replyExecutor.execute(() -> reply.reject(reason));
     }
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor replies, Reply<PeerResponse.KeepAlive> reply) {
-    keepAlives.add(new PendingRequest<>(lease, replies, reply));
+  public void keepAlive(
+      LeaseId lease, Executor replyExecutor, Reply<PeerResponse.KeepAlive> reply) {
+    keepAlives.add(new PendingRequest<>(lease, replyExecutor, reply));
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor replies, Reply<PeerResponse.TimeToLive> reply) {
-    timesToLive.add(new PendingRequest<>(lease, replies, reply));
+  public void timeToLive(
+      LeaseId lease, Executor replyExecutor, Reply<PeerResponse.TimeToLive> reply) {
+    ttlRequests.add(new PendingRequest<>(lease, replyExecutor, reply));
   }
 
   @Override
-  public void change(ByteString command, Executor replies, Reply<PeerResponse.Change> reply) {
+  public void proposeChange(
+      ByteString command, Executor replyExecutor, Reply<PeerResponse.Change> reply) {
     changes.add(command);
   }
 
   @Override
-  public void hash(long revision, Executor replies, Reply<PeerResponse.Hash> reply) {
+  public void hash(long revision, Executor replyExecutor, Reply<PeerResponse.Hash> reply) {
     hashes.put(revision, reply);
   }
 
   @Override
-  public void version(Executor replies, Reply<PeerResponse.Version> reply) {
-    replies.execute(() -> reply.respond(new PeerResponse.Version("3.7.0", 2)));
+  public void version(Executor replyExecutor, Reply<PeerResponse.Version> reply) {
+    replyExecutor.execute(() -> reply.respond(new PeerResponse.Version("3.7.0", 2)));
   }
 }

@@ -26,17 +26,17 @@ class PeerBroadcasterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final ManualClock clock = new ManualClock();
-  private final Network network = new Network();
-  private final StubHashSource stateOfThree = new StubHashSource();
-  private final PeerRpc sender = calls(SENDER, new StubHashSource());
+  private final InMemoryPeerNetwork inMemoryPeerNetwork = new InMemoryPeerNetwork();
+  private final StubHashSource thirdHashSource = new StubHashSource();
+  private final PeerRpc sender = newRpc(SENDER, new StubHashSource());
   private Membership members = membersOf(SENDER, TWO, THREE);
-  private final PeerBroadcaster poll =
+  private final PeerBroadcaster broadcaster =
       new PeerBroadcaster(
           SENDER, sender, () -> new ClusterState(Alarms.NONE, members, Optional.empty()));
 
   PeerBroadcasterTest() {
-    var _ = calls(TWO, new StubHashSource());
-    var _ = calls(THREE, stateOfThree);
+    var _ = newRpc(TWO, new StubHashSource());
+    var _ = newRpc(THREE, thirdHashSource);
   }
 
   private static Membership membersOf(MemberId... ids) {
@@ -48,31 +48,35 @@ class PeerBroadcasterTest {
   }
 
   /// Creates a member with no known leader.
-  private PeerRpc calls(MemberId self, StubHashSource facts) {
+  private PeerRpc newRpc(MemberId self, StubHashSource hashSource) {
     FakeRaftStatus status = new FakeRaftStatus(self);
     PeerRpc calls =
-        new PeerRpc(self.value() << 32, network.of(self), PeerRpc.Limits.DEFAULT, clock);
-    network.join(
+        new PeerRpc(
+            self.value() << 32,
+            inMemoryPeerNetwork.transportFor(self),
+            PeerRpc.Limits.DEFAULT,
+            clock);
+    inMemoryPeerNetwork.join(
         self,
         calls,
         new LocalPeerHandler(
             new ManualLocalLessor(),
             new MemberChangeProposer(new RecordingLeaderOperations(status)),
-            facts::hash,
+            hashSource::hash,
             StubHashSource.VERSION));
     return calls;
   }
 
   private CompletableFuture<NavigableMap<MemberId, Optional<PeerResponse.Hash>>> requestHashes() {
-    return poll.broadcast(new PeerRequest.Hash(17), TIMEOUT);
+    return broadcaster.broadcast(new PeerRequest.Hash(17), TIMEOUT);
   }
 
   @Test
   void allPeersRespond_resultIsComplete() {
     var hashes = requestHashes();
-    var versions = poll.broadcast(new PeerRequest.Version(), TIMEOUT);
+    var versions = broadcaster.broadcast(new PeerRequest.Version(), TIMEOUT);
     assertThat(hashes).isNotDone();
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
 
     Optional<PeerResponse.Hash> hash = Optional.of(StubHashSource.hashAt(17));
     assertThat(hashes).isCompletedWithValueMatching(Map.of(TWO, hash, THREE, hash)::equals);
@@ -82,12 +86,12 @@ class PeerBroadcasterTest {
 
   @Test
   void peerDisconnectedOrBusy_itsResponseIsEmpty() {
-    stateOfThree.isBusy = true;
+    thirdHashSource.isBusy = true;
     var busy = requestHashes();
-    network.deliver();
-    network.disconnect(TWO);
+    inMemoryPeerNetwork.deliver();
+    inMemoryPeerNetwork.disconnect(TWO);
     var unconnected = requestHashes();
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
 
     assertThat(busy.join().get(TWO)).isPresent();
     assertThat(busy.join().get(THREE)).isEmpty();
@@ -97,7 +101,7 @@ class PeerBroadcasterTest {
   @Test
   void peerUnresponsive_itsResponseIsEmptyAfterTimeout() {
     var hashes = requestHashes();
-    network.dropInFlight();
+    inMemoryPeerNetwork.dropInFlight();
 
     sender.tick(clock.advance(TIMEOUT.minusNanos(1)));
     assertThat(hashes).isNotDone();
@@ -110,6 +114,6 @@ class PeerBroadcasterTest {
   void noPeers_completesImmediately() {
     members = membersOf(SENDER);
 
-    assertThat(poll.broadcast(new PeerRequest.Version(), TIMEOUT).join()).isEmpty();
+    assertThat(broadcaster.broadcast(new PeerRequest.Version(), TIMEOUT).join()).isEmpty();
   }
 }

@@ -16,18 +16,18 @@ class PeerMessageBatcherTest {
   private static final MemberId MEMBER_2 = new MemberId(2);
   private static final MemberId MEMBER_3 = new MemberId(3);
 
-  private final PeerMessageBatcher outgoing = new PeerMessageBatcher();
+  private final PeerMessageBatcher batcher = new PeerMessageBatcher();
 
   @Test
   void requestsAndResponses_drained_formOneBatchPerMember() {
     Answer response =
         CallCodec.encodeResponse(4, new PeerResponse.KeepAlive(new KeepAliveResult.NotFound()));
-    outgoing.add(MEMBER_3, request(1));
-    outgoing.add(MEMBER_2, request(2));
-    outgoing.add(MEMBER_3, response);
-    outgoing.add(MEMBER_3, request(3));
+    batcher.add(MEMBER_3, request(1));
+    batcher.add(MEMBER_2, request(2));
+    batcher.add(MEMBER_3, response);
+    batcher.add(MEMBER_3, request(3));
 
-    List<PeerMessageBatcher.OutboundMessage> batches = outgoing.drain();
+    List<PeerMessageBatcher.OutboundMessage> batches = batcher.drain();
 
     assertThat(batches)
         .extracting(PeerMessageBatcher.OutboundMessage::to)
@@ -35,22 +35,22 @@ class PeerMessageBatcherTest {
     assertThat(batches.getLast().message().getQuestionsList())
         .containsExactly(request(1), request(3));
     assertThat(batches.getLast().message().getAnswersList()).containsExactly(response);
-    assertThat(outgoing.drain()).isEmpty();
+    assertThat(batcher.drain()).isEmpty();
   }
 
   @Test
   void batchLimitExceeded_drained_splitsIntoFullBatchesInOrder() {
     int each = 40_000;
-    LongStream.range(0, each).forEach(token -> outgoing.add(MEMBER_2, request(token)));
+    LongStream.range(0, each).forEach(token -> batcher.add(MEMBER_2, request(token)));
     LongStream.range(0, each)
         .forEach(
             token ->
-                outgoing.add(
+                batcher.add(
                     MEMBER_2,
                     CallCodec.encodeResponse(
                         token, new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60)))));
 
-    List<PeerMessageBatcher.OutboundMessage> batches = outgoing.drain();
+    List<PeerMessageBatcher.OutboundMessage> batches = batcher.drain();
 
     assertThat(batches)
         .allSatisfy(

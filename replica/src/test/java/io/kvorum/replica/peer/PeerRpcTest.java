@@ -33,36 +33,37 @@ class PeerRpcTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final PeerResponse.KeepAlive RENEWED =
       new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60));
-  private static final PeerResponse.KeepAlive GONE =
+  private static final PeerResponse.KeepAlive NOT_FOUND =
       new PeerResponse.KeepAlive(new KeepAliveResult.NotFound());
 
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
-  private final Network network = new Network();
-  private final ManualPeerHandler held = new ManualPeerHandler();
-  private final Outcomes<PeerResponse.KeepAlive> outcomes = new Outcomes<>();
-  private final PeerRpc sender = calls(SENDER, new ManualPeerHandler(), PeerRpc.Limits.DEFAULT);
+  private final InMemoryPeerNetwork inMemoryPeerNetwork = new InMemoryPeerNetwork();
+  private final ManualPeerHandler peerHandler = new ManualPeerHandler();
+  private final RecordingRpcCallback<PeerResponse.KeepAlive> outcomes =
+      new RecordingRpcCallback<>();
+  private final PeerRpc sender = newRpc(SENDER, new ManualPeerHandler(), PeerRpc.Limits.DEFAULT);
 
   PeerRpcTest() {
-    var _ = calls(PEER, held, new PeerRpc.Limits(10, 3));
+    var _ = newRpc(PEER, peerHandler, new PeerRpc.Limits(10, 3));
   }
 
   @Test
   void request_sent_getsResponse() {
     sendKeepAlive(LEASE_7);
-    network.deliver();
-    held.keepAlives.getFirst().respond(RENEWED);
+    inMemoryPeerNetwork.deliver();
+    peerHandler.keepAlives.getFirst().respond(RENEWED);
     settle();
 
     assertThat(outcomes.all).containsExactly(RENEWED);
-    assertThat(held.keepAlives.getFirst().lease()).isEqualTo(LEASE_7);
+    assertThat(peerHandler.keepAlives.getFirst().lease()).isEqualTo(LEASE_7);
   }
 
   @Test
   void request_rejected_failsWithReason() {
     sendKeepAlive(LEASE_7);
-    network.deliver();
-    held.keepAlives.getFirst().reject(RejectionReason.NOT_LEADER);
+    inMemoryPeerNetwork.deliver();
+    peerHandler.keepAlives.getFirst().reject(RejectionReason.NOT_LEADER);
     settle();
 
     assertThat(outcomes.all).containsExactly(new Rejected(RejectionReason.NOT_LEADER));
@@ -73,24 +74,24 @@ class PeerRpcTest {
     sender.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
     sender.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, outcomes);
     loop.runAll();
-    network.deliver();
-    var first = held.keepAlives.getFirst();
+    inMemoryPeerNetwork.deliver();
+    var first = peerHandler.keepAlives.getFirst();
     first
-        .replies()
+        .replyExecutor()
         .execute(
             () -> {
-              held.keepAlives.getLast().reply().respond(GONE);
+              peerHandler.keepAlives.getLast().reply().respond(NOT_FOUND);
               first.reply().respond(RENEWED);
             });
     settle();
 
-    assertThat(outcomes.all).containsExactly(GONE, RENEWED);
-    assertThat(network.all).hasSize(2);
+    assertThat(outcomes.all).containsExactly(NOT_FOUND, RENEWED);
+    assertThat(inMemoryPeerNetwork.all).hasSize(2);
   }
 
   @Test
   void noConnection_requestFailsAsNotSent() {
-    network.disconnect(PEER);
+    inMemoryPeerNetwork.disconnect(PEER);
 
     sendKeepAlive(LEASE_7);
 
@@ -100,13 +101,13 @@ class PeerRpcTest {
   @Test
   void request_timesOut_failsAndLateResponseIsIgnored() {
     sendKeepAlive(LEASE_7);
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
 
     sender.tick(clock.advance(TIMEOUT.minusNanos(1)));
     loop.runAll();
     assertThat(outcomes.all).isEmpty();
     sender.tick(clock.advance(Duration.ofNanos(1)));
-    held.keepAlives.getFirst().respond(RENEWED);
+    peerHandler.keepAlives.getFirst().respond(RENEWED);
     settle();
 
     assertThat(outcomes.all).containsExactly(new NoResponse());
@@ -115,7 +116,7 @@ class PeerRpcTest {
   @Test
   void connectionLost_requestsSentToThatPeerFailImmediately_othersWait() {
     sendKeepAlive(LEASE_7);
-    Outcomes<PeerResponse.KeepAlive> fromOtherMember = new Outcomes<>();
+    RecordingRpcCallback<PeerResponse.KeepAlive> fromOtherMember = new RecordingRpcCallback<>();
     sender.call(OTHER_MEMBER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, fromOtherMember);
     loop.runAll();
 
@@ -132,8 +133,8 @@ class PeerRpcTest {
     sender.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
     sender.onConnectionLost(PEER);
     loop.runAll();
-    network.deliver();
-    held.keepAlives.getFirst().respond(RENEWED);
+    inMemoryPeerNetwork.deliver();
+    peerHandler.keepAlives.getFirst().respond(RENEWED);
     settle();
 
     assertThat(outcomes.all).containsExactly(RENEWED);
@@ -143,12 +144,12 @@ class PeerRpcTest {
   void responseFromOtherMemberOrForEarlierBoot_isIgnored() {
     sendKeepAlive(LEASE_7);
 
-    sender.onMessage(OTHER_MEMBER, renewal(FIRST_TOKEN), held);
-    sender.onMessage(PEER, renewal(4L << 32), held);
+    sender.onMessage(OTHER_MEMBER, renewal(FIRST_TOKEN), peerHandler);
+    sender.onMessage(PEER, renewal(4L << 32), peerHandler);
     loop.runAll();
     assertThat(outcomes.all).isEmpty();
-    sender.onMessage(PEER, renewal(FIRST_TOKEN), held);
-    sender.onMessage(PEER, renewal(FIRST_TOKEN), held);
+    sender.onMessage(PEER, renewal(FIRST_TOKEN), peerHandler);
+    sender.onMessage(PEER, renewal(FIRST_TOKEN), peerHandler);
     loop.runAll();
 
     assertThat(outcomes.all).containsExactly(RENEWED);
@@ -165,8 +166,8 @@ class PeerRpcTest {
             Answer.newBuilder()
                 .setToken(FIRST_TOKEN)
                 .setTimeToLive(TimeToLiveAnswer.getDefaultInstance())),
-        held);
-    sender.onMessage(PEER, batchOf(Answer.newBuilder().setToken(FIRST_TOKEN + 1)), held);
+        peerHandler);
+    sender.onMessage(PEER, batchOf(Answer.newBuilder().setToken(FIRST_TOKEN + 1)), peerHandler);
     loop.runAll();
 
     assertThat(outcomes.all).containsExactly(new NoResponse(), new NoResponse());
@@ -174,11 +175,11 @@ class PeerRpcTest {
 
   @Test
   void tooManyPendingCalls_nextIsNotSent() {
-    PeerRpc narrow = calls(SENDER, new ManualPeerHandler(), new PeerRpc.Limits(1, 10));
-    narrow.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
+    PeerRpc smallLimits = newRpc(SENDER, new ManualPeerHandler(), new PeerRpc.Limits(1, 10));
+    smallLimits.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
 
-    Outcomes<PeerResponse.KeepAlive> next = new Outcomes<>();
-    narrow.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, next);
+    RecordingRpcCallback<PeerResponse.KeepAlive> next = new RecordingRpcCallback<>();
+    smallLimits.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, next);
     loop.runAll();
 
     assertThat(next.all).containsExactly(new NotSent());
@@ -193,26 +194,26 @@ class PeerRpcTest {
     settle();
     assertThat(outcomes.all).containsExactly(new Rejected(RejectionReason.OVERLOADED));
 
-    held.keepAlives.getFirst().respond(GONE);
+    peerHandler.keepAlives.getFirst().respond(NOT_FOUND);
     sendKeepAlive(LEASE_7);
     settle();
 
-    assertThat(held.keepAlives.getLast().lease()).isEqualTo(LEASE_7);
+    assertThat(peerHandler.keepAlives.getLast().lease()).isEqualTo(LEASE_7);
   }
 
   @Test
   void requestFromNewerVersion_isRejected_andGarbageIsIgnored()
       throws InvalidProtocolBufferException {
-    PeerRpc peer = calls(PEER, held, PeerRpc.Limits.DEFAULT);
+    PeerRpc peer = newRpc(PEER, peerHandler, PeerRpc.Limits.DEFAULT);
 
-    peer.onMessage(SENDER, ByteString.copyFromUtf8("\u0007\u0007"), held);
+    peer.onMessage(SENDER, ByteString.copyFromUtf8("\u0007\u0007"), peerHandler);
     peer.onMessage(
         SENDER,
         Note.newBuilder().addQuestions(Question.newBuilder().setToken(17)).build().toByteString(),
-        held);
+        peerHandler);
 
-    assertThat(network.all).hasSize(1);
-    assertThat(network.all.getFirst().note().getAnswersList())
+    assertThat(inMemoryPeerNetwork.all).hasSize(1);
+    assertThat(inMemoryPeerNetwork.all.getFirst().note().getAnswersList())
         .containsExactly(
             Answer.newBuilder().setToken(17).setRefusal(Answer.Refusal.UNSUPPORTED).build());
   }
@@ -225,12 +226,13 @@ class PeerRpcTest {
     sendKeepAlive(LEASE_8);
 
     assertThat(outcomes.all).containsExactly(new NoResponse(), new NotSent());
-    assertThat(network.all).hasSize(1);
+    assertThat(inMemoryPeerNetwork.all).hasSize(1);
   }
 
-  private PeerRpc calls(MemberId member, PeerHandler handler, PeerRpc.Limits limits) {
-    PeerRpc calls = new PeerRpc(FIRST_TOKEN, network.of(member), limits, clock);
-    network.join(member, calls, handler);
+  private PeerRpc newRpc(MemberId member, PeerHandler handler, PeerRpc.Limits limits) {
+    PeerRpc calls =
+        new PeerRpc(FIRST_TOKEN, inMemoryPeerNetwork.transportFor(member), limits, clock);
+    inMemoryPeerNetwork.join(member, calls, handler);
     return calls;
   }
 
@@ -240,7 +242,7 @@ class PeerRpcTest {
   }
 
   private void settle() {
-    network.deliver();
+    inMemoryPeerNetwork.deliver();
     loop.runAll();
   }
 

@@ -41,7 +41,7 @@ public final class RecordingLeaderOperations implements LeaderOperations {
   }
 
   @Override
-  public boolean proposeChange(long token, ConfigChange change, ByteString payload) {
+  public boolean proposeConfigChange(long token, ConfigChange change, ByteString payload) {
     return all.add(new ProposedChange(token, change, payload));
   }
 

@@ -11,7 +11,7 @@ public final class StubHashSource {
   boolean isBusy;
 
   static PeerResponse.Hash hashAt(long revision) {
-    return new PeerResponse.Hashed(new HashResult(HASH, 3, revision), 99);
+    return new PeerResponse.HashSuccess(new HashResult(HASH, 3, revision), 99);
   }
 
   public CompletableFuture<PeerResponse.Hash> hash(long revision) {

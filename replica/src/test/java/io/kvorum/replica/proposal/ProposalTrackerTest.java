@@ -38,7 +38,7 @@ class ProposalTrackerTest {
   private static final Proposer SELF = new Proposer(MEMBER_5, 3);
   private static final ProposalLimits LIMITS = ProposalLimits.of(Duration.ofSeconds(1));
   private static final int MAP_BUCKETS = 16;
-  private static final ApplyResult DONE =
+  private static final ApplyResult APPLIED =
       new ApplyResult.Applied(PutResponse.getDefaultInstance(), 17);
 
   private final ManualClock clock = new ManualClock();
@@ -48,8 +48,8 @@ class ProposalTrackerTest {
   private final List<ByteString> payloads = new ArrayList<>();
   private boolean inboxFull;
   private int reachedLevel = Integer.MAX_VALUE;
-  private Runnable whenProposed = () -> {};
-  private ProposalTracker proposalTracker = proposalsWith(LIMITS);
+  private Runnable onPropose = () -> {};
+  private ProposalTracker proposalTracker = trackerWith(LIMITS);
 
   @Test
   void command_submitted_carriesFormatAndIdentity() {
@@ -83,8 +83,8 @@ class ProposalTrackerTest {
 
     assertThat(loop.pendingTasks()).isEqualTo(1);
     loop.runAll();
-    assertThat(first.events).containsExactly(DONE);
-    assertThat(second.events).containsExactly(DONE);
+    assertThat(first.events).containsExactly(APPLIED);
+    assertThat(second.events).containsExactly(APPLIED);
     assertThat(proposalTracker.pendingBytes()).isZero();
   }
 
@@ -110,12 +110,12 @@ class ProposalTrackerTest {
     loop.runAll();
 
     assertThat(outcome.events)
-        .containsExactly(new ProposalFailure.TimedOut(ProposalFailure.TimeoutCause.NONE));
+        .containsExactly(new ProposalFailure.TimedOut(ProposalFailure.TimeoutCause.UNKNOWN));
     assertThat(proposalTracker.take(idOf(0))).isEmpty();
   }
 
   @Test
-  void command_leaderElectedConcurrently_timeoutBlamesTheElection() {
+  void command_leaderElectedConcurrently_timeoutIsAttributedToElection() {
     Outcome outcome = submitPut("a");
     clock.advance(Duration.ofSeconds(1));
     proposalTracker.onLeaderChanged(Optional.of(new MemberId(9)));
@@ -167,7 +167,7 @@ class ProposalTrackerTest {
     long nextToken = tokens.getLast();
     tokens.clear();
     long late = clock.advance(Duration.ofSeconds(7));
-    whenProposed = () -> proposalTracker.tick(late);
+    onPropose = () -> proposalTracker.tick(late);
 
     proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
     loop.runAll();
@@ -205,7 +205,7 @@ class ProposalTrackerTest {
   }
 
   @Test
-  void inboxOfTheLogFull_submitted_tooManyRequests() {
+  void raftInboxFull_submitted_tooManyRequests() {
     inboxFull = true;
 
     Outcome outcome = submitPut("a");
@@ -217,7 +217,7 @@ class ProposalTrackerTest {
 
   @Test
   void pendingCommandLimit_reached_onlyReserveRemains() {
-    proposalTracker = proposalsWith(LIMITS.withMaxPending(2));
+    proposalTracker = trackerWith(LIMITS.withMaxPending(2));
     submitPut("a");
     submitPut("b");
 
@@ -251,7 +251,7 @@ class ProposalTrackerTest {
 
   @Test
   void commandLargerThanTheLimit_submitted_neverReachesTheLog() {
-    proposalTracker = proposalsWith(LIMITS.withSizes(new RequestSizes(40)));
+    proposalTracker = trackerWith(LIMITS.withSizes(new RequestSizes(40)));
 
     Outcome small = submitPut("k");
     Outcome large = submitPut("k".repeat(40));
@@ -265,12 +265,12 @@ class ProposalTrackerTest {
   @Test
   void commandUnsupportedByAMember_submitted_waitsForUpgrade() {
     proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
-    reachedLevel = FeatureLevel.FIRST - 1;
+    reachedLevel = FeatureLevel.INITIAL - 1;
 
     Outcome enable = submitAuthEnable();
     proposalTracker.tick(clock.advance(Duration.ofSeconds(4)));
     assertThat(tokens).isEmpty();
-    reachedLevel = FeatureLevel.FIRST;
+    reachedLevel = FeatureLevel.INITIAL;
     proposalTracker.tick(clock.getAsLong());
 
     assertThat(tokens).hasSize(1);
@@ -280,7 +280,7 @@ class ProposalTrackerTest {
   @Test
   void commandUnsupportedByAMember_neverUpgraded_isRejectedWithReason() {
     proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
-    reachedLevel = FeatureLevel.FIRST - 1;
+    reachedLevel = FeatureLevel.INITIAL - 1;
     Outcome enable = submitAuthEnable();
 
     proposalTracker.tick(clock.advance(Duration.ofSeconds(5)));
@@ -301,7 +301,7 @@ class ProposalTrackerTest {
   /// this one forever.
   @Test
   void expiryOfManyLeases_largerThanTheLimit_reachesTheLog() {
-    proposalTracker = proposalsWith(LIMITS.withSizes(new RequestSizes(40)));
+    proposalTracker = trackerWith(LIMITS.withSizes(new RequestSizes(40)));
     LeaseExpiry.Builder expiry = LeaseExpiry.newBuilder();
     for (int i = 0; i < 100; i++) {
       expiry.addLeases(ExpiredLease.newBuilder().setId(1_000_000 + i));
@@ -319,7 +319,7 @@ class ProposalTrackerTest {
   @ParameterizedTest
   @CsvSource({"5, 3", "-1, 9223372036854775807"})
   void largestEtcdValue_submitted_isAcceptedFromAnyProposer(long member, long bootEpoch) {
-    proposalTracker = proposalsOf(new Proposer(new MemberId(member), bootEpoch), LIMITS);
+    proposalTracker = trackerFor(new Proposer(new MemberId(member), bootEpoch), LIMITS);
 
     Outcome largest = submitValue(1_572_840);
     Outcome larger = submitValue(1_572_841);
@@ -331,7 +331,7 @@ class ProposalTrackerTest {
 
   @Test
   void memberStops_inFlightAreIndeterminate_parkedAreNotApplied() {
-    Outcome handedOver = submitPut("a");
+    Outcome submitted = submitPut("a");
     Outcome parked = submitPut("b");
     proposalTracker.onRejected(tokens.get(1), ProposalRejection.NO_LEADER);
 
@@ -339,7 +339,7 @@ class ProposalTrackerTest {
     Outcome late = submitPut("c");
     loop.runAll();
 
-    assertThat(handedOver.events).containsExactly(new ProposalFailure.StoppedAfterPropose());
+    assertThat(submitted.events).containsExactly(new ProposalFailure.StoppedAfterPropose());
     assertThat(parked.events).containsExactly(new ProposalFailure.StoppedBeforePropose());
     assertThat(late.events).containsExactly(new ProposalFailure.StoppedBeforePropose());
   }
@@ -349,7 +349,7 @@ class ProposalTrackerTest {
   void memberRestarted_usesDifferentTokens() {
     submitPut("a");
 
-    proposalTracker = proposalsOf(new Proposer(MEMBER_5, 4), LIMITS);
+    proposalTracker = trackerFor(new Proposer(MEMBER_5, 4), LIMITS);
     submitPut("b");
 
     assertThat(tokens.get(1)).isGreaterThan(tokens.get(0));
@@ -360,11 +360,11 @@ class ProposalTrackerTest {
     return new ProposalId(SELF, tokens.get(proposal) - (SELF.bootEpoch() << 32));
   }
 
-  private ProposalTracker proposalsWith(ProposalLimits limits) {
-    return proposalsOf(SELF, limits);
+  private ProposalTracker trackerWith(ProposalLimits limits) {
+    return trackerFor(SELF, limits);
   }
 
-  private ProposalTracker proposalsOf(Proposer self, ProposalLimits limits) {
+  private ProposalTracker trackerFor(Proposer self, ProposalLimits limits) {
     ProposalTracker.Log log =
         new ProposalTracker.Log() {
           @Override
@@ -373,7 +373,7 @@ class ProposalTrackerTest {
           }
 
           @Override
-          public boolean hasReached(int level) {
+          public boolean supportsFeatureLevel(int level) {
             return level <= reachedLevel;
           }
         };
@@ -384,13 +384,13 @@ class ProposalTrackerTest {
     if (!inboxFull) {
       tokens.add(token);
       payloads.add(payload);
-      whenProposed.run();
+      onPropose.run();
     }
     return !inboxFull;
   }
 
   private void complete(int proposal, CallbackBatch tasks) {
-    proposalTracker.take(idOf(proposal)).orElseThrow().complete(DONE, tasks);
+    proposalTracker.take(idOf(proposal)).orElseThrow().complete(APPLIED, tasks);
   }
 
   private Outcome submitPut(String key) {
@@ -427,7 +427,7 @@ class ProposalTrackerTest {
     }
 
     @Override
-    public void failed(ProposalFailure failure) {
+    public void onFailed(ProposalFailure failure) {
       events.add(failure);
     }
   }

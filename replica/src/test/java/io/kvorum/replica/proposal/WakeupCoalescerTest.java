@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 class WakeupCoalescerTest {
   private final Queue<Runnable> loop = new ArrayDeque<>();
   private int wakeups;
-  private final WakeupCoalescer burst = new WakeupCoalescer(loop::add, () -> wakeups++);
+  private final WakeupCoalescer coalescer = new WakeupCoalescer(loop::add, () -> wakeups++);
 
   @Test
   void proposals_inOneLoopIteration_wakeLogOnceAtEnd() {
-    burst.add();
-    burst.add();
+    coalescer.add();
+    coalescer.add();
     assertThat(wakeups).isZero();
 
     finishIteration();
@@ -25,10 +25,10 @@ class WakeupCoalescerTest {
 
   @Test
   void nextIteration_wakesLogAgain() {
-    burst.add();
+    coalescer.add();
     finishIteration();
 
-    burst.add();
+    coalescer.add();
     finishIteration();
 
     assertThat(wakeups).isEqualTo(2);
@@ -37,7 +37,7 @@ class WakeupCoalescerTest {
   @Test
   void longIteration_wakesLogEarly() {
     for (int i = 0; i < 32; i++) {
-      burst.add();
+      coalescer.add();
     }
 
     assertThat(wakeups).isOne();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.ManualLoop;
-import io.kvorum.replica.ManualReadGate;
+import io.kvorum.replica.ManualReadBarrier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -16,17 +16,17 @@ class LeadershipVerifierTest {
   private static final MemberId SUCCESSOR = new MemberId(2);
 
   private final FakeRaftStatus status = new FakeRaftStatus(SELF);
-  private final ManualReadGate reads = new ManualReadGate();
+  private final ManualReadBarrier reads = new ManualReadBarrier();
   private final ManualLoop loop = new ManualLoop();
   private final LeadershipVerifier verifier = new LeadershipVerifier(status, reads);
   private final List<Object> outcomes = new ArrayList<>();
 
   @Test
   void leader_readConfirmed_isVerified() {
-    status.lead(3);
+    status.becomeLeader(3);
     assertThat(verifier.term()).hasValue(3);
 
-    prove(3);
+    verify(3);
     assertThat(outcomes).isEmpty();
     reads.confirm();
     assertThat(outcomes).as("not delivered until the event loop runs").isEmpty();
@@ -38,10 +38,10 @@ class LeadershipVerifierTest {
   /// The read is still confirmed, but by the new leader.
   @Test
   void leaderDeposed_readConfirmed_isNotVerified() {
-    status.lead(3);
-    prove(3);
+    status.becomeLeader(3);
+    verify(3);
 
-    status.follow(SUCCESSOR, 4);
+    status.becomeFollower(SUCCESSOR, 4);
     reads.confirm();
     loop.runAll();
 
@@ -50,10 +50,10 @@ class LeadershipVerifierTest {
 
   @Test
   void leadershipLostAndRegained_readConfirmed_isNotVerified() {
-    status.lead(3);
-    prove(3);
+    status.becomeLeader(3);
+    verify(3);
 
-    status.lead(5);
+    status.becomeLeader(5);
     reads.confirm();
     loop.runAll();
 
@@ -64,26 +64,26 @@ class LeadershipVerifierTest {
   /// must not grow while other event loops keep submitting requests.
   @Test
   void requestsArriveDuringCallbacks_readsCompleteSynchronously_allComplete() {
-    status.lead(3);
-    int asked = 100_000;
-    BusyLoop busy = new BusyLoop(asked);
+    status.becomeLeader(3);
+    int requested = 100_000;
+    BusyLoop busy = new BusyLoop(requested);
     LeadershipVerifier atOnce =
-        new LeadershipVerifier(status, (loop, _, callback) -> loop.execute(callback::ready));
-    busy.onResponse = () -> prove(atOnce, 3, busy);
+        new LeadershipVerifier(status, (loop, _, callback) -> loop.execute(callback::onReadReady));
+    busy.onResponse = () -> verify(atOnce, 3, busy);
 
-    while (busy.concurrentRequests < asked) {
-      prove(atOnce, 3, busy);
+    while (busy.concurrentRequests < requested) {
+      verify(atOnce, 3, busy);
       loop.runAll();
     }
 
-    assertThat(outcomes).hasSizeGreaterThanOrEqualTo(asked).containsOnly("proven");
+    assertThat(outcomes).hasSizeGreaterThanOrEqualTo(requested).containsOnly("proven");
   }
 
   @Test
   void readFails_failureIsPropagated_andNextIsSent() {
-    status.lead(3);
+    status.becomeLeader(3);
     for (ReadFailure failure : ReadFailure.values()) {
-      prove(3);
+      verify(3);
       reads.fail(failure);
     }
     loop.runAll();
@@ -93,7 +93,7 @@ class LeadershipVerifierTest {
 
   @Test
   void follower_hasNoTerm() {
-    status.follow(SUCCESSOR, 4);
+    status.becomeFollower(SUCCESSOR, 4);
 
     assertThat(verifier.term()).isEmpty();
   }
@@ -121,17 +121,17 @@ class LeadershipVerifierTest {
     }
   }
 
-  private void prove(long term) {
-    prove(verifier, term, loop);
+  private void verify(long term) {
+    verify(verifier, term, loop);
   }
 
-  private void prove(LeadershipVerifier by, long term, Executor on) {
-    by.verify(
+  private void verify(LeadershipVerifier target, long term, Executor executor) {
+    target.verify(
         term,
-        on,
+        executor,
         new LinearizableReads.Callback() {
           @Override
-          public void ready() {
+          public void onReadReady() {
             outcomes.add("proven");
           }
 

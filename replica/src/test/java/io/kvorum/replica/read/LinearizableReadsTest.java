@@ -204,7 +204,7 @@ class LinearizableReadsTest {
   }
 
   @Test
-  void limitOfWaitingReads_reached_nextOneIsRejectedUntilOneIsDone() {
+  void pendingReadLimitReached_nextIsRejectedUntilOneCompletes() {
     LinearizableReads one =
         new LinearizableReads(
             sentTokens::add,
@@ -213,29 +213,29 @@ class LinearizableReadsTest {
             clock,
             1_000);
     one.whenReady(loop, new Outcome());
-    Outcome refused = new Outcome();
+    Outcome rejected = new Outcome();
     Outcome admitted = new Outcome();
 
-    one.whenReady(loop, refused);
+    one.whenReady(loop, rejected);
     one.onReadIndex(1_000, 10);
     one.whenReady(loop, admitted);
     one.onReadIndex(1_001, 10);
     loop.runAll();
 
-    assertThat(refused.events).containsExactly(ReadFailure.TOO_MANY_REQUESTS);
+    assertThat(rejected.events).containsExactly(ReadFailure.TOO_MANY_REQUESTS);
     assertThat(admitted.events).containsExactly("ready");
   }
 
   @Test
   void memberStops_everyWaitingReadFails() {
-    Outcome asking = read();
+    Outcome requesting = read();
     Outcome joining = read();
 
     reads.close();
     Outcome late = read();
     loop.runAll();
 
-    assertThat(asking.events).containsExactly(ReadFailure.STOPPED);
+    assertThat(requesting.events).containsExactly(ReadFailure.STOPPED);
     assertThat(joining.events).containsExactly(ReadFailure.STOPPED);
     assertThat(late.events).containsExactly(ReadFailure.STOPPED);
   }
@@ -268,7 +268,7 @@ class LinearizableReadsTest {
     final List<Object> events = new ArrayList<>();
 
     @Override
-    public void ready() {
+    public void onReadReady() {
       events.add("ready");
     }
 

@@ -1,0 +1,70 @@
+package io.kvorum.cli.ctl;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.client.Client;
+import io.kvorum.client.Get;
+import io.kvorum.client.KeyRange;
+import io.kvorum.client.coordination.LockHandle;
+import io.kvorum.client.coordination.LockLostException;
+import io.kvorum.client.coordination.Session;
+import io.kvorum.proto.etcd.RangeResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// An acquired lock or election leadership. Both use the same protocol: the oldest key under the
+/// name wins.
+///
+/// @param key the winning key, read after acquisition
+/// @param interrupted completes on SIGINT or SIGTERM
+record HeldLock(
+    CommandContext context,
+    LockHandle handle,
+    RangeResponse key,
+    CompletableFuture<Void> interrupted) {
+  static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
+
+  /// Opens a session, waits until it acquires `name`, runs `action`, and closes the session.
+  static void run(
+      CommandContext context,
+      ByteString name,
+      ByteString value,
+      Duration ttl,
+      Consumer<HeldLock> action) {
+    Client client = context.clientWithoutTimeout();
+    try (Session session = await(Session.open(client, ttl))) {
+      CompletableFuture<Void> interrupted = context.host().trapSignals().get();
+      CompletableFuture<LockHandle> acquired = session.campaign(name, value);
+      await(CompletableFuture.anyOf(interrupted, acquired));
+      if (interrupted.isDone()) {
+        throw new CommandException("interrupted while waiting");
+      }
+      LockHandle handle = await(acquired);
+      RangeResponse key = await(client.kv().get(Get.of(KeyRange.key(handle.key()))));
+      action.accept(new HeldLock(context, handle, key, interrupted));
+    } catch (LockLostException _) {
+      throw sessionExpired();
+    }
+  }
+
+  /// Prints the key and holds it until the process is interrupted.
+  void hold() {
+    if (key.getKvsCount() == 0) {
+      throw sessionExpired();
+    }
+    context.printer().print(key);
+    context.host().out().flush();
+    await(CompletableFuture.anyOf(interrupted, handle.lost()));
+    if (!interrupted.isDone()) {
+      throw sessionExpired();
+    }
+  }
+
+  private static CommandException sessionExpired() {
+    return new CommandException("session expired");
+  }
+}

@@ -1,0 +1,86 @@
+package io.kvorum.cli.mirror;
+
+import static io.kvorum.cli.output.Formatting.quote;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.Get;
+import io.kvorum.client.KeyRange;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.util.Optional;
+
+/// Prevents the mirror from overwriting data that it did not write.
+///
+/// @param range the keys to replicate
+record DestinationValidator(
+    RetryingClient source, RetryingClient destination, KeyRange range, KeyRange markerKey) {
+  /// Large enough to skip over the markers of other mirrors.
+  private static final int SAMPLE_KEYS = 100;
+
+  /// Requires that every key on the destination was written by a mirror of this source. Does not
+  /// detect keys deleted by other clients.
+  void requireOnlyMirroredKeys(ProgressMarker marker, long clusterId) {
+    if (marker.exists() && marker.clusterId() != clusterId) {
+      throw new CommandException(
+          "the destination mirrors cluster %x, but the source is cluster %x; use --overwrite to replace its keys"
+              .formatted(marker.clusterId(), clusterId));
+    }
+    Get modified =
+        Get.of(range).minModRevision(marker.modRevision() + 1).keysOnly().limit(SAMPLE_KEYS);
+    Optional<ByteString> foreign =
+        destination.get(modified).getKvsList().stream()
+            .map(KeyValue::getKey)
+            .filter(key -> !ProgressMarker.isMarkerKey(key))
+            .findFirst();
+    if (foreign.isEmpty()) {
+      return;
+    }
+    if (!ProgressMarker.read(destination, markerKey).value().equals(marker.value())) {
+      throw new ResyncException("an earlier mirror was still writing");
+    }
+    String problem =
+        marker.exists()
+            ? "was modified on the destination after the mirror stopped; use --overwrite to replace it"
+            : "already exists on the destination; use --overwrite to replace all keys, or --from-revision after a restore";
+    throw new CommandException("key " + quote(foreign.get()) + " " + problem);
+  }
+
+  /// Requires that the destination matches the source at `revision`. Keys with a lease may be
+  /// missing, because the lease may have expired since the restore.
+  void requireRestoredFrom(long revision) {
+    new KeyDiff(
+            new RangeScanner(source, range, revision, _ -> {}),
+            RangeScanner.latest(destination, range))
+        .forEach(
+            mismatch -> {
+              boolean mayHaveExpired =
+                  mismatch.destination().isEmpty()
+                      && mismatch.source().orElseThrow().getLease() != 0;
+              if (!mayHaveExpired) {
+                throw new CommandException(
+                    "key %s differs from the source at revision %d; use --overwrite to replace all keys"
+                        .formatted(quote(mismatch.key()), revision));
+              }
+            });
+  }
+
+  /// Requires that the marker just written is not visible on the source, or the mirror would replay
+  /// its own writes forever. Comparing cluster IDs is not enough, because clusters with default
+  /// settings have the same ID.
+  void requireDistinctClusters() {
+    ByteString written = ProgressMarker.read(destination, markerKey).value();
+    try {
+      if (source.get(Get.of(markerKey)).getKvsList().stream()
+          .anyMatch(marker -> marker.getValue().equals(written))) {
+        throw new CommandException("the source and the destination are the same cluster");
+      }
+    } catch (ClientException e) {
+      // The source user may be restricted to the prefix.
+      if (e.code() != Status.Code.PERMISSION_DENIED) {
+        throw e;
+      }
+    }
+  }
+}

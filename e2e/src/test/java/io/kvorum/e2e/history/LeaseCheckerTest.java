@@ -1,0 +1,80 @@
+package io.kvorum.e2e.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class LeaseCheckerTest {
+  private static final long TTL = 1_000;
+  private static final long GRACE = 300;
+
+  private final CommittedHistory committed =
+      new CommittedHistory().add(1, List.of(Change.put("a", "1"), Change.put("b", "2")));
+  private final LeaseRecord lease = new LeaseRecord(7, TTL, List.of("a", "b"));
+
+  @Test
+  void expiresAfterTtl_allKeysTogether_isAllowed() {
+    lease.renewed(0, 10).renewed(500, 520).presentAt(1_600).absentAt(1_700);
+    committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
+
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void expiresTooSoonAfterLastKeepAlive_isDetected() {
+    lease.renewed(0, 10).renewed(500, 520).absentAt(1_400);
+
+    assertThat(violations()).singleElement().asString().contains("expired 100 ns too early");
+  }
+
+  @Test
+  void revokedBeforeTtl_isAllowed() {
+    lease.renewed(0, 10).revoked().absentAt(50);
+
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void outlivesGracePeriod_isDetected() {
+    lease.renewed(0, 10).presentAt(1_311);
+
+    assertThat(violations()).singleElement().asString().contains("lived 1 ns too long");
+  }
+
+  @Test
+  void renewedAfterExpiry_isDetected() {
+    lease.renewed(0, 10).absentAt(1_200).renewed(1_201, 1_210);
+
+    assertThat(violations())
+        .anySatisfy(it -> assertThat(it).contains("after it had expired or been revoked"));
+  }
+
+  @Test
+  void keysDeletedInTwoRevisions_isDetected() {
+    lease.renewed(0, 10).absentAt(1_100);
+    committed.add(2, List.of(Change.delete("a"))).add(3, List.of(Change.delete("b")));
+
+    assertThat(violations()).singleElement().asString().contains("[2, 3]");
+  }
+
+  @Test
+  void oneKeyRemains_isDetected() {
+    lease.renewed(0, 10).absentAt(1_100);
+    committed.add(2, List.of(Change.delete("a")));
+
+    assertThat(violations()).singleElement().asString().contains("deleted [a]");
+  }
+
+  @Test
+  void keyNeverWritten_isIgnored() {
+    LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).renewed(0, 10);
+    committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
+
+    assertThat(LeaseChecker.atomicityViolations(third, committed)).isEmpty();
+  }
+
+  private List<String> violations() {
+    return LeaseChecker.violations(lease, committed, GRACE);
+  }
+}

@@ -1,0 +1,233 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Persist;
+import io.kvorum.raft.TermAndVote;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.RecoveredLog;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.server.bootstrap.Bootstrapper;
+import io.kvorum.server.config.MemberConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests forcing a new cluster from one of three members whose log ends with entries that it does
+/// not know to be committed (decision 12).
+class ForceNewClusterRecoveryIT {
+  private static final ByteString KEY = ByteString.copyFromUtf8("acknowledged elsewhere");
+  private static final MemberId LEADER = new MemberId(0x5ead);
+  private static final long ADDED_MEMBER_ID = 70;
+  private static final ChannelCredentials NO_TLS = InsecureChannelCredentials.create();
+
+  @TempDir private Path directory;
+  private int oldPeerPort;
+  private String clientUrl = "";
+  private String peerUrl = "";
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    oldPeerPort = Ports.free();
+    clientUrl = "http://127.0.0.1:" + Ports.free();
+    peerUrl = "http://127.0.0.1:" + Ports.free();
+  }
+
+  private KvorumServerBuilder builder() {
+    return KvorumServer.builder()
+        .name("a")
+        .dataDir(directory.resolve("data"))
+        .listenClientUrls(URI.create(clientUrl))
+        .listenPeerUrls(URI.create(peerUrl))
+        .initialCluster(
+            Map.of(
+                "a",
+                List.of(URI.create(peerUrl)),
+                "b",
+                List.of(URI.create("http://127.0.0.1:" + oldPeerPort)),
+                "c",
+                List.of(URI.create("http://127.0.0.1:2"))));
+  }
+
+  private MemberConfig config() {
+    return EmbeddedMember.resolve(builder());
+  }
+
+  private MemberConfig forceNewClusterConfig() {
+    return EmbeddedMember.resolve(builder().forceNewCluster(true));
+  }
+
+  private interface StorageAction {
+    void run(MemberStorage files) throws IOException;
+  }
+
+  private void open(MemberConfig config, StorageAction storageAction) throws Exception {
+    MemberStorage files = Bootstrapper.open(config, LogOptions.defaults(System::nanoTime));
+    try {
+      storageAction.run(files);
+    } finally {
+      files.openedLog().log().close();
+      files.close();
+    }
+  }
+
+  /// Appends a put and a member add, both in term 2. The member's commit index covers only the
+  /// bootstrap entry before them.
+  private void writeUncommittedTail() throws Exception {
+    LogCommand.Builder put =
+        LogCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(KEY).setValue(KEY));
+    LogCommand.Builder addition =
+        LogCommand.newBuilder()
+            .setMemberChange(
+                MemberChange.newBuilder()
+                    .setAdded(
+                        MemberChange.Added.newBuilder()
+                            .setId(ADDED_MEMBER_ID)
+                            .addPeerUrls("http://127.0.0.1:3")));
+    append(
+        new HardState(new TermAndVote(2, Optional.of(LEADER)), 1),
+        entry(2, EntryKind.NORMAL, put),
+        entry(3, EntryKind.CONFIGURATION, addition));
+  }
+
+  private static Entry entry(long index, EntryKind kind, LogCommand.Builder command) {
+    ProposalId id = new ProposalId(new ProposalId.Proposer(LEADER, 1), index);
+    return new Entry(
+        new EntryId(2, index), kind, CommandCodec.encode(Principal.MEMBER, command, id));
+  }
+
+  private void append(HardState state, Entry... entries) throws Exception {
+    Persist command = new Persist(1, Optional.of(state), List.of(entries), Optional.empty());
+    open(config(), files -> files.openedLog().log().append(List.of(command)));
+  }
+
+  /// Starts the member, checks that it applied the put from [#writeUncommittedTail], and returns
+  /// the cluster's member IDs.
+  private List<Long> membersServedBy(MemberConfig config) throws Exception {
+    List<Integer> exitCodes = new ArrayList<>();
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
+    try (Member _ = Member.start(config, _ -> exitCodes.add(1), () -> exitCodes.add(0))) {
+      assertThat(
+              KVGrpc.newBlockingStub(channel)
+                  .range(RangeRequest.newBuilder().setKey(KEY).build())
+                  .getKvsList())
+          .hasSize(1);
+      return ClusterGrpc.newBlockingStub(channel)
+          .memberList(MemberListRequest.getDefaultInstance())
+          .getMembersList()
+          .stream()
+          .map(member -> member.getID())
+          .toList();
+    } finally {
+      channel.shutdownNow();
+      assertThat(exitCodes).isEmpty();
+    }
+  }
+
+  @Test
+  void uncommittedTail_forceNewCluster_isCommittedByEntryInNewTerm() throws Exception {
+    writeUncommittedTail();
+    PeerIdentity[] before = new PeerIdentity[1];
+    open(config(), files -> before[0] = files.identity());
+
+    open(
+        forceNewClusterConfig(),
+        files -> {
+          RecoveredLog recovered = files.openedLog().recovered();
+          TermAndVote ownTerm = new TermAndVote(3, Optional.of(files.self()));
+          assertThat(recovered.last()).isEqualTo(new EntryId(3, 4));
+          assertThat(recovered.hardState()).isEqualTo(new HardState(ownTerm, 4));
+          assertThat(recovered.committedConfigurationIndex()).isEqualTo(4);
+          assertThat(files.identity().clusterId()).isEqualTo(before[0].clusterId());
+          assertThat(files.identity().storeUuid()).isEqualTo(before[0].storeUuid());
+          assertThat(files.self()).isEqualTo(before[0].member());
+        });
+  }
+
+  @Test
+  void uncommittedTail_forceNewCluster_isAppliedButAddedMemberIsRemoved() throws Exception {
+    writeUncommittedTail();
+    List<Long> self = new ArrayList<>();
+    open(config(), files -> self.add(files.self().value()));
+
+    assertThat(membersServedBy(forceNewClusterConfig())).isEqualTo(self);
+    assertThat(membersServedBy(forceNewClusterConfig())).as("forced again").isEqualTo(self);
+    assertThat(membersServedBy(config())).as("started normally").isEqualTo(self);
+  }
+
+  @Test
+  void killedAfterLogRewrite_restartedWithoutFlag_isSingleMemberCluster() throws Exception {
+    writeUncommittedTail();
+    List<Long> self = new ArrayList<>();
+    open(forceNewClusterConfig(), files -> self.add(files.self().value()));
+
+    assertThat(membersServedBy(config())).isEqualTo(self);
+  }
+
+  @Test
+  void logReplayed_afterForceNewCluster_doesNotConnectToOldMembers() throws Exception {
+    writeUncommittedTail();
+    open(forceNewClusterConfig(), _ -> {});
+
+    try (ServerSocket old = new ServerSocket(oldPeerPort, 50, InetAddress.getLoopbackAddress())) {
+      old.setSoTimeout(1);
+      assertThat(membersServedBy(config())).hasSize(1);
+      assertThatThrownBy(old::accept).isInstanceOf(SocketTimeoutException.class);
+    }
+  }
+
+  @Test
+  void removedMember_forceNewCluster_isAMemberAgain() throws Exception {
+    writeUncommittedTail();
+    List<Long> self = new ArrayList<>();
+    open(config(), files -> self.add(files.self().value()));
+    LogCommand.Builder removal =
+        LogCommand.newBuilder()
+            .setMemberChange(MemberChange.newBuilder().setRemoved(self.getFirst()));
+    append(
+        new HardState(new TermAndVote(2, Optional.of(LEADER)), 4),
+        entry(4, EntryKind.CONFIGURATION, removal));
+
+    assertThat(membersServedBy(forceNewClusterConfig())).isEqualTo(self);
+  }
+
+  @Test
+  void newDirectory_forceNewCluster_bootstrapsNormally() throws Exception {
+    open(
+        forceNewClusterConfig(),
+        files -> assertThat(files.openedLog().recovered().last()).isEqualTo(new EntryId(1, 1)));
+  }
+}

@@ -1,0 +1,46 @@
+package io.kvorum.raft.node;
+
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.InitialState;
+import io.kvorum.raft.RaftRecoveryException;
+import io.kvorum.raft.log.LogStore;
+import io.kvorum.raft.log.RecoveredLog;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Builds the core's initial state from the recovered log and state store.
+public final class InitialStateLoader {
+  /// The payload size per read when loading unapplied entries.
+  private static final long CHUNK_BYTES = 4L << 20;
+
+  private InitialStateLoader() {}
+
+  /// Returns the core's initial state, loading all unapplied entries into memory.
+  ///
+  /// @throws RaftRecoveryException if the log cannot be read
+  public static InitialState load(LogStore log, RecoveredLog recovered, AppliedState state) {
+    long appliedIndex = state.applied().index();
+    List<EntryId> termStarts =
+        recovered.termStarts().stream().filter(first -> first.index() <= appliedIndex).toList();
+    List<Entry> unapplied = new ArrayList<>();
+    try {
+      long next = Math.max(appliedIndex, recovered.previous().index()) + 1;
+      while (next <= recovered.lastIndex()) {
+        unapplied.addAll(log.read(next, recovered.lastIndex() + 1, CHUNK_BYTES));
+        next = unapplied.getLast().index() + 1;
+      }
+    } catch (IOException e) {
+      throw new RaftRecoveryException("failed to read the log", e);
+    }
+    return new InitialState(
+        recovered.hardState(),
+        recovered.previous(),
+        termStarts,
+        recovered.last(),
+        state.applied(),
+        unapplied,
+        state.configuration());
+  }
+}

@@ -1,0 +1,103 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/// The information needed to initialize a new data directory: the member ID, the cluster ID and the
+/// member list (spec/operations.md §5.1).
+///
+/// @param members for an initial member, the initial configuration; for a joining member, the peers
+///   to connect to until the leader sends it a snapshot
+public record BootstrapInfo(long clusterId, MemberId self, List<Member> members, Kind kind) {
+  private static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
+
+  public BootstrapInfo {
+    members = List.copyOf(members);
+  }
+
+  /// Whether the member bootstraps a new cluster or joins an existing one.
+  public enum Kind {
+    /// An initial member of a new cluster. All initial members start from the same state.
+    NEW_CLUSTER,
+    /// A member added to a running cluster. It starts empty and receives its data from the leader.
+    EXISTING_CLUSTER
+  }
+
+  /// Derives the IDs of a new cluster and its initial members, without contacting any of them.
+  ///
+  /// @param cluster the peer URLs of each initial member by name; must contain `name`
+  /// @param token the initial cluster token
+  public static BootstrapInfo forNewCluster(
+      String name, Map<String, List<ListenUrl>> cluster, String token) {
+    List<Member> initialMembers =
+        cluster.values().stream()
+            .map(MemberIds::sortedUrls)
+            .map(
+                urls ->
+                    Member.newBuilder()
+                        .setId(MemberIds.ofInitialMember(urls, token).value())
+                        .addAllPeerUrls(urls)
+                        .build())
+            .toList();
+    long clusterId =
+        MemberIds.ofCluster(
+            initialMembers.stream().map(member -> new MemberId(member.getId())).toList());
+    return new BootstrapInfo(
+        clusterId, findMemberId(name, cluster, initialMembers), initialMembers, Kind.NEW_CLUSTER);
+  }
+
+  /// Returns the ID of the member in `members` that has the peer URLs of `name` in `cluster`.
+  public static MemberId findMemberId(
+      String name, Map<String, List<ListenUrl>> cluster, List<Member> members) {
+    List<String> peerUrls = MemberIds.sortedUrls(cluster.getOrDefault(name, List.of()));
+    return members.stream()
+        .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(peerUrls))
+        .map(member -> new MemberId(member.getId()))
+        .findFirst()
+        .orElseThrow(
+            () -> new IllegalStateException("local member not found in the initial cluster"));
+  }
+
+  /// Durably creates the log and the store.
+  ///
+  /// Every initial member starts from the same state: a snapshot at index 1, term 1 that contains
+  /// only the configuration (raft-M14). A joining member starts empty and receives a snapshot from
+  /// the leader.
+  void initialize(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
+      throws IOException {
+    SnapshotMarker initialSnapshot =
+        switch (kind) {
+          case NEW_CLUSTER ->
+              new SnapshotMarker(BOOTSTRAP_ENTRY, ClusterState.configurationOf(members));
+          case EXISTING_CLUSTER -> new SnapshotMarker(EntryId.NONE, Configuration.EMPTY);
+        };
+    SegmentedLog.create(
+        DirectoryFiles.at(directory.wal()),
+        directory.identity().toLogIdentity(),
+        logOptions,
+        initialSnapshot);
+    // This store is closed right away; the `apply` thread opens its own later.
+    try (MvccStore store =
+        MvccStore.open(directory.database(), storeOptions.withRecordCacheBytes(0))) {
+      ApplyBatch batch = store.newBatch();
+      ClusterState.bootstrap(batch, members);
+      batch.commit(initialSnapshot.id().index(), initialSnapshot.id().term());
+    }
+    directory.markBootstrapped();
+  }
+}
