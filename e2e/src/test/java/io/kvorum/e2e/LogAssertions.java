@@ -11,8 +11,17 @@ import java.util.regex.Pattern;
 public final class LogAssertions {
   private static final Pattern STACK_TRACE = Pattern.compile(",\"stacktrace\":\".*");
 
-  /// Matches the default `toString` of objects and of `Optional`.
-  private static final Pattern JAVA_INTERNALS = Pattern.compile("\\bOptional\\b|\\w@[0-9a-f]{5,}");
+  /// Matches qualified class names and Java's default string forms.
+  private static final Pattern JAVA_INTERNALS =
+      Pattern.compile(
+          String.join(
+              "|",
+              "(?:[a-z]\\w*\\.){2,}[A-Z]", // java.io.IOException
+              "[A-Z]\\w*\\[", // TimedOut[cause=NONE]
+              "\\bOptional\\b",
+              "\\bPT[0-9.]+[HMS]", // Duration
+              "<unresolved>|\"/[0-9.]+:\\d", // InetSocketAddress
+              "\\w@[0-9a-f]{5,}")); // Object
 
   private LogAssertions() {}
 

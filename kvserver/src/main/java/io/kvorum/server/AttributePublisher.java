@@ -113,7 +113,7 @@ final class AttributePublisher {
               return;
             }
             log.atWarn()
-                .addKeyValue("reason", failure)
+                .addKeyValue("reason", failure.description())
                 .log("failed to publish local member to cluster through raft");
             retryLater(original, onApplied);
           }

@@ -4,4 +4,9 @@ package io.kvorum.mvcc;
 /// revision and compact revision.
 ///
 /// @param compactRevision −1 before the first compaction
-public record HashResult(int hash, long compactRevision, long revision) {}
+public record HashResult(int hash, long compactRevision, long revision) {
+  @Override
+  public String toString() {
+    return hash + " at revision " + revision + " (compacted at " + compactRevision + ")";
+  }
+}

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.kvorum.cli.config.GoDuration;
 import io.kvorum.invariant.ErrorMessages;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -107,9 +108,15 @@ record LogLine(
           case Throwable error -> ErrorMessages.of(error);
           case Optional<?> optional -> optional.map(LogLine::format).orElse("none");
           case Duration duration -> GoDuration.format(duration);
+          case InetSocketAddress address -> hostAndPort(address);
           case Enum<?> constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
           default -> value.toString();
         });
+  }
+
+  private static String hostAndPort(InetSocketAddress address) {
+    String host = address.getHostString();
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 
   private static String truncate(String text) {

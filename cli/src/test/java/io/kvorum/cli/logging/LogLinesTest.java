@@ -7,6 +7,7 @@ import io.kvorum.cli.logging.LogConfig.LogFormat;
 import io.kvorum.cli.logging.LogConfig.LogLevel;
 import io.kvorum.cli.logging.LogConfig.LogOutput;
 import io.kvorum.cli.logging.LogConfig.LogRotation;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -43,6 +44,21 @@ class LogLinesTest {
   private void configureLogging(LogLevel level, LogFormat format) throws LoggingSetupException {
     LogSetup.apply(
         new LogConfig(level, format, List.of(new LogOutput.File(file)), Optional.empty()));
+  }
+
+  @Test
+  void jsonLine_withJdkValues_omitsJavaSyntax() throws Exception {
+    configureLogging(LogLevel.INFO, LogFormat.JSON);
+
+    log.atInfo()
+        .addKeyValue("present", Optional.of(Duration.ofSeconds(5)))
+        .addKeyValue("absent", Optional.empty())
+        .addKeyValue("v4", InetSocketAddress.createUnresolved("10.0.0.1", 2380))
+        .addKeyValue("v6", InetSocketAddress.createUnresolved("::1", 2380))
+        .log("values");
+
+    assertThat(Files.readString(file))
+        .contains("\"5s\"", "\"none\"", "\"10.0.0.1:2380\"", "\"[::1]:2380\"");
   }
 
   @Test

@@ -72,8 +72,7 @@ class StartupFailureIT {
     assertThat(startExpectingFailure("--listen-peer-urls=http://" + server.endpoint()))
         .contains(
             "\"msg\":\"failed to start\"",
-            "\"error\":\"cannot listen on ",
-            server.endpoint() + ": Address already in use\"");
+            "\"error\":\"cannot listen on " + server.endpoint() + ": Address already in use\"");
   }
 
   @Test

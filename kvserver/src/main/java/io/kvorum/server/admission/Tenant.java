@@ -4,8 +4,18 @@ package io.kvorum.server.admission;
 /// nothing by opening more.
 sealed interface Tenant {
   /// A user, or the common name of a verified client certificate.
-  record Authenticated(String name) implements Tenant {}
+  record Authenticated(String name) implements Tenant {
+    @Override
+    public String toString() {
+      return "user " + name;
+    }
+  }
 
   /// All unauthenticated clients from one IP address.
-  record Anonymous(String address) implements Tenant {}
+  record Anonymous(String address) implements Tenant {
+    @Override
+    public String toString() {
+      return address;
+    }
+  }
 }

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.rocks;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
@@ -190,7 +191,8 @@ public final class StateDb implements AutoCloseable {
   }
 
   static StoreOpenException toUnreadableException(Path directory, IOException e) {
-    return new StoreOpenException(Reason.UNREADABLE, "cannot use " + directory + ": " + e, e);
+    return new StoreOpenException(
+        Reason.UNREADABLE, "cannot use " + directory + ": " + ErrorMessages.of(e), e);
   }
 
   static StoreOpenException toOpenException(Path directory, RocksDBException e) {

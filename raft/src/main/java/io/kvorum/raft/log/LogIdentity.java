@@ -8,4 +8,9 @@ import java.util.UUID;
 ///
 /// @param clusterId the cluster id, unsigned
 /// @param logId the data directory's random id, which changes when the disk is wiped
-public record LogIdentity(long clusterId, MemberId memberId, UUID logId) {}
+public record LogIdentity(long clusterId, MemberId memberId, UUID logId) {
+  @Override
+  public String toString() {
+    return "member %s of cluster %x (log %s)".formatted(memberId, clusterId, logId);
+  }
+}

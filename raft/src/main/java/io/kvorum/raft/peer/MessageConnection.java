@@ -282,7 +282,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     Throwable reason = PeerSockets.unwrap(cause);
     if (PeerSockets.isRecoverable(reason)) {
-      close(String.valueOf(reason.getMessage()));
+      close(PeerSockets.describe(reason));
     } else {
       reject("unexpected failure: " + reason);
       links.listener().onFailure(reason);

@@ -1,5 +1,6 @@
 package io.kvorum.raft.peer;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -104,5 +105,13 @@ public record PeerAddress(SocketAddress socket, Security security) {
           new InetSocketAddress(candidates[round % candidates.length], inet.getPort()), security);
     }
     return this;
+  }
+
+  /// Returns `host:port`, or the path of a Unix domain socket.
+  @Override
+  public String toString() {
+    return socket instanceof InetSocketAddress inet
+        ? NetUtil.toSocketAddressString(inet)
+        : socket.toString();
   }
 }

@@ -139,7 +139,7 @@ final class PeerDialer {
     if (!reason.equals(lastErrors.put(address, reason))) {
       LOG.atWarn()
           .addKeyValue("peer", peer)
-          .addKeyValue("address", address.socket())
+          .addKeyValue("address", address)
           .addKeyValue("reason", reason)
           .log("cannot connect to peer");
     }
@@ -180,7 +180,7 @@ final class PeerDialer {
       } catch (UnknownHostException e) {
         links.sockets().runOnLoop(() -> fail("unknown host"));
       } catch (IOException | RuntimeException e) {
-        links.sockets().runOnLoop(() -> fail(String.valueOf(e.getMessage())));
+        links.sockets().runOnLoop(() -> fail(PeerSockets.describe(e)));
       }
     }
 
@@ -206,7 +206,7 @@ final class PeerDialer {
       if (attempt == this) {
         refusedConnects = isConnectionRefused(failure) ? refusedConnects + 1 : 0;
         if (failure != null) {
-          fail(String.valueOf(failure.getMessage()));
+          fail(PeerSockets.describe(failure));
         }
       }
     }
@@ -285,7 +285,7 @@ final class PeerDialer {
       accepted.pipeline().replace(this, null, connection);
       LOG.atInfo()
           .addKeyValue("peer", peer)
-          .addKeyValue("address", address.socket())
+          .addKeyValue("address", address)
           .log("connected to peer");
       link.activate(connection);
     }
@@ -297,7 +297,7 @@ final class PeerDialer {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      fail(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+      fail(PeerSockets.describe(cause));
     }
 
     /// Fails the attempt. `reason` is used in log messages.

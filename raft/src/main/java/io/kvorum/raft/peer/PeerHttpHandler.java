@@ -94,6 +94,6 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    pendingConnection.reject(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+    pendingConnection.reject(PeerSockets.describe(cause));
   }
 }

@@ -67,7 +67,7 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    pendingConnection.reject(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+    pendingConnection.reject(PeerSockets.describe(cause));
   }
 
   private static String describeUnsupported(String first) {

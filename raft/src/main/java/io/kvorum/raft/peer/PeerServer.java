@@ -133,7 +133,7 @@ public final class PeerServer implements AutoCloseable {
           links.sockets().listen(address, server::initChannel).awaitUninterruptibly();
       if (!binding.isSuccess()) {
         server.close();
-        throw new IOException("cannot listen on " + address.socket(), binding.cause());
+        throw new IOException("cannot listen on " + address, binding.cause());
       }
       server.channels.add(binding.channel());
       server.boundAddresses.add(binding.channel().localAddress());

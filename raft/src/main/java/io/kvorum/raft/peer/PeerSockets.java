@@ -1,5 +1,6 @@
 package io.kvorum.raft.peer;
 
+import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -25,6 +26,7 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.net.SocketException;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
@@ -195,8 +197,14 @@ final class PeerSockets {
     return reason instanceof IOException || reason instanceof OutOfMemoryError;
   }
 
-  /// Unwraps a channel exception to its underlying cause, since the TLS handler wraps its failures.
-  static Throwable unwrap(Throwable cause) {
-    return cause instanceof DecoderException && cause.getCause() != null ? cause.getCause() : cause;
+  /// Returns the underlying cause of a channel exception. Netty wraps TLS and connect failures.
+  static Throwable unwrap(Throwable error) {
+    boolean isWrapper = error instanceof DecoderException || error instanceof SocketException;
+    return isWrapper && error.getCause() != null ? error.getCause() : error;
+  }
+
+  /// Describes a channel exception for the log.
+  static String describe(Throwable error) {
+    return ErrorMessages.of(unwrap(error));
   }
 }

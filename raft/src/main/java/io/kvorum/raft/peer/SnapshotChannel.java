@@ -105,7 +105,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       lock.unlock();
     }
     if (!future.isSuccess()) {
-      closeWithReason(String.valueOf(future.cause().getMessage()));
+      closeWithReason(PeerSockets.describe(future.cause()));
     }
   }
 
@@ -182,7 +182,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    closeWithReason(String.valueOf(PeerSockets.unwrap(cause).getMessage()));
+    closeWithReason(PeerSockets.describe(cause));
   }
 
   /// Closes the connection after any pending writes. Does not block.

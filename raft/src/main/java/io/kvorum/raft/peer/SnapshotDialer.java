@@ -126,7 +126,7 @@ final class SnapshotDialer implements SnapshotConnector {
                         .addLast(decoder, new SnapshotChannel(channel, peer, limits, listener)))
             .awaitUninterruptibly();
     if (!connecting.isSuccess()) {
-      throw new IOException("cannot connect to " + address.socket(), connecting.cause());
+      throw new IOException("cannot connect to " + address, PeerSockets.unwrap(connecting.cause()));
     }
     Channel channel = connecting.channel();
     SnapshotChannel snapshotChannel = channel.pipeline().get(SnapshotChannel.class);
@@ -139,7 +139,7 @@ final class SnapshotDialer implements SnapshotConnector {
               ? Optional.of("invalid handshake reply")
               : HandshakeCodec.validateReply(reply.get(), self.get(), peer);
       if (error.isPresent()) {
-        throw new IOException(address.socket() + ": " + error.get());
+        throw new IOException(address + ": " + error.get());
       }
       decoder.setMaxFrameBytes(limits.snapshotFrameBytes()); // must precede the next read
       return new DialResult(snapshotChannel, reply.orElseThrow());

@@ -77,7 +77,7 @@ final class OutgoingStream {
       while (offset < file.sizeBytes()) {
         buffer.clear().limit((int) Math.min(buffer.capacity(), file.sizeBytes() - offset));
         if (bytes.read(buffer) < 0) {
-          throw new IOException(file + " is truncated at offset " + offset);
+          throw new IOException(file.name() + " is truncated at offset " + offset);
         }
         buffer.flip();
         crc.update(buffer.duplicate());

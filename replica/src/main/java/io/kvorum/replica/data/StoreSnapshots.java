@@ -66,7 +66,12 @@ public final class StoreSnapshots implements SnapshotStore {
     }
     if (!actual.equals(marker)) {
       throw new IOException(
-          "snapshot marker mismatch: found %s, expected %s".formatted(actual, marker));
+          "snapshot marker mismatch: found %s with members %s, expected %s with %s"
+              .formatted(
+                  actual.id(),
+                  actual.configuration().members(),
+                  marker.id(),
+                  marker.configuration().members()));
     }
   }
 

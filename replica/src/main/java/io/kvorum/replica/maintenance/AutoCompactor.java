@@ -7,6 +7,7 @@ import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.BooleanSupplier;
@@ -40,7 +41,7 @@ public final class AutoCompactor {
     this.proposalTracker = proposalTracker;
   }
 
-  private record Outcome(long revision, boolean compacted, Object detail) {}
+  private record Outcome(long revision, Optional<String> error) {}
 
   /// Proposes a compaction if one is due. Called at most a few times per second.
   public void tick(long nowNanos) {
@@ -48,7 +49,7 @@ public final class AutoCompactor {
     if (outcome != null) {
       inFlight = false;
       logOutcome(outcome);
-      if (outcome.compacted()) {
+      if (outcome.error().isEmpty()) {
         policy.onSuccess(outcome.revision(), nowNanos);
       }
     }
@@ -74,36 +75,39 @@ public final class AutoCompactor {
         new ProposalTracker.Callback() {
           @Override
           public void onApplied(ApplyResult result) {
-            outcomes.add(new Outcome(revision, isCompacted(result), result));
+            outcomes.add(new Outcome(revision, errorOf(result)));
           }
 
           @Override
           public void onFailed(ProposalFailure failure) {
-            outcomes.add(new Outcome(revision, false, failure));
+            outcomes.add(new Outcome(revision, Optional.of(failure.description())));
           }
         });
   }
 
   private void logOutcome(Outcome outcome) {
-    if (outcome.compacted()) {
+    if (outcome.error().isEmpty()) {
       log.atInfo()
           .addKeyValue("revision", outcome.revision())
           .log("completed auto {} compaction", policy.mode());
     } else {
       log.atWarn()
           .addKeyValue("revision", outcome.revision())
-          .addKeyValue("outcome", outcome.detail())
+          .addKeyValue("error", outcome.error().get())
           .log("failed auto {} compaction", policy.mode());
     }
   }
 
-  /// Returns whether history is now compacted up to the requested revision, including when a client
-  /// compacted it first.
-  private static boolean isCompacted(ApplyResult result) {
+  /// Returns why the compaction failed. It is not an error if a client compacted the revision
+  /// first.
+  private static Optional<String> errorOf(ApplyResult result) {
     return switch (result) {
-      case ApplyResult.Applied applied -> true;
-      case ApplyResult.Rejected(Rejection.Compacted compacted) -> true;
-      case ApplyResult.Rejected rejected -> false;
+      case ApplyResult.Applied applied -> Optional.empty();
+      case ApplyResult.Rejected(Rejection.Compacted compacted) -> Optional.empty();
+      case ApplyResult.Rejected(Rejection.FutureRevision future) -> Optional.of("future revision");
+      case ApplyResult.Rejected(Rejection.Corrupt corrupt) ->
+          Optional.of("CORRUPT alarm is active");
+      case ApplyResult.Rejected rejected -> Optional.of("rejected");
     };
   }
 }

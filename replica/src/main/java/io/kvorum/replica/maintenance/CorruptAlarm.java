@@ -52,7 +52,7 @@ public final class CorruptAlarm {
           public void onFailed(ProposalFailure failure) {
             log.atWarn()
                 .addKeyValue("member-id", member)
-                .addKeyValue("reason", failure)
+                .addKeyValue("reason", failure.description())
                 .log("failed to raise CORRUPT alarm");
           }
         });

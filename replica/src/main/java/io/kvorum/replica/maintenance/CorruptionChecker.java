@@ -96,8 +96,8 @@ public final class CorruptionChecker {
         mismatch -> {
           log.atError()
               .addKeyValue("member-id", mismatch.member())
-              .addKeyValue("local-member-hash", before.response())
-              .addKeyValue("later-local-member-hash", after.response())
+              .addKeyValue("local-member-hash", before.response().description())
+              .addKeyValue("later-local-member-hash", after.response().description())
               .addKeyValue("remote-peer-responses", describe(responses))
               .log(mismatch.reason().message());
           alarm.raise(mismatch.member());
@@ -113,7 +113,8 @@ public final class CorruptionChecker {
     StringJoiner joiner = new StringJoiner(", ");
     responses.forEach(
         (member, hash) ->
-            joiner.add(member + ": " + hash.map(Object::toString).orElse("no response")));
+            joiner.add(
+                member + ": " + hash.map(PeerResponse.Hash::description).orElse("no response")));
     return joiner.toString();
   }
 
@@ -152,7 +153,7 @@ public final class CorruptionChecker {
       log.atError()
           .addKeyValue("leader-compaction-hash", local)
           .addKeyValue("remote-peer-responses", describe(responses))
-          .addKeyValue("result", result)
+          .addKeyValue("corrupt-members", corruptMembers)
           .log("Detected compaction hash mismatch");
       corruptMembers.forEach(alarm::raise);
     }

@@ -91,7 +91,7 @@ public final class PeerHashFetcher {
           .addKeyValue("local-member-compact-revision", local.compactRevision())
           .addKeyValue("local-member-hash", local.hash())
           .addKeyValue("remote-peer-id", peer.getKey())
-          .addKeyValue("remote-peer-response", peer.getValue())
+          .addKeyValue("remote-peer-response", peer.getValue().map(PeerResponse.Hash::description))
           .log(outcome.message());
     }
     return hasMismatch;

@@ -141,7 +141,9 @@ public final class ClusterVersionMonitor {
 
           @Override
           public void onFailed(ProposalFailure failure) {
-            log.atWarn().addKeyValue("reason", failure).log("failed to update cluster version");
+            log.atWarn()
+                .addKeyValue("reason", failure.description())
+                .log("failed to update cluster version");
           }
         });
   }

@@ -49,4 +49,11 @@ public record RemoteClusterVersion(Optional<ApiVersion> version, int featureLeve
                         || clusterVersion.compareTo(localVersion) > 0)
             .isEmpty();
   }
+
+  @Override
+  public String toString() {
+    return version.map(ApiVersion::toString).orElse("an undecided version")
+        + " with feature level "
+        + featureLevel;
+  }
 }

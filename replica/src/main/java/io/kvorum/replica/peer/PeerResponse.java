@@ -16,7 +16,16 @@ public sealed interface PeerResponse {
   record TimeToLive(TimeToLiveResult response) implements PeerResponse {}
 
   /// The response to a hash request.
-  sealed interface Hash extends PeerResponse {}
+  sealed interface Hash extends PeerResponse {
+    /// Describes the response for the log.
+    default String description() {
+      return switch (this) {
+        case HashSuccess(HashResult hash, long current) -> hash + ", current revision " + current;
+        case FutureRevision(long current) -> "only at revision " + current;
+        case CompactedRevision(long compacted) -> "already compacted at " + compacted;
+      };
+    }
+  }
 
   /// The hash of the member's keyspace.
   ///

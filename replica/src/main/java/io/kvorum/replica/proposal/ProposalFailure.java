@@ -4,6 +4,26 @@ import io.kvorum.replica.command.MembershipError;
 
 /// The reason a proposal failed, and whether its command can still take effect.
 public sealed interface ProposalFailure {
+  /// Describes the failure for the log.
+  default String description() {
+    return switch (this) {
+      case NoLeader failure -> "no leader";
+      case TooManyRequests failure -> "too many requests";
+      case RequestTooLarge(int bytes) -> "request of " + bytes + " bytes is too large";
+      case UpgradeRequired failure -> "not all members support the request";
+      case ChangeRejected failure -> "membership change rejected";
+      case StoppedBeforePropose failure -> "server stopped";
+      case StoppedAfterPropose failure -> "server stopped";
+      case SupersededBySnapshot failure -> "superseded by a snapshot";
+      case TimedOut(TimeoutCause cause) ->
+          switch (cause) {
+            case UNKNOWN -> "timed out";
+            case LEADER_FAILURE -> "timed out, possibly due to a leader failure";
+            case CONNECTION_LOST -> "timed out, possibly due to a lost connection";
+          };
+    };
+  }
+
   /// The command is not in any log and never will be, so it is safe to retry.
   sealed interface NotApplied extends ProposalFailure {}
 
