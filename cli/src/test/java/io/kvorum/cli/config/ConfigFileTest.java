@@ -112,7 +112,7 @@ class ConfigFileTest {
     CommandLine parsed = parse("grpc-keepalive-timeout: 10m");
 
     assertThat(((CommandLine.Fail) parsed).reason().toString())
-        .contains("grpc-keepalive-timeout: durations are integers of nanoseconds");
+        .contains("grpc-keepalive-timeout: durations must be given as integer nanoseconds");
   }
 
   @Test
