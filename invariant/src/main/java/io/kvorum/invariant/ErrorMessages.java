@@ -5,6 +5,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
@@ -13,6 +14,10 @@ import java.util.regex.Pattern;
 public final class ErrorMessages {
   /// The prefix that Netty's native transport adds to the operating system's error message.
   private static final Pattern SYSCALL_PREFIX = Pattern.compile("^\\w+\\(\\.\\.\\) failed[^:]*: ");
+
+  /// An OpenSSL error, of which only the reason code is useful to an operator.
+  private static final Pattern OPENSSL_ERROR =
+      Pattern.compile("error:\\p{XDigit}+:[^:]+:OPENSSL_internal:(\\w+)");
 
   private ErrorMessages() {}
 
@@ -48,7 +53,13 @@ public final class ErrorMessages {
       case AccessDeniedException e -> "access denied: " + message;
       case FileAlreadyExistsException e -> "file already exists: " + message;
       case FileSystemException e -> type + ": " + message;
-      default -> SYSCALL_PREFIX.matcher(message).replaceFirst("");
+      default -> simplifyNativeError(message);
     };
+  }
+
+  private static String simplifyNativeError(String message) {
+    return OPENSSL_ERROR
+        .matcher(SYSCALL_PREFIX.matcher(message).replaceFirst(""))
+        .replaceAll(match -> match.group(1).toLowerCase(Locale.ROOT).replace('_', ' '));
   }
 }

@@ -20,6 +20,13 @@ class ErrorMessagesTest {
   }
 
   @Test
+  void openSslError_formatted_hasOnlyTheReason() {
+    String message = "error:1000007e:SSL routines:OPENSSL_internal:CERTIFICATE_VERIFY_FAILED";
+
+    assertThat(ErrorMessages.of(new IOException(message))).isEqualTo("certificate verify failed");
+  }
+
+  @Test
   void causeChain_formatted_hasEachMessageOnce() {
     Exception bind = new IOException("cannot listen", new BindException("Address in use"));
     Exception wrapped = new CompletionException(new IOException("cannot listen", bind));
