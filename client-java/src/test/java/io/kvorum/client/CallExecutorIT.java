@@ -124,7 +124,7 @@ class CallExecutorIT {
     }
   }
 
-  /// Writes keys until the test ends and returns the count. No write may fail with `NOT_DONE`.
+  /// Writes keys until the test ends and returns the count. No write may fail with `NOT_APPLIED`.
   private static int putUntil(AtomicBoolean finished, Client client, String prefix)
       throws Exception {
     int written = 0;
