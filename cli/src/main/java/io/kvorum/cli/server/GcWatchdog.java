@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// The watchdog counts samples rather than elapsed time, so a process suspended during a collection
 /// contributes only one bad sample, however long the pause. A busy host also lengthens pauses, but
-/// does not fill the heap. The watchdog is started by [Main] because a [Member] never exits the
-/// JVM. Confined to the `gc-watchdog` thread, which does not allocate while sampling.
+/// does not fill the heap. The watchdog is started by [ServerCommand] because a member never exits
+/// the JVM. Confined to the `gc-watchdog` thread, which does not allocate while sampling.
 final class GcWatchdog {
   private static final Logger log = LoggerFactory.getLogger(GcWatchdog.class);
 

@@ -10,7 +10,7 @@ import java.util.List;
 /// The server implementations that can be compared.
 enum Implementation {
   KVORUM("Kvorum"),
-  /// The current release, see [io.kvorum.e2e.EtcdPrograms].
+  /// The current release, see [io.kvorum.e2e.EtcdBinaries].
   ETCD("etcd"),
   /// The etcd on the PATH, which has an older API (spec/api-3.4-differences.md).
   ETCD_3_4("etcd 3.4");
