@@ -70,8 +70,8 @@ public final class BackupDirectory {
     return new Backup(file, writtenAt, Files.size(file));
   }
 
-  /// Frees `bytes` by deleting the oldest backups, but never the latest one. If that would not free
-  /// enough, only those beyond the retention count are deleted.
+  /// Tries to free `bytes` by deleting the oldest backups, but never the latest one. If that would
+  /// not free enough space, only the backups beyond the retention count are deleted.
   ///
   /// @return the deleted backups
   List<Backup> freeSpace(long bytes, Instant now) throws IOException {

@@ -150,7 +150,7 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// Formats bytes the way Go does: `[7 0 255]`.
+  /// Formats bytes as a Go slice, such as `[7 0 255]`.
   private static String formatLikeGo(byte[] bytes) {
     List<String> numbers = new ArrayList<>();
     for (byte b : bytes) {

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Periodically writes and verifies a backup. The first one runs shortly after startup if the
-/// latest existing backup is old enough.
+/// Periodically writes and verifies a backup. The first backup runs shortly after startup unless a
+/// recent one already exists.
 ///
 /// If the disk is full, the oldest backups are deleted to make room. If the backup still fails, the
 /// member keeps serving and retries after a delay.
@@ -115,7 +115,7 @@ public final class BackupScheduler {
     }
   }
 
-  /// Retries only once, because some file systems report freed space with a delay.
+  /// Retries only once, because some file systems are slow to report freed space.
   private void writeWithRetry(Path tempFile, Instant now) throws IOException {
     try {
       source.writeTo(tempFile);

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 /// Only the start of the page is buffered, because overflow pages can be arbitrarily large; the
 /// rest is read on demand. The contents are untrusted, so every offset is bounds-checked.
 final class BoltPage {
-  /// A restore holds several copies of a value on the heap. A request is limited to the same
+  /// A restore holds several copies of a value on the heap. Requests are limited to the same
   /// fraction of the heap.
   private static final long MAX_VALUE_BYTES =
       Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);

@@ -36,8 +36,8 @@ final class BoltWriter {
     builderFor(0, key.size() + value.size()).addRow(0, key, value);
   }
 
-  /// Finishes a bucket containing all rows added since the previous one. Buckets must be written in
-  /// name order.
+  /// Finishes the current bucket, which contains all rows added since the previous call. Buckets
+  /// must be written in name order.
   void finish(Bucket bucket) throws IOException {
     if (levels.isEmpty()) {
       levels.add(new PageBuilder(BoltFormat.LEAF));

@@ -213,12 +213,14 @@ public final class OnlineBackupSource implements BackupSource {
     }
   }
 
-  /// The quota size approximates both the file size and the space needed for sorting.
+  /// The store's size, as counted against the quota, approximates both the file size and the space
+  /// needed for sorting.
   private long estimateRequiredBytes() {
     return store.sizeBytes() + RESERVED_BYTES;
   }
 
-  /// Checks the store's disk. Deleting older backups does not help with a failure here.
+  /// Checks the disk that holds the store. A failure here cannot be resolved by deleting old
+  /// backups.
   private static void requireFreeSpace(FileStore disk, long neededBytes) throws IOException {
     long usable = disk.getUsableSpace();
     if (usable < neededBytes) {

@@ -101,7 +101,7 @@ final class PageBuilder {
     return pages;
   }
 
-  /// Converts each element's data offset from relative to the data area to relative to the element,
+  /// Rebases each data offset so that it is relative to its element rather than to the data area,
   /// as the file format requires.
   private void relocateOffsets() {
     int field = kind == BoltFormat.LEAF ? Integer.BYTES : 0;

@@ -27,8 +27,8 @@ import java.util.function.LongConsumer;
 /// Builds a store from a backup (decision 33): first the keys as of the compacted revision, then
 /// every later change in order, then leases, users and roles.
 ///
-/// Changes go through the same code as changes from the log, so the store hashes the same as one
-/// that applied the same history. Not thread-safe.
+/// Changes take the same code path as those applied from the log, so the store has the same hash as
+/// any other with the same history. Not thread-safe.
 public final class StoreRestorer {
   private static final int PAGE_SAMPLE_INTERVAL = 64;
   private static final int KEY_SAMPLE_INTERVAL = 8;

@@ -39,7 +39,7 @@ import io.kvorum.proto.etcd.AuthUserRevokeRoleResponse;
 import java.util.concurrent.CompletableFuture;
 
 /// Manages users, roles and permissions. Users are granted roles, and roles are granted permissions
-/// on key ranges. They are enforced only while auth is enabled.
+/// on key ranges. Permissions are enforced only while auth is enabled.
 public final class Auth {
   private final CallExecutor callExecutor;
 

@@ -255,11 +255,11 @@ final class CallExecutor {
     private volatile boolean messageQueued;
     private volatile boolean headersSent;
 
-    /// Whether the server might have received the request of a failed attempt.
+    /// Whether the server might have received the request despite the failure.
     ///
     /// If the connection closes before gRPC starts sending the call, the call fails with
-    /// UNAVAILABLE. Any other code is inconclusive: a canceled call can lose its stream before it
-    /// is notified that its headers were sent.
+    /// UNAVAILABLE. Any other code is inconclusive: a canceled call's stream can be closed before
+    /// the tracer is notified that the headers were sent.
     boolean mayHaveBeenSent(Status failure) {
       return messageQueued && (headersSent || failure.getCode() != Status.Code.UNAVAILABLE);
     }

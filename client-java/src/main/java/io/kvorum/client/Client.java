@@ -211,7 +211,7 @@ public final class Client implements AutoCloseable {
       this.endpoints = endpoints;
     }
 
-    /// Sets the timeout of a call, including retries. Defaults to 10 s. A server takes up to 7 s to
+    /// Sets the call timeout, including retries. Defaults to 10 s. A server takes up to 7 s to
     /// report that a write timed out, so a shorter timeout leads to more unknown outcomes.
     public Builder callTimeout(Duration timeout) {
       if (timeout.isNegative() || timeout.isZero()) {
@@ -232,9 +232,9 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
-    /// Sets the executor for future callbacks and listeners, which can block if it has enough
-    /// threads. By default, the client creates threads on demand. The executor must not reject
-    /// tasks while the client is open.
+    /// Sets the executor for future callbacks and listeners. They may block, provided that the
+    /// executor has enough threads. By default, the client creates threads on demand. The executor
+    /// must not reject tasks while the client is open.
     public Builder executor(Executor threads) {
       executor = threads;
       return this;

@@ -50,7 +50,7 @@ record ClientContext(
         && tokenManager.get().invalidate(options.getCredentials());
   }
 
-  /// Returns the backoff after this many consecutive failures.
+  /// Returns the backoff after the given number of consecutive failures.
   long backoffNanos(int failures) {
     return retryPolicy.delayNanos(failures, endpointPool.count(), ThreadLocalRandom.current());
   }

@@ -9,8 +9,8 @@ import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import java.net.UnixDomainSocketAddress;
 import java.util.concurrent.ThreadFactory;
 
-/// Creates channels to Unix domain sockets. They need an NIO event loop, which gRPC's default may
-/// not be, so they share one daemon thread that starts with the first connection.
+/// Creates channels to Unix domain sockets. These require an NIO event loop, and gRPC's default is
+/// not necessarily NIO, so they share one daemon thread that is started on the first connection.
 final class DomainSockets {
   private static final EventLoopGroup EVENT_LOOP =
       new MultiThreadIoEventLoopGroup(

@@ -11,14 +11,14 @@ import java.net.UnixDomainSocketAddress;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The address of one server, in the syntax of etcd's client:
+/// The address of one server, in the syntax used by etcd's client:
 ///
 /// - `host:port`. An empty host means `localhost`.
 /// - `http://host:port` or `https://host:port`. User info, path and query are ignored.
-/// - `unix:path` or `unix://path`, and the same with `unixs` for TLS. The server's certificate must
-///   be valid for the socket's file name, without any `:port` suffix.
+/// - `unix:path` or `unix://path`, or `unixs` for TLS. The server's certificate must be valid for
+///   the socket's file name, without any `:port` suffix.
 ///
-/// It does not use `java.net.URI`, which rejects host names with underscores.
+/// This class does not use `java.net.URI`, which rejects host names with underscores.
 public final class Endpoint {
   private static final int MAX_PORT = 65_535;
   private static final Pattern SOCKET = Pattern.compile("unix(s?):(?://)?+(.*)");

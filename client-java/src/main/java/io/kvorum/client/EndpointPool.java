@@ -94,7 +94,7 @@ final class EndpointPool implements AutoCloseable {
     return channels.size();
   }
 
-  /// Returns the channel of the current endpoint. Resets gRPC's connect backoff, because
+  /// Returns the channel for the current endpoint. Resets gRPC's connect backoff, because
   /// [RetryPolicy] controls when to reconnect.
   Channel current() {
     ManagedChannel channel = channels.get(current.get());
@@ -104,7 +104,7 @@ final class EndpointPool implements AutoCloseable {
     return channel;
   }
 
-  /// Fails over to the next endpoint, unless another call has already moved on from
+  /// Fails over to the next endpoint, unless another call has already failed over from
   /// `failedChannel`.
   void failOver(Channel failedChannel) {
     int index = channels.indexOf(failedChannel);
@@ -137,10 +137,10 @@ final class EndpointPool implements AutoCloseable {
     }
   }
 
-  /// Whether to give up after this many consecutive TLS failures ([TlsMismatchException]). If a
-  /// call has ever succeeded, certificates are probably being rotated, so retrying is worthwhile.
-  /// Otherwise each endpoint gets two attempts, because a member might accept the client's key type
-  /// only on the second (decision 44).
+  /// Whether to give up after the given number of consecutive TLS failures
+  /// ([TlsMismatchException]). If a call has ever succeeded, certificates are probably being
+  /// rotated, so retrying is worthwhile. Otherwise each endpoint gets two attempts, because a
+  /// member might accept the client's key type only on the second attempt (decision 44).
   boolean shouldFailFast(int tlsFailures) {
     return !hasSucceeded && tlsFailures >= 2 * channels.size();
   }

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Resolves the host of one endpoint. It replaces gRPC's DNS resolver, which rejects names that
-/// `java.net.URI` cannot parse, such as those with underscores, and keeps a stale address for 30 s.
+/// Resolves an endpoint's host name. Replaces gRPC's DNS resolver, which rejects names that
+/// `java.net.URI` cannot parse, such as those with underscores, and caches a stale address for 30
+/// s.
 ///
 /// gRPC calls it in the channel's synchronization context. Lookups run on the offload executor.
 final class EndpointResolver extends NameResolver {
@@ -31,7 +32,7 @@ final class EndpointResolver extends NameResolver {
     this.args = args;
   }
 
-  /// Returns a factory that resolves `unresolved`, whatever the channel's target is.
+  /// Returns a factory that resolves `unresolved` regardless of the channel's target.
   static NameResolver.Factory factory(String authority, InetSocketAddress unresolved) {
     return new NameResolver.Factory() {
       @Override

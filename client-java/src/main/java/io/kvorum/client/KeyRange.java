@@ -29,7 +29,7 @@ public record KeyRange(ByteString key, ByteString end) {
     return new KeyRange(start, ZERO);
   }
 
-  /// All keys in `[first, end)`.
+  /// All keys in `[start, end)`.
   public static KeyRange between(ByteString start, ByteString end) {
     return new KeyRange(start, end);
   }

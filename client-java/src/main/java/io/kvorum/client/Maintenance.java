@@ -42,7 +42,7 @@ public final class Maintenance {
         HashKVRequest.newBuilder().setRevision(revision).build());
   }
 
-  /// Releases the member's unused disk space to the file system. The member can be slow to respond
+  /// Releases the member's unused disk space to the file system. The member may be slow to respond
   /// in the meantime.
   public CompletableFuture<DefragmentResponse> defragment() {
     return callExecutor.readLocally(
@@ -68,7 +68,7 @@ public final class Maintenance {
   }
 
   /// Validates, enables or cancels a downgrade to a version such as `3.6`. Kvorum never downgrades
-  /// a cluster; it responds with an alternative procedure.
+  /// a cluster; its response describes an alternative procedure.
   public CompletableFuture<DowngradeResponse> downgrade(DowngradeAction action, String version) {
     return callExecutor.write(
         MaintenanceGrpc.getDowngradeMethod(),

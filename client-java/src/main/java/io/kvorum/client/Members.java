@@ -28,7 +28,7 @@ public final class Members {
         MemberListRequest.newBuilder().setLinearizable(true).build());
   }
 
-  /// Lists the members from the serving member's local state, which can be stale but is available
+  /// Lists the members from the serving member's local state, which may be stale but is available
   /// without a leader.
   public CompletableFuture<MemberListResponse> listSerializable() {
     return callExecutor.readLocally(

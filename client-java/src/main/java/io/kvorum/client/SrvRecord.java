@@ -18,8 +18,8 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
   private static final int FIELD_COUNT = 4;
   private static final int MAX_PORT = 65_535;
 
-  /// Timeout of the first attempt. It doubles on each retry, so an unresponsive name server takes 7
-  /// s in total.
+  /// Timeout for the first attempt. It doubles on each retry, so a lookup against an unresponsive
+  /// name server takes 7 s in total.
   private static final String INITIAL_TIMEOUT_MILLIS = "1000";
 
   private static final String MAX_ATTEMPTS = "3";

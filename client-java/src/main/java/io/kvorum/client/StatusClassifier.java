@@ -94,8 +94,8 @@ final class StatusClassifier {
     return description(status).equals("etcdserver: authentication is not enabled");
   }
 
-  /// Converts an authentication failure into the status of the call that was waiting for it. gRPC
-  /// allows only certain codes here.
+  /// Converts an authentication failure into the status for the call that was waiting for the
+  /// token. gRPC allows only certain codes here.
   static Status fromAuthFailure(Status status) {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT, FAILED_PRECONDITION, UNKNOWN ->

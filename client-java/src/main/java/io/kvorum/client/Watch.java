@@ -167,8 +167,8 @@ public final class Watch {
       }
     }
 
-    /// After a compaction, the server retains the watch ID until the client cancels it, which
-    /// `fail` does.
+    /// After a compaction, the server retains the watch ID until the client cancels the watch,
+    /// which `fail` does.
     private void handleCanceled(Watcher watcher, WatchResponse response) {
       if (response.getCompactRevision() == 0) {
         onFatalError(watcher, response);

@@ -30,7 +30,7 @@ public interface WatchListener {
   default void onReconnect() {}
 
   /// Called when the watch fails; no further callbacks follow. The reason is a [CompactedException]
-  /// if the required revision was compacted. Otherwise, the server rejected the watch or this
+  /// if the required revision has been compacted. Otherwise, the server rejected the watch or this
   /// listener threw an exception.
   void onError(ClientException reason);
 }

@@ -3,7 +3,7 @@ package io.kvorum.client;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest.FilterType;
 
-/// The key range and options of a watch. By default, a watch receives the changes made after its
+/// The key range and options for a watch. By default, a watch receives the changes made after its
 /// creation.
 public record WatchSpec(WatchCreateRequest request) {
   public static WatchSpec of(KeyRange keys) {

@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 /// watcher is paused: it is canceled on the server, then recreated after the last buffered revision
 /// once the buffer drains. Other watches on the stream are unaffected.
 public final class Watcher implements AutoCloseable {
-  /// Fits two responses of the size at which servers fragment them.
+  /// Large enough for two responses at the server's fragmentation threshold.
   static final int MAX_BUFFER_BYTES = 4 << 20;
 
   /// Approximate memory overhead of a queued callback, excluding its events.

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The TLS files of a server or client: certificate, private key, trusted CAs and CRL. They can be
+/// The TLS files for a server or client: certificate, private key, trusted CAs and CRL. They can be
 /// rotated while other processes read them. Not thread-safe.
 public final class CertificateFiles {
   private static final String CERTIFICATE = "tls.crt";

@@ -9,8 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A class data sharing (CDS) archive for the packaged server. It halves the CPU time of startup,
-/// which adds up because the tests start hundreds of servers.
+/// A class data sharing (CDS) archive for the packaged server. It halves startup CPU time, which
+/// adds up because the tests start hundreds of servers.
 final class ClassArchive {
   private ClassArchive() {}
 

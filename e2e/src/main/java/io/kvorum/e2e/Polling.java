@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/// Awaitility with defaults that suit real servers on a slow machine.
+/// Awaitility with defaults suitable for real servers on a slow machine.
 public final class Polling {
   private Polling() {}
 

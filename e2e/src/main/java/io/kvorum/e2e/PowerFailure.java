@@ -78,7 +78,7 @@ public final class PowerFailure {
   /// The data lost in a power failure.
   ///
   /// @param sectors the number of overwritten sectors that were lost
-  /// @param truncatedBytes the total number of bytes cut from the ends of files
+  /// @param truncatedBytes the total number of bytes truncated from files
   public record Loss(long sectors, long truncatedBytes) {}
 
   private static Loss simulate(Path path, FileState file, RandomGenerator random)

@@ -1,6 +1,6 @@
 package io.kvorum.e2e;
 
-/// Chooses the random seed of a test run.
+/// Chooses the random seed for a test run.
 public final class Seeds {
   private static final long DEFAULT_SEED = 20_261;
 

@@ -8,11 +8,11 @@ import java.util.List;
 
 /// A server implementation. Both accept etcd's flags.
 public enum ServerKind {
-  /// The Kvorum packaged from this checkout. Classes in the directory `-Dkvorum.server.patch`
+  /// Kvorum, as packaged from this checkout. Classes in the directory `-Dkvorum.server.patch`
   /// override those in the jar. If `-Dkvorum.launcher` is set, that script starts the server, as in
   /// production.
   KVORUM,
-  /// The etcd that [EtcdBinaries] locates.
+  /// The etcd binary located by [EtcdBinaries].
   ETCD;
 
   private static final String PATCH_DIRECTORY = System.getProperty("kvorum.server.patch", "");

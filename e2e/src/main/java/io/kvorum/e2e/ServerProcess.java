@@ -213,7 +213,8 @@ public final class ServerProcess implements AutoCloseable {
         .orElse("http" + LOOPBACK + clientPort);
   }
 
-  /// Fetches a path under [#httpUrl()] and returns the response body, whatever the status code.
+  /// Fetches a path under [#httpUrl()] and returns the response body, regardless of the status
+  /// code.
   public String get(String path) throws IOException, InterruptedException {
     return get(path, REQUEST_TIMEOUT).body();
   }

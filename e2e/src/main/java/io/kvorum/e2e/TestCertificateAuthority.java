@@ -16,7 +16,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 /// A certificate authority (CA) that issues server and client certificates and certificate
 /// revocation lists (CRLs). [CertificateFiles] writes them to disk.
 public final class TestCertificateAuthority {
-  /// Certificates are valid this long before and after issuance, because tests shift the clock.
+  /// Certificates are valid for this long both before and after issuance, because tests shift the
+  /// clock.
   private static final Duration VALIDITY = Duration.ofDays(30);
 
   private static final String IP_ADDRESS = "[0-9.]+|.*:.*";

@@ -49,7 +49,7 @@ public final class Tmpfs implements AutoCloseable {
     Processes.run("mount", "-o", "remount,size=" + mebibytes + "m", root.toString());
   }
 
-  /// Uses up all free space.
+  /// Fills the file system until no space is left.
   public void fill() throws IOException {
     byte[] block = new byte[BLOCK_BYTES];
     try (OutputStream filler = Files.newOutputStream(root.resolve("filler"))) {

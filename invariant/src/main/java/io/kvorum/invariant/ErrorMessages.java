@@ -21,7 +21,7 @@ public final class ErrorMessages {
 
   private ErrorMessages() {}
 
-  /// Joins the messages of an exception and its causes with colons, skipping repetitions.
+  /// Joins the messages of an exception and its causes with colons, skipping duplicates.
   public static String of(Throwable error) {
     Throwable cause = error.getCause();
     if (cause == null) {

@@ -53,7 +53,8 @@ final class CipherSuites {
 
   private CipherSuites() {}
 
-  /// Checks that all names are known and that, unless there are none, at least one is supported.
+  /// Checks that all names are known and that a non-empty list contains at least one supported
+  /// suite.
   static void validate(List<String> names) {
     for (String name : names) {
       check(
@@ -67,7 +68,8 @@ final class CipherSuites {
         names);
   }
 
-  /// Returns the supported suites among valid names, and logs a warning about the insecure ones.
+  /// Filters validated names down to the supported suites, and logs a warning about the insecure
+  /// ones.
   static List<String> supported(List<String> names) {
     List<String> insecure = names.stream().filter(INSECURE::contains).toList();
     if (!insecure.isEmpty()) {

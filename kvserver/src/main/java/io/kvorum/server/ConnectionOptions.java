@@ -35,7 +35,7 @@ public final class ConnectionOptions {
     return new ConnectionOptions(List.of(endpoints));
   }
 
-  /// Authenticates with a user name and a password, instead of a token.
+  /// Authenticates with a username and password instead of a token.
   public ConnectionOptions withUser(String name, String password) {
     return with(copy -> copy.user = Optional.of(new UserCredentials.WithPassword(name, password)));
   }
@@ -60,8 +60,8 @@ public final class ConnectionOptions {
     return with(copy -> copy.insecureSkipVerify = skip);
   }
 
-  /// Sets the timeout of each request. Default: 10 seconds when joining, and 5 seconds for a
-  /// discovery service.
+  /// Sets the per-request timeout. Default: 10 seconds when joining, and 5 seconds for a discovery
+  /// service.
   ///
   /// @throws ConfigException if it is not positive
   public ConnectionOptions withRequestTimeout(Duration timeout) {

@@ -403,14 +403,14 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the TLS options of the client and metrics URLs. Default: [TlsOptions#defaults()].
+  /// Sets the TLS options for the client and metrics URLs. Default: [TlsOptions#defaults()].
   @CanIgnoreReturnValue
   public KvorumServerBuilder clientTls(TlsOptions options) {
     clientTls = requireNonNull(options);
     return this;
   }
 
-  /// Sets the TLS options of connections between members, in both directions. Default:
+  /// Sets the TLS options for inbound and outbound peer connections. Default:
   /// [TlsOptions#defaults()].
   @CanIgnoreReturnValue
   public KvorumServerBuilder peerTls(TlsOptions options) {
@@ -491,8 +491,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Automatically compacts history that is older than `retention`, which is raised to at least 1
-  /// second. Zero, the default, disables automatic compaction. Replaces [#revisionCompaction].
+  /// Automatically compacts history that is older than `retention`. Values below 1 second are
+  /// rounded up. Zero, the default, disables automatic compaction. Replaces [#revisionCompaction].
   @CanIgnoreReturnValue
   public KvorumServerBuilder periodicCompaction(Duration retention) {
     checkNotNegative("auto-compaction-retention", retention);
@@ -519,8 +519,8 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the interval of the leader's corruption check, which compares the data of all members.
-  /// Zero, the default, disables it.
+  /// Sets how often the leader checks for corruption by comparing the data of all members. Zero,
+  /// the default, disables the check.
   @CanIgnoreReturnValue
   public KvorumServerBuilder corruptCheckTime(Duration interval) {
     corruptCheckTime = checkNotNegative("corrupt-check-time", interval);
@@ -582,35 +582,35 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the native memory for RocksDB's block cache and memtables, at least 16 MiB. Default: an
-  /// eighth of the machine's memory, up to 256 MiB.
+  /// Sets the native memory budget for RocksDB's block cache and memtables. Must be at least 16
+  /// MiB. Default: an eighth of the machine's memory, up to 256 MiB.
   @CanIgnoreReturnValue
   public KvorumServerBuilder storageMemoryBytes(long bytes) {
     storageMemoryBytes = checkMemory("kvorum-storage-memory-bytes", bytes);
     return this;
   }
 
-  /// Sets the direct memory for large responses, at least 16 MiB. A response that does not fit
-  /// waits for memory or is rejected. Default: 128 MiB or a sixteenth of the machine's memory,
-  /// whichever is larger, but at most an eighth of the machine's memory and a third of the JVM's
-  /// direct memory limit.
+  /// Sets the direct memory budget for large responses. Must be at least 16 MiB. A response that
+  /// does not fit waits for memory or is rejected. Default: 128 MiB or a sixteenth of the machine's
+  /// memory, whichever is larger, but at most an eighth of the machine's memory and a third of the
+  /// JVM's direct memory limit.
   @CanIgnoreReturnValue
   public KvorumServerBuilder readMemoryBytes(long bytes) {
     readMemoryBytes = checkMemory("kvorum-read-memory-bytes", bytes);
     return this;
   }
 
-  /// Sets the memory for requests, watchers, and small responses, at least 16 MiB. No more than a
-  /// quarter of the maximum heap is used. Default: 128 MiB, but at most a sixteenth of the
-  /// machine's memory and an eighth of the JVM's direct memory limit.
+  /// Sets the memory budget for requests, watchers, and small responses. Must be at least 16 MiB.
+  /// No more than a quarter of the maximum heap is used. Default: 128 MiB, but at most a sixteenth
+  /// of the machine's memory and an eighth of the JVM's direct memory limit.
   @CanIgnoreReturnValue
   public KvorumServerBuilder networkMemoryBytes(long bytes) {
     networkMemoryBytes = checkMemory("kvorum-network-memory-bytes", bytes);
     return this;
   }
 
-  /// Sets the interval of progress notifications for idle watchers that requested them. The
-  /// interval is raised to at least 100 milliseconds. Default: 10 minutes.
+  /// Sets the interval between progress notifications for idle watchers that requested them. Values
+  /// below 100 milliseconds are rounded up. Default: 10 minutes.
   @CanIgnoreReturnValue
   public KvorumServerBuilder watchProgressNotifyInterval(Duration interval) {
     watchProgressNotifyInterval = requireNonNull(interval);

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 /// closed, fails during startup, hits a fatal error, or is removed from the cluster.
 ///
 /// Every component that holds threads, files or native memory is registered here. [#close] closes
-/// them in reverse order and continues past failures. Registering and closing are not thread-safe;
-/// any thread can report a failure or a removal.
+/// them in reverse order, even if some of them throw. Registering and closing are not thread-safe;
+/// failures and removal may be reported from any thread.
 class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Lifecycle.class);
 
@@ -32,9 +32,10 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
     this.removalHandler = removalHandler;
   }
 
-  /// Registers a component with [#close]. Call it as soon as the component holds resources.
+  /// Registers a component to be closed by [#close]. Call it as soon as the component holds
+  /// resources.
   ///
-  /// @return the argument
+  /// @return `component`
   <T extends AutoCloseable> T add(T component) {
     components.push(component);
     return component;
@@ -72,7 +73,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
 
   /// Completes `result` exceptionally if the member fails, so that startup does not hang.
   ///
-  /// @return the argument
+  /// @return `result`
   <T> CompletableFuture<T> orFailure(CompletableFuture<T> result) {
     var unused =
         failure.whenComplete(

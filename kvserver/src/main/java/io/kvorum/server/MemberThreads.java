@@ -27,8 +27,8 @@ final class MemberThreads {
   private final Lifecycle lifecycle;
   private final LongSupplier nanoClock;
 
-  /// Creates the pools. `lifecycle` shuts down all of them except the `clock` thread, which is
-  /// stopped by [#stopClock].
+  /// Creates the pools. `lifecycle` shuts down all of them except the scheduler, which is stopped
+  /// by [#stopClock].
   MemberThreads(Lifecycle lifecycle, LongSupplier nanoClock) {
     int cores = Runtime.getRuntime().availableProcessors();
     this.lifecycle = lifecycle;
@@ -79,7 +79,7 @@ final class MemberThreads {
     return pools;
   }
 
-  /// The `clock` thread. Tasks must be short.
+  /// The single-threaded scheduler, whose thread is named "clock". Tasks must be short.
   ScheduledExecutorService clock() {
     return clock;
   }
@@ -88,7 +88,7 @@ final class MemberThreads {
     return nanoClock;
   }
 
-  /// Calls `task` with the current time every `millis` milliseconds on the `clock` thread. An
+  /// Calls `task` periodically on the scheduler thread, passing the current time. An uncaught
   /// exception is fatal to the member.
   void scheduleEvery(long millis, LongConsumer task) {
     Runnable guarded =

@@ -296,8 +296,8 @@ final class Replica implements ServingState {
   }
 
   /// Waits until this member has applied every configuration known to be committed. It must not
-  /// connect to peers before that: members of an older configuration may have been forcibly
-  /// removed, and their messages would conflict with what this member has committed.
+  /// connect to peers until then: members of an older configuration may have been forcibly removed,
+  /// and their messages would conflict with what this member has committed.
   void awaitCommitted() throws StartupException {
     try {
       while (appliedIndex.get() < storage.openedLog().recovered().committedConfigurationIndex()) {

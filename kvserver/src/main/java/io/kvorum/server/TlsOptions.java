@@ -60,8 +60,9 @@ public final class TlsOptions {
     return selfSigned(1);
   }
 
-  /// Presents a self-signed certificate, which is generated in the data directory unless it exists.
-  /// This encrypts connections but does not authenticate them: peers accept any certificate.
+  /// Presents a self-signed certificate, which is generated in the data directory if it does not
+  /// already exist. This encrypts connections but does not authenticate them: peers accept any
+  /// certificate.
   ///
   /// @throws ConfigException if `validityYears` is not positive
   public static TlsOptions selfSigned(int validityYears) {
@@ -94,15 +95,15 @@ public final class TlsOptions {
 
   /// Accepts only certificates with one of these common names (`--peer-cert-allowed-cn`).
   ///
-  /// @throws ConfigException if host names are restricted as well
+  /// @throws ConfigException if allowed hostnames are also set
   public TlsOptions withAllowedCommonNames(List<String> names) {
     return with(copy -> copy.allowedCommonNames = List.copyOf(names));
   }
 
-  /// Accepts only certificates that are valid for one of these host names
+  /// Accepts only certificates that are valid for one of these hostnames
   /// (`--client-cert-allowed-hostname`).
   ///
-  /// @throws ConfigException if common names are restricted as well
+  /// @throws ConfigException if allowed common names are also set
   public TlsOptions withAllowedHostnames(List<String> names) {
     return with(copy -> copy.allowedHostnames = List.copyOf(names));
   }

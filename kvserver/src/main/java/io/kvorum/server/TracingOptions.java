@@ -30,8 +30,8 @@ public record TracingOptions(
         address);
   }
 
-  /// Exports to `localhost:4317` as the service `etcd`, and samples only the calls that clients
-  /// sample.
+  /// Exports to `localhost:4317` with the service name `etcd`, and samples a call only if the
+  /// client sampled it.
   public static TracingOptions defaults() {
     return new TracingOptions("localhost:4317", "etcd", "", 0);
   }

@@ -14,7 +14,8 @@ final class ActiveLease {
     NONE,
     /// A checkpoint is logged or proposed. It must be cleared before a renewal is acknowledged.
     CHECKPOINTED,
-    /// A renewal is waiting for the clear to be applied. No checkpoint is proposed in this state.
+    /// A renewal is waiting for the checkpoint to be cleared. No new checkpoint is proposed in this
+    /// state.
     CLEARING
   }
 

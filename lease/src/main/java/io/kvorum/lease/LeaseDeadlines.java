@@ -9,20 +9,20 @@ import java.util.OptionalLong;
 
 /// Tracks lease deadlines on the leader.
 ///
-/// An instance exists from when the leader applies the first entry of its term until it steps down.
-/// Renewals bypass the log, so other members do not know the deadlines. A new leader resets each
-/// lease to its checkpointed remaining TTL, or to its full TTL if it has no checkpoint.
+/// An instance is created when the leader applies the first entry of its term and is discarded when
+/// it steps down. Renewals bypass the log, so other members do not know the deadlines. A new leader
+/// resets each lease to its checkpointed remaining TTL, or to its full TTL if it has no checkpoint.
 ///
 /// **Checkpoints.** The leader checkpoints a lease's remaining TTL to the log while the lease
-/// appears abandoned. It does so every tenth of the TTL for leases that it granted and that were
-/// never renewed, and for leases that already have a checkpoint. For all others, checkpointing
+/// appears abandoned. It does so every tenth of the TTL for leases that it granted and that have
+/// never been renewed, and for leases that already have a checkpoint. For all others, checkpointing
 /// starts after half the TTL passes without a renewal. A renewal must first clear the checkpoint,
-/// which costs one log entry, so a lease always lives as long as its last acknowledged renewal
-/// promised. On a leader change, an abandoned lease gains at most one checkpoint interval plus the
-/// promotion grace period.
+/// which costs one log entry, so a lease never expires earlier than its last acknowledged renewal
+/// guarantees. A leader change extends an abandoned lease by at most one checkpoint interval plus
+/// the promotion grace period.
 ///
-/// Times are in nanoseconds since the member started. A renewal costs one hash lookup, each expiry
-/// O(log n), and a promotion a sort of all leases.
+/// Times are in nanoseconds since the member started. A renewal takes one hash lookup, an expiry
+/// takes O(log n) time, and a promotion sorts all leases.
 ///
 /// Confined to the apply thread.
 public final class LeaseDeadlines {
@@ -152,15 +152,15 @@ public final class LeaseDeadlines {
     }
   }
 
-  /// Called when a checkpoint clear has been applied. If a renewal was waiting for it, renewals are
-  /// acknowledged immediately again. Otherwise the clear is stale, and a newer checkpoint may
-  /// follow it in the log.
+  /// Called when a command that clears the checkpoint has been applied. If a renewal was waiting
+  /// for it, later renewals can be acknowledged immediately. Otherwise the command is stale, and a
+  /// newer checkpoint may follow it in the log.
   public void onCheckpointCleared(LeaseId id) {
     finishClear(id, ActiveLease.CheckpointState.NONE);
   }
 
-  /// Called when a checkpoint clear failed or its outcome is unknown. The next renewal proposes
-  /// another.
+  /// Called when a proposal to clear the checkpoint has failed or its outcome is unknown. The next
+  /// renewal retries it.
   public void onClearFailed(LeaseId id) {
     finishClear(id, ActiveLease.CheckpointState.CHECKPOINTED);
   }

@@ -44,7 +44,7 @@ public final class LeaseRegistry {
         .flatMap(lease -> replace(lease.withRemaining(remainingMillis)));
   }
 
-  /// Resets a lease to its full TTL. The result is as for [#setRemainingTtl].
+  /// Resets a lease to its full TTL. See [#setRemainingTtl] for the return value.
   public Optional<Lease> clearRemainingTtl(LeaseId id, LeaseGeneration generation) {
     return findWithGeneration(id, generation).flatMap(lease -> replace(lease.withFullTtl()));
   }

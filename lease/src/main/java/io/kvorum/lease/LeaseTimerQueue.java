@@ -6,15 +6,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/// A min-heap of per-lease timers, optimized for postponement.
+/// A min-heap of per-lease timers, optimized for timers that are frequently postponed.
 ///
 /// Postponing a timer only updates its slot and leaves the heap entry in place. When that entry
 /// comes due, the slot is requeued with its new time. A lease therefore costs one heap operation
 /// per TTL, no matter how often it is renewed.
 ///
-/// Only moving a timer earlier adds an entry. The old entry becomes stale and is skipped when it
-/// reaches the top. Stale entries are purged once they outnumber live ones, so the heap is at most
-/// about twice the number of scheduled slots.
+/// An entry is added only when a timer is rescheduled to an earlier time. The old entry becomes
+/// stale and is skipped when it reaches the top. Stale entries are purged once they outnumber live
+/// ones, so the heap size is at most about twice the number of scheduled slots.
 final class LeaseTimerQueue {
   /// The due time of an unscheduled slot.
   static final long NEVER = Long.MAX_VALUE;
@@ -27,7 +27,7 @@ final class LeaseTimerQueue {
           Comparator.comparingLong(Entry::atNanos).thenComparing(entry -> entry.slot().lease.id()));
   private int scheduledSlots;
 
-  /// One timer of one lease.
+  /// A single timer for a lease.
   static final class Slot {
     final ActiveLease lease;
     private long dueNanos = NEVER;

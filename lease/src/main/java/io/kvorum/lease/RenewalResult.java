@@ -7,10 +7,10 @@ public sealed interface RenewalResult {
 
   /// The lease was reset to its full TTL, but the log still holds a shorter remaining TTL. Propose
   /// clearing it and respond once that is applied; otherwise a new leader could expire the lease
-  /// earlier than the response promises.
+  /// before the TTL in the response has elapsed.
   record ClearRequired(Lease lease) implements RenewalResult {}
 
-  /// Like [ClearRequired], but the clear has already been proposed.
+  /// Like [ClearRequired], but a proposal to clear the checkpoint is already in flight.
   record ClearPending(Lease lease) implements RenewalResult {}
 
   /// The lease has expired and will be revoked. It can no longer be renewed.

@@ -85,8 +85,8 @@ public final class ApplyBatch {
     yieldHook.run();
   }
 
-  /// Returns whether the batch is too large to take another command. A small command can produce a
-  /// large number of changes.
+  /// Returns whether the batch is too large to accept another command. A small command can produce
+  /// a large number of changes.
   public boolean isLarge() {
     return view.rows.changedBytes() > store.options().spillThresholdBytes();
   }
@@ -198,8 +198,8 @@ public final class ApplyBatch {
     return view.blocks.current().mightContainAtLeast(range.startBytes(), range.endBytes(), keys);
   }
 
-  /// Returns the lease's next attached keys following `after` in ascending order, or its first ones
-  /// if `after` is `null`.
+  /// Returns up to `limit` keys attached to the lease, in ascending order, starting after `after`,
+  /// or from the beginning if it is `null`.
   List<byte[]> attachedKeys(long leaseId, byte @Nullable [] after, int limit) {
     return LeaseTable.attachedKeys(view.rows, leaseId, after, limit);
   }
@@ -229,8 +229,8 @@ public final class ApplyBatch {
     store.onAuthChanged(new DecodedAuth());
   }
 
-  /// Caches the decoded auth records so that readers can skip decoding. `decoded` must equal the
-  /// result of their decoder ([ReadTxn#auth]).
+  /// Caches the decoded auth records so that readers can skip decoding. `decoded` must equal what
+  /// the decoder passed to [ReadTxn#auth] would return.
   public void cacheDecodedAuth(Object decoded) {
     checkOpen();
     store.onAuthChanged(new DecodedAuth(decoded));

@@ -18,7 +18,7 @@ import java.util.NavigableSet;
 /// a store that applied the same history. Only the write path into RocksDB differs. Not
 /// thread-safe.
 public final class BulkLoader implements AutoCloseable {
-  private static final long RESERVED_HEAP_BYTES = 32 << 20; // heap left for everything else
+  private static final long RESERVED_HEAP_BYTES = 32 << 20; // heap reserved for other uses
   private static final long MIN_BUFFER_BYTES = 1 << 20;
   private static final long FIRST_HISTORY_REVISION = 2;
 
@@ -96,7 +96,7 @@ public final class BulkLoader implements AutoCloseable {
 
   /// Replays a put and returns the new key-value.
   ///
-  /// @param at must immediately follow the previous change
+  /// @param at the revision of the put, which must immediately follow that of the previous change
   public KeyValue put(Revision at, ByteString key, ByteString value, long lease) {
     counters.currentRevision = at.main();
     return KeyValue.of(key, keys.put(key.toByteArray(), value, lease, at).next());
@@ -104,7 +104,7 @@ public final class BulkLoader implements AutoCloseable {
 
   /// Replays a delete and returns whether the key was live.
   ///
-  /// @param at as for [#put]
+  /// @param at see [#put]
   public boolean delete(Revision at, ByteString key) {
     counters.currentRevision = at.main();
     StoredRecord live = keys.getLive(key);

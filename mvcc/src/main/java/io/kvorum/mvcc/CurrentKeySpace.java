@@ -7,7 +7,7 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 
 /// The key space at a view's current revision. Reads touch neither history nor tombstones, so
-/// compaction cannot fail them.
+/// compaction cannot cause them to fail.
 ///
 /// @param counts the key counts for the same state as `view`
 /// @param cache a cache of records from `view` and possibly later states

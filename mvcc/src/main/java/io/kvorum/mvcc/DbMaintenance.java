@@ -137,8 +137,8 @@ final class DbMaintenance implements AutoCloseable {
     return future;
   }
 
-  /// Returns whether the events at the compacted revision carry a large amount of previous values.
-  /// These events are retained for watchers that start at that revision.
+  /// Returns whether the previous values in the events at the compacted revision exceed the size
+  /// limit. These events are retained for watchers that start at that revision.
   private boolean hasLargePrevValues(StateRecord durable) {
     List<HistoryEntry> first = readEvents(durable.compacted(), 0, 1);
     return !first.isEmpty()
@@ -204,8 +204,8 @@ final class DbMaintenance implements AutoCloseable {
     return events;
   }
 
-  /// Called after another member's checkpoint is installed. Starts a compaction, since it is
-  /// unknown which of its rows are obsolete.
+  /// Called after another member's checkpoint has been installed. Starts a compaction, since the
+  /// checkpoint may contain obsolete rows.
   void onInstalled() {
     executor.execute(
         () -> {
@@ -282,8 +282,8 @@ final class DbMaintenance implements AutoCloseable {
     }
   }
 
-  /// Hands the applier the next batch of tombstones at or after `from`, and continues once they are
-  /// purged.
+  /// Submits the next batch of tombstones at or after `from` to the applier, and continues once
+  /// they have been purged.
   private void purgeFrom(byte[] from, long compacted, CompletableFuture<Void> future) {
     List<byte[]> purgeable = findPurgeableKeys(from, compacted);
     if (purgeable.isEmpty()) {
@@ -336,7 +336,7 @@ final class DbMaintenance implements AutoCloseable {
     return purgeable;
   }
 
-  /// Waits for the running task to finish and starts no more.
+  /// Stops accepting tasks and waits for the running task to finish.
   @Override
   public void close() {
     executor.close();

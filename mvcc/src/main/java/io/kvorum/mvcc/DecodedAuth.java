@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// A lazily decoded copy of the auth records. States with the same records share one instance, so
 /// the records are decoded only once.
 ///
-/// Thread-safe. Racing threads can each decode the records, and get equal values.
+/// Thread-safe. Concurrent callers may decode the records more than once, but get equal values.
 final class DecodedAuth {
   private volatile @Nullable Object value; // lazily initialized
 

@@ -17,8 +17,8 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   private static final byte[] NONE = {};
 
   private final RowCursor latest;
-  // Null if nothing was deleted since the read revision, since no tombstone can then lead to a live
-  // version.
+  // Null if nothing has been deleted since the read revision, in which case no deleted key was live
+  // at that revision.
   private final @Nullable RowCursor deleted;
   private final VersionResolver versionResolver;
   private final Revision end;

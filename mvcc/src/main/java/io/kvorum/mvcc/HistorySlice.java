@@ -2,7 +2,7 @@ package io.kvorum.mvcc;
 
 import java.util.List;
 
-/// A run of consecutive, complete revisions read from history.
+/// A batch of consecutive, complete revisions read from history.
 ///
 /// @param nextRevision the first unread revision, where the next slice starts. If the slice is
 ///   empty and this is at or below the current revision, that revision is too large for a slice;

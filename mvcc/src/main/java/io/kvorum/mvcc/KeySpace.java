@@ -7,8 +7,8 @@ import java.util.Optional;
 sealed interface KeySpace permits CurrentKeySpace, HistoricalKeySpace {
   Optional<StoredRecord> get(byte[] key);
 
-  /// Returns an iterator over the live keys in `range`, in key order. It must be closed by the
-  /// method that opened it.
+  /// Returns an iterator over the live keys in `range`, in key order. The caller must close it
+  /// before returning.
   LiveKeyIterator iterator(KeyRange range);
 
   long count(KeyRange range);

@@ -25,7 +25,7 @@ final class KeyWriter {
   private final RecordHasher hasher;
   private final StoreCounters counters;
   private final HistoryTable history;
-  private int restoredEvents; // at the compacted revision
+  private int restoredEvents; // the number of events restored at the compacted revision
 
   KeyWriter(
       WritableView rows,
@@ -46,7 +46,7 @@ final class KeyWriter {
   /// @param predecessor the record that `next` links to; if it is live, the put overwrote it
   record PutResult(StoredRecord next, @Nullable StoredRecord predecessor) {}
 
-  /// Puts a key at revision `at`.
+  /// Puts a key at the given revision.
   PutResult put(byte[] key, ByteString value, long lease, Revision at) {
     LatestRecord before = latest.get(key);
     StoredRecord predecessor = predecessor(before.record());
@@ -89,7 +89,7 @@ final class KeyWriter {
     return latest.get(key.toByteArray()).live();
   }
 
-  /// Deletes a key, whose live record is `live`, at revision `at`.
+  /// Deletes a live key at the given revision, given its current record.
   Change delete(byte[] key, StoredRecord live, Revision at) {
     ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
     long hashBefore = hasher.hash(key, live);

@@ -2,8 +2,8 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.StoredRecord;
 
-/// An iterator over the live keys in a range at a given revision, in key order. It must be closed
-/// by the method that opened it.
+/// An iterator over the live keys in a range at a given revision, in key order. The caller must
+/// close it before returning.
 interface LiveKeyIterator extends AutoCloseable {
   /// Advances to the next live key. Returns false if there is none.
   boolean next();

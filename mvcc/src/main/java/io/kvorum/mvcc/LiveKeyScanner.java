@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Scans the live keys that a command deletes, in ascending order. Works in slices so that no
+/// Scans the live keys that a command deletes, in ascending order. Reads them in batches so that no
 /// cursor is open while rows are modified. Confined to the `apply` thread.
 final class LiveKeyScanner {
   private static final int MAX_SLICE_KEYS = 512;
@@ -31,7 +31,7 @@ final class LiveKeyScanner {
 
   /// Supplies the keys to delete.
   interface Source {
-    /// Reads the slice following `last`, or the first slice if `last` is `null`.
+    /// Reads the batch following `last`, or the first batch if `last` is `null`.
     Slice read(StateView view, byte @Nullable [] last);
   }
 
@@ -42,7 +42,7 @@ final class LiveKeyScanner {
   /// A batch of keys.
   ///
   /// @param deletedRanges the row ranges that will be empty once these keys are deleted
-  /// @param isLast whether this is the final slice
+  /// @param isLast whether this is the final batch
   record Slice(List<LiveKey> keys, List<RowRange> deletedRanges, boolean isLast) {
     private static final Slice NONE = new Slice(List.of(), List.of(), true);
   }
@@ -83,7 +83,8 @@ final class LiveKeyScanner {
             rows.seek(key);
           }
           if (!isAt(rows, key)) {
-            throw StorageException.corruption("a missing key is attached to lease %d", lease);
+            throw StorageException.corruption(
+                "lease %d references a key that does not exist", lease);
           }
           slice.add(key, rows.value());
           rows.next();
@@ -129,8 +130,8 @@ final class LiveKeyScanner {
     }
   }
 
-  /// Returns the next slice, which is empty at the end. The keys of the previous slice must already
-  /// have been deleted.
+  /// Returns the next batch, or an empty one if the scan is complete. The keys in the previous
+  /// batch must already have been deleted.
   Slice next() {
     Slice previous = current;
     Slice next;

@@ -73,8 +73,8 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException],
-  /// with the reason, on failure.
+  /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException] on
+  /// failure.
   public static MvccStore open(Path directory, StoreOptions options) {
     StateDb db = database(directory, options);
     try {
@@ -109,7 +109,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Returns the ID of the in-flight RocksDB write, if any. Writes only touch memory, so one that
-  /// stays in flight indicates a write stall on a flush or compaction. Thread-safe and
+  /// remains in flight indicates a write stall caused by a flush or compaction. Thread-safe and
   /// non-blocking.
   public OptionalLong pendingWrite() {
     return published.view().pendingWrite();
@@ -235,7 +235,7 @@ public final class MvccStore implements AutoCloseable {
     return value == null ? Optional.empty() : Optional.of(UnsafeByteOperations.unsafeWrap(value));
   }
 
-  /// Begins a batch for a run of committed log entries. Must be called on the `apply` thread.
+  /// Begins a batch for a sequence of committed log entries. Must be called on the `apply` thread.
   public ApplyBatch newBatch() {
     return newBatch(() -> {});
   }
@@ -355,14 +355,14 @@ public final class MvccStore implements AutoCloseable {
     failures.onFailure(listener);
   }
 
-  /// Fails the store with a disk error encountered by the caller; see [#onFailure].
+  /// Marks the store as failed because of a disk error encountered by the caller; see [#onFailure].
   public void fail(Throwable cause) {
     failures.report(cause);
   }
 
-  /// Fails the store after an error creating or reading a checkpoint, since checkpoints share the
-  /// store's files. Running out of disk space or file descriptors does not imply corruption and is
-  /// ignored.
+  /// Marks the store as failed after an error creating or reading a checkpoint, since checkpoints
+  /// share the store's files. Running out of disk space or file descriptors does not imply
+  /// corruption and is ignored.
   public void onCheckpointFailure(RuntimeException cause) {
     switch (StorageException.kindOf(cause)) {
       case CORRUPTION, IO_ERROR -> fail(cause);

@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Hands row deletions from the `state-files` thread to the `apply` thread, which is the only
-/// writer. Holds at most one slice; the next is offered only after the previous one completes.
+/// Passes row deletions from the `state-files` thread to the `apply` thread, which is the only
+/// writer. Holds at most one task; the next is offered only after the previous one completes.
 final class PurgeQueue implements AutoCloseable {
   private final Queue<Slice> slices = new ConcurrentLinkedQueue<>();
   private volatile Runnable pendingListener = () -> {};
@@ -24,7 +24,7 @@ final class PurgeQueue implements AutoCloseable {
       this.removal = removal;
     }
 
-    /// Creates a slice that purges the tombstones of these keys, provided they are still below the
+    /// Creates a task that purges the tombstones for these keys, provided they are still below the
     /// compacted revision when it runs.
     static Slice ofTombstones(List<byte[]> keys) {
       return new Slice(view -> keys.forEach(view.keys::purge));
@@ -39,7 +39,7 @@ final class PurgeQueue implements AutoCloseable {
     }
   }
 
-  /// Sets the listener to notify when a slice is waiting for the next commit.
+  /// Sets the listener to notify when a task is waiting for the next commit.
   void onPending(Runnable listener) {
     pendingListener = listener;
   }
@@ -53,7 +53,7 @@ final class PurgeQueue implements AutoCloseable {
     }
   }
 
-  /// Returns the pending slice, which remains queued until [#complete(Slice)].
+  /// Returns the pending task, which remains queued until [#complete(Slice)] is called.
   @Nullable Slice peek() {
     return slices.peek();
   }

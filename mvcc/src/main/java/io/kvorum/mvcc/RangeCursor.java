@@ -7,9 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/// Streams a range in chunks, in key order and at a single revision. Chunks are read either from a
-/// pinned state ([ReadView#cursor]) or each from the latest state ([ReadTxn#cursor]). Only the
-/// first [#MAX_CACHED_BYTES] populate the block cache. Not thread-safe.
+/// Streams a range in chunks, in key order and at a single revision. The chunks are read either
+/// from one pinned state ([ReadView#cursor]) or from the latest state at the time of each read
+/// ([ReadTxn#cursor]). Only the first [#MAX_CACHED_BYTES] populate the block cache. Not
+/// thread-safe.
 public final class RangeCursor {
   /// A small fraction of the cache, but more than a typical page of results.
   static final long MAX_CACHED_BYTES = 4 << 20;

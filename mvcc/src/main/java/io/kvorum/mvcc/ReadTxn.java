@@ -51,8 +51,9 @@ public final class ReadTxn implements AutoCloseable {
     return store.compactedRevision();
   }
 
-  /// Returns a view at `revision`. 0 or less selects the current revision of the pinned state,
-  /// which is always readable. Throws [RevisionOutOfRangeException].
+  /// Returns a view at `revision`. A value of 0 or less selects the current revision of the pinned
+  /// state, which is always readable. Throws [RevisionOutOfRangeException] if the revision has been
+  /// compacted or is in the future.
   public ReadView at(long revision) {
     checkOpen();
     if (revision > 0) {
@@ -62,7 +63,7 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Returns a view of the state just before `change`, which can fall in the middle of a main
-  /// revision. Throws [RevisionOutOfRangeException].
+  /// revision. Throws [RevisionOutOfRangeException] if the revision has been compacted.
   public ReadView before(Revision change) {
     checkOpen();
     checkNotCompacted(change.main());
@@ -226,8 +227,8 @@ public final class ReadTxn implements AutoCloseable {
     }
   }
 
-  /// Runs a read, failing the store if a row cannot be decoded. RocksDB errors are reported where
-  /// they are caught, but the decoders have no reference to the database.
+  /// Runs a read and marks the store as failed if a row cannot be decoded. RocksDB errors are
+  /// reported where they are caught, but the decoders have no reference to the database.
   <T> T reportFailures(Supplier<T> body) {
     try {
       return body.get();
@@ -236,7 +237,7 @@ public final class ReadTxn implements AutoCloseable {
     }
   }
 
-  /// Fails the store because uncompacted history is missing.
+  /// Marks the store as failed because uncompacted history is missing.
   StorageException reportDataLoss(HistoryGapException gap) {
     return pinnedState
         .database()

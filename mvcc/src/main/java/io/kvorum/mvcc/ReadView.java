@@ -12,7 +12,7 @@ public final class ReadView {
   private final Function<CachePolicy, KeySpace> keys;
   private final long revision;
 
-  /// @param revision reads fail once this revision is compacted
+  /// @param revision the revision being read; reads fail once it has been compacted
   ReadView(ReadTxn txn, Function<CachePolicy, KeySpace> keys, long revision) {
     this.txn = txn;
     this.keys = keys;

@@ -7,9 +7,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A lock-free cache of recently written records, serialized into a ring buffer so that it produces
-/// no garbage and gives the GC nothing to copy (decision 17). The `apply` thread is the only
-/// writer; any thread can read.
+/// A lock-free cache of recently written records, serialized into a ring buffer to avoid allocation
+/// and GC copying (decision 17). The `apply` thread is the only writer; any thread can read.
 ///
 /// A cache miss does not imply that the key is absent.
 final class RecordCache {
@@ -31,8 +30,8 @@ final class RecordCache {
   private final byte[] ring;
   private final long[] slots;
 
-  /// The write position, including any write in progress. Entries more than one capacity behind it
-  /// have been overwritten.
+  /// The write position, including any write in progress. Entries that trail it by more than the
+  /// capacity have been overwritten.
   private long end;
 
   /// @param bytes capacity, rounded down to a power of two

@@ -2,8 +2,9 @@ package io.kvorum.mvcc;
 
 import java.util.Comparator;
 
-/// Identifies a change in the store's history. `main` is the client-visible revision, incremented
-/// once per modifying request; `sub` orders the changes within that request.
+/// Identifies a change in the store's history, like etcd's `Revision{Main, Sub}`. `main` is the
+/// client-visible revision, incremented once per write request; `sub` orders the changes within
+/// that request.
 public record Revision(long main, int sub) implements Comparable<Revision> {
   private static final Comparator<Revision> ORDER =
       Comparator.comparingLong(Revision::main).thenComparingInt(Revision::sub);

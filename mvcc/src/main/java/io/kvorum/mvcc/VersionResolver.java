@@ -82,7 +82,7 @@ final class VersionResolver {
   }
 
   /// Asserts that a search terminates: ordinals must decrease with each hop, and the hop count must
-  /// stay within the bound in mvcc-K5.
+  /// stay within the bound given in mvcc-K5.
   private static final class HopCounter {
     private final int maxHops;
     private int hopCount;

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The write transaction for one command. Its changes share a main revision and are ordered as they
-/// were made.
+/// The write transaction for one command. Its changes share a main revision and keep the order in
+/// which they were made.
 ///
 /// Reads see all earlier writes, including the transaction's own. Confined to the `apply` thread.
 /// [#end] must be called exactly once before the [ApplyBatch] can continue.
@@ -56,8 +56,8 @@ public final class WriteTxn {
   }
 
   /// Returns the first change that is currently invisible to [#range] at this revision. Once the
-  /// batch is committed, passing it to [ReadTxn#before] reproduces the same result. Throws like
-  /// [#range].
+  /// batch is committed, passing it to [ReadTxn#before] reproduces the same result. Throws the same
+  /// exceptions as [#range].
   public Revision readBound(long atRevision) {
     checkOpen();
     if (atRevision != 0) {
@@ -82,8 +82,8 @@ public final class WriteTxn {
     return changes > 0;
   }
 
-  /// Puts a key and attaches it to `lease`, or to none if that is 0. Returns the previous
-  /// key-value, if any.
+  /// Puts a key and attaches it to `lease`, where 0 means no lease. Returns the previous key-value,
+  /// if any.
   public Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
     checkOpen();
     byte[] keyBytes = key.toByteArray();

@@ -13,7 +13,7 @@ public record Entry(EntryId id, EntryKind kind, ByteString payload) {
     return id.index();
   }
 
-  /// The payload size, which is what all entry size limits are measured in.
+  /// The payload size, to which all entry size limits apply.
   public int payloadBytes() {
     return payload.size();
   }

@@ -2,13 +2,13 @@ package io.kvorum.raft;
 
 import io.kvorum.invariant.Invariant;
 
-/// Identifies a log entry. If two logs contain an entry with the same id, they are identical up to
+/// Identifies a log entry. If two logs contain an entry with the same ID, they are identical up to
 /// and including that entry (the Log Matching Property, Raft §5.3).
 ///
-/// Ids are ordered by term, then by index. The log with the greater last id is the more up-to-date
+/// IDs are ordered by term, then by index. The log with the greater last ID is the more up-to-date
 /// one (Raft §5.4.1).
 public record EntryId(long term, long index) implements Comparable<EntryId> {
-  /// The id preceding the first entry of the log.
+  /// The ID preceding the first entry of the log.
   public static final EntryId NONE = new EntryId(0, 0);
 
   public EntryId {
@@ -21,7 +21,7 @@ public record EntryId(long term, long index) implements Comparable<EntryId> {
     return byTerm != 0 ? byTerm : Long.compare(index, other.index);
   }
 
-  /// Formats the id as `term/index`, as in scenario files.
+  /// Formats the ID as `term/index`, as in scenario files.
   @Override
   public String toString() {
     return term + "/" + index;

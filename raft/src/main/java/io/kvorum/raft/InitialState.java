@@ -35,7 +35,7 @@ public record InitialState(
     }
     if (last.index() < applied.index()) {
       throw new RaftRecoveryException(
-          "the log ends with entry %s, but the state machine is at %s: durable entries are lost"
+          "the log ends with entry %s, but the state machine is at %s: durable entries have been lost"
               .formatted(last, applied));
     }
     if (hardState.termAndVote().term() < last.term()) {
@@ -64,7 +64,7 @@ public record InitialState(
     commit = Math.max(commit, log.impliedCommitIndex());
     if (commit > log.lastIndex()) {
       throw new RaftRecoveryException(
-          "entries up to %d were committed, but the log ends with %s: durable entries are lost"
+          "entries up to %d were committed, but the log ends with %s: durable entries have been lost"
               .formatted(commit, log.last()));
     }
     return commit;

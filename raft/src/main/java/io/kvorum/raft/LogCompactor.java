@@ -2,8 +2,8 @@ package io.kvorum.raft;
 
 import java.util.OptionalLong;
 
-/// Compacts the log in a crash-safe order: first persists a marker recording where the remaining
-/// log starts, then drops the prefix (spec/raft.md §3.2, raft-S10).
+/// Compacts the log in a crash-safe order: first persists snapshot metadata recording where the
+/// remaining log starts, then drops the prefix (spec/raft.md §3.2, raft-S10).
 final class LogCompactor {
   private final MemberState state;
   private OptionalLong markerSequence = OptionalLong.empty();
@@ -14,8 +14,9 @@ final class LogCompactor {
   }
 
   /// Compacts the log up to `index`, which the state store has persisted, except for the entries
-  /// retained for slow followers. The marker must carry the configuration in effect at its own
-  /// index, so if the configuration has changed since then, compaction is deferred to a later call.
+  /// retained for slow followers. The snapshot metadata must carry the configuration in effect at
+  /// its own index, so if the configuration has changed since then, compaction is deferred to a
+  /// later call.
   void onStateDurable(long index) {
     LogView log = state.log();
     long target = Math.min(index, log.lastEvictedIndex());
@@ -34,7 +35,7 @@ final class LogCompactor {
   void onPersisted(long sequence) {
     if (markerSequence.isPresent() && sequence >= markerSequence.getAsLong()) {
       markerSequence = OptionalLong.empty();
-      if (compactIndex > state.log().base().index()) { // else a snapshot has replaced the log
+      if (compactIndex > state.log().base().index()) { // otherwise a snapshot has replaced the log
         state.log().compactTo(compactIndex);
         state.effects().compactLogTo(compactIndex);
       }

@@ -6,18 +6,18 @@ import java.util.List;
 
 /// Maps each retained log index to its term. Terms never decrease along the log, so only the first
 /// entry of each term is stored; a log with millions of entries typically has just a few terms. The
-/// base is the id of the last compacted entry.
+/// base is the ID of the last compacted entry.
 public final class LogTerms {
-  /// The first id of each term, in ascending order. The first element is the base.
+  /// The first ID of each term, in ascending order. The first element is the base.
   private final List<EntryId> firstIds = new ArrayList<>();
 
-  /// @param termStarts the first id of each term that starts after `base`, in ascending order
+  /// @param termStarts the first ID of each term that starts after `base`, in ascending order
   public LogTerms(EntryId base, List<EntryId> termStarts) {
     firstIds.add(base);
     termStarts.forEach(this::append);
   }
 
-  /// The id of the entry preceding the first retained entry.
+  /// The ID of the entry preceding the first retained entry.
   public EntryId base() {
     return firstIds.getFirst();
   }
@@ -41,7 +41,7 @@ public final class LogTerms {
     return base();
   }
 
-  /// Adds the id of the next entry.
+  /// Adds the ID of the next entry.
   public void append(EntryId id) {
     long last = firstIds.getLast().term();
     Invariant.check(
@@ -72,7 +72,7 @@ public final class LogTerms {
     firstIds.set(0, base);
   }
 
-  /// The first id of each term that starts after the base, in ascending order.
+  /// The first ID of each term that starts after the base, in ascending order.
   public List<EntryId> termStarts() {
     return List.copyOf(firstIds.subList(1, firstIds.size()));
   }

@@ -15,7 +15,7 @@ final class LogView {
   private EntryWindow window;
   private final Deque<Long> unappliedConfigurations = new ArrayDeque<>();
 
-  /// Creates a log that starts after `base`, the id of the last compacted entry. Payloads are held
+  /// Creates a log that starts after `base`, the ID of the last compacted entry. Payloads are held
   /// in memory starting at `windowIndex`.
   LogView(EntryId base, List<EntryId> termStarts, long windowIndex) {
     terms = new LogTerms(base, termStarts);
@@ -34,7 +34,7 @@ final class LogView {
     return idAt(lastIndex());
   }
 
-  /// The id at a retained index or at the base.
+  /// The ID at a retained index or at the base.
   EntryId idAt(long index) {
     return new EntryId(termAt(index), index);
   }

@@ -121,9 +121,9 @@ final class MemberState {
     quorum = Quorum.of(applied);
   }
 
-  /// Replaces the entire log with a snapshot and returns the sequence of the storage command that
-  /// will persist the change. The snapshot's configuration takes effect immediately, but no entries
-  /// are delivered until the state machine has installed the snapshot (raft-S5, raft-A5).
+  /// Replaces the entire log with a snapshot and returns the sequence number of the storage command
+  /// that will persist the change. The snapshot's configuration takes effect immediately, but no
+  /// entries are delivered until the state machine has installed the snapshot (raft-S5, raft-A5).
   long replaceLog(SnapshotMarker snapshot) {
     long index = snapshot.id().index();
     log.resetTo(snapshot.id());

@@ -8,9 +8,9 @@ import java.util.Optional;
 /// raft-A1).
 ///
 /// Commands have consecutive sequence numbers and complete in order. The core tracks them by
-/// sequence rather than by (term, index) so that it cannot confuse an overwritten suffix with its
-/// replacement (raft-A2). The entries are contiguous and replace any stored entries at or after the
-/// first entry's index (raft-W5).
+/// sequence number rather than by (term, index) so that it cannot confuse an overwritten suffix
+/// with its replacement (raft-A2). The entries are contiguous and replace any stored entries at or
+/// after the first entry's index (raft-W5).
 ///
 /// @param sequence starts at 1 on each boot
 public record Persist(

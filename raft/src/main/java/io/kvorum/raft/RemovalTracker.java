@@ -6,14 +6,14 @@ import io.kvorum.raft.quorum.Quorum;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Determines when a removed member can exit, which is once the remaining members no longer need it
+/// Determines when a removed member can exit: as soon as the remaining members no longer need it
 /// (raft-M10).
 ///
-/// A member that has not learned that the removal committed still counts the removed member as a
-/// voter. It may need that vote, or have no other source for the commit index. A member that has
-/// learned it rejects connections from the removed member, and continues to after a crash (decision
-/// 21). The removed member therefore keeps running until a majority of the remaining voters have
-/// rejected it.
+/// A peer that has not yet learned that the removal was committed still counts the removed member
+/// as a voter. It may need that vote, or have no other source for the commit index. Once a peer
+/// knows about the commit, it rejects connections from the removed member, even after a crash
+/// (decision 21). The removed member therefore keeps running until a majority of the remaining
+/// voters have rejected it.
 public final class RemovalTracker {
   private final Set<MemberId> rejectedBy = new TreeSet<>();
   private boolean isRemoved;

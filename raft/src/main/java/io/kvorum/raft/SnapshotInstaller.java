@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// Replaces a follower's log with a snapshot, in a crash-safe order (spec/raft.md §1.8).
 ///
 /// ```
-/// offered ──▶ log replaced, marker being written ──durable──▶ acknowledged,
+/// offered ──▶ log replaced, metadata being written ──durable──▶ acknowledged,
 ///             state machine installing ──applied──▶ entry delivery resumes
 /// ```
 final class SnapshotInstaller {
@@ -14,7 +14,7 @@ final class SnapshotInstaller {
   private record PendingInstall(SnapshotMarker marker, long sequence) {}
 
   private final MemberState state;
-  // Null unless a snapshot marker is being persisted.
+  // Null unless snapshot metadata is being persisted.
   private @Nullable PendingInstall pendingInstall;
 
   SnapshotInstaller(MemberState state) {

@@ -34,7 +34,8 @@ final class WriteTracker {
   private long writtenCommit;
   private long durableCommit;
   private boolean isProbeRequested;
-  // Null unless a marker is waiting to be written, which happens once per state store flush.
+  // Null unless snapshot metadata is waiting to be written, which happens once per state store
+  // flush.
   private @Nullable SnapshotMarker marker;
 
   /// Starts from the recovered log, term, vote and commit index, all of which are already durable.
@@ -92,14 +93,14 @@ final class WriteTracker {
     isProbeRequested = true;
   }
 
-  /// Adds `newMarker` to the next command and returns that command's sequence.
+  /// Adds `newMarker` to the next command and returns that command's sequence number.
   long addMarker(SnapshotMarker newMarker) {
     marker = newMarker;
     return lastSequence + 1;
   }
 
-  /// Handles the replacement of the log by a snapshot. Returns the sequence of the command that
-  /// will persist it; no part of the new log is durable until that command completes.
+  /// Handles the replacement of the log by a snapshot. Returns the sequence number of the command
+  /// that will persist it; no part of the new log is durable until that command completes.
   long onLogReplaced(SnapshotMarker snapshot) {
     onTruncated(snapshot.id().index());
     writtenIndex = snapshot.id().index();

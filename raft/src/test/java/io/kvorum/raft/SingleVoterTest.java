@@ -390,7 +390,7 @@ class SingleVoterTest {
             List.of(),
             SINGLE_VOTER);
 
-    assertStartFails(lost, "durable entries are lost");
+    assertStartFails(lost, "durable entries have been lost");
   }
 
   @Test
@@ -405,7 +405,7 @@ class SingleVoterTest {
             List.of(),
             SINGLE_VOTER);
 
-    assertStartFails(lost, "durable entries are lost");
+    assertStartFails(lost, "durable entries have been lost");
   }
 
   @Test

@@ -117,7 +117,7 @@ public final class BackupBenchmark {
             .formatted(
                 benchmarkKeys.count() / 1000, rounds, history.name().toLowerCase(Locale.ROOT)));
     emit("");
-    emit(RunInfo.summary() + ". Keys of 40 B with values of 256 B, written out of key order.");
+    emit(RunInfo.summary() + ". 40 B keys and 256 B values, written out of key order.");
     emit("");
     emit("| round | server | " + String.join(" | ", COLUMNS) + " |");
     emit("|---|---|" + "---|".repeat(COLUMNS.size()));

@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 
-/// The time and resources that it took one member to catch up.
+/// The time and resources that one member needed to catch up.
 ///
-/// @param time the time from its start until it serves reads at the leader's revision
+/// @param time the time from when the member starts until it serves reads at the leader's revision
 /// @param leader the leader's CPU time and memory during that period
-/// @param joiner the same for the member that caught up
+/// @param joiner the CPU time and memory of the member that caught up
 record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration SETTLE_TIME = Duration.ofSeconds(2);

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Compares catch-up times across three-member clusters. Each cluster is populated once. In every
-/// round, one member of each cluster in turn has to catch up. Results are printed as they arrive
+/// Compares catch-up times across three-member clusters. Each cluster is populated once. Every
+/// round then measures one member catching up in each cluster. Results are printed as they arrive
 /// and appended to the results file.
 final class CatchUpRunner {
   private final String command;
@@ -34,7 +34,7 @@ final class CatchUpRunner {
     CatchUpResult measure(Candidate candidate) throws IOException, InterruptedException;
   }
 
-  /// Creates the comparison.
+  /// Creates a runner.
   ///
   /// @param command the name of this benchmark in `benchmarks/run`
   /// @param arguments the number of revisions or keys in thousands, and the number of rounds

@@ -18,7 +18,8 @@ public final class MaintenanceOps {
 
   private MaintenanceOps() {}
 
-  /// Compacts all history, as production servers do, and waits until it is physically deleted.
+  /// Compacts all history, as is done in production, and waits until it has been physically
+  /// deleted.
   public static void compact(ClusterMember member) {
     try {
       var _ =

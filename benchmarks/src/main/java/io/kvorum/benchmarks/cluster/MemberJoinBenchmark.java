@@ -32,7 +32,7 @@ public final class MemberJoinBenchmark {
     runner.add("etcd", ServerKind.ETCD, ETCD_FLAGS);
     int keys = runner.datasetSize();
     runner.run(
-        "A new member, %,d keys of 40 B with values of 256 B.".formatted(keys),
+        "A new member; %,d keys (40 B keys, 256 B values).".formatted(keys),
         candidate -> populate(candidate, keys),
         MemberJoinBenchmark::measure);
   }

@@ -29,7 +29,7 @@ public final class PauseCatchUpBenchmark {
     runner.add("etcd", ServerKind.ETCD, List.of());
     int missedRevisions = runner.datasetSize();
     runner.run(
-        "A member that was paused for %,d revisions, values of 256 B under %,d keys of 40 B."
+        "A member that was paused for %,d revisions across %,d keys (40 B keys, 256 B values)."
             .formatted(missedRevisions, KEYS.count()),
         PauseCatchUpBenchmark::bootstrap,
         candidate -> measure(candidate, missedRevisions));

@@ -32,7 +32,7 @@ public final class RestartCatchUpBenchmark {
         List.of("--snapshot-catchup-entries=" + 2 * missedRevisions));
     runner.add("etcd", ServerKind.ETCD, List.of());
     runner.run(
-        "A member that missed %,d revisions, values of 256 B under %,d keys of 40 B."
+        "A member that missed %,d revisions across %,d keys (40 B keys, 256 B values)."
             .formatted(missedRevisions, KEYS.count()),
         candidate -> populate(candidate, missedRevisions),
         RestartCatchUpBenchmark::measure);

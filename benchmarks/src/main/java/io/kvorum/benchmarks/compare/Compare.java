@@ -232,7 +232,8 @@ public final class Compare implements Callable<Integer> {
               .write(BenchmarkKeys.of(stage.preloadedKeys()), stage.preloadedKeys(), PUTS_PER_TXN);
         }
       }
-      // A new process is still JIT-compiling after one warm-up period, so the first is doubled.
+      // A new process is still JIT-compiling after one warm-up period, so the first warm-up is
+      // twice as long.
       int warmUp = 2 * warmUpSeconds();
       for (BenchmarkCase benchmarkCase : cases) {
         run(benchmarkCase, Duration.ofSeconds(warmUp), clusters, comparison);

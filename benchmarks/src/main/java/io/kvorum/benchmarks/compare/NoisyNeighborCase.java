@@ -44,7 +44,7 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
   }
 
   /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,
-  /// because a single request can take etcd many seconds.
+  /// because a single request can take many seconds on etcd.
   @Override
   public List<SecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {

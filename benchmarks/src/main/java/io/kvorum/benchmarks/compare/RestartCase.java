@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /// Restarts a single member. Measures the time until it reports healthy, which involves a
-/// linearizable read on both servers, and its memory shortly afterward.
+/// linearizable read on both servers, and its memory usage shortly afterward.
 ///
 /// @param workload the workload during which the member is killed; if empty, the idle member is
 ///   stopped gracefully

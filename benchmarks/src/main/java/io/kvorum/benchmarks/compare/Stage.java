@@ -23,8 +23,8 @@ import java.util.Optional;
 /// A group of cases that share servers. Each stage starts fresh servers.
 ///
 /// @param preloadedKeys the number of keys written before the first case
-/// @param commandPrefix a command prefix for the servers, for example to restrict their cores; can
-///   be empty
+/// @param commandPrefix a command prefix for the servers, for example to pin them to specific
+///   cores; can be empty
 record Stage(
     String name, int preloadedKeys, List<String> commandPrefix, List<BenchmarkCase> cases) {
   private static final ValueGenerator VALUES = new ValueGenerator(256);

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 public record BenchmarkKeys(String prefix, int count) {
   private static final int DIGITS = 20;
 
-  /// 20 bytes long, which makes 40-byte keys.
+  /// The prefix is 20 bytes long, so keys are 40 bytes.
   private static final String PREFIX = "/registry/benchmark/";
 
   public BenchmarkKeys {

@@ -32,7 +32,7 @@ public record CompareAndPutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator 
               callback.onSuccess("compare-and-put", 1);
             } else {
               modRevisions[keyIndex] = CasTxns.currentModRevision(response);
-              callback.onSuccess("refused", 0);
+              callback.onSuccess("conflict", 0);
             }
           });
     };

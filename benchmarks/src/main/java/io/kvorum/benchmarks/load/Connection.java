@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// An HTTP/2 connection and the event loop that handles its responses.
 ///
-/// @param recorder the event loop's recorder; several connections can share both
+/// @param recorder the event loop's stats recorder, which is shared by all connections on that loop
 public record Connection(ManagedChannel channel, EventLoop loop, StatsRecorder recorder) {
 
   /// Makes a unary call.

@@ -14,8 +14,8 @@ import io.kvorum.proto.etcd.WatchResponse;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Each worker writes its own key, on which it has many watchers. An operation completes when every
-/// watcher has received the event. With one watcher, this measures write-to-event latency.
+/// Each worker writes its own key and has many watchers on that key. An operation completes when
+/// every watcher has received the event. With one watcher, this measures write-to-event latency.
 ///
 /// @param watchers the number of watchers per worker
 /// @param streams the number of streams that those watchers share
@@ -43,7 +43,7 @@ public record FanOutWorkload(
     private final ByteString key;
     private final SplittableRandom random;
     private boolean opened;
-    private int created; // watchers created so far
+    private int created;
     private int outstanding; // outstanding events plus the put response
     private @Nullable OperationCallback pending;
     private @Nullable Status failure; // a lost watcher invalidates all results

@@ -9,8 +9,8 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.util.Collections;
 
-/// Workloads with which one client can starve the others. They read [#KEYS], which must exist with
-/// 256-byte values, and write only other keys.
+/// Workloads that let one client starve the others. They read [#KEYS], which must exist with
+/// 256-byte values, and write only to other keys.
 public enum GreedyWorkload {
   LARGE_RANGES("64 concurrent ranges of 28 MB", 64),
   PUTS("5,000 puts in flight", 5_000),
@@ -24,8 +24,8 @@ public enum GreedyWorkload {
   private static final int KEYS_IN_28_MB = 90_000;
   private static final int COMPARES = 128; // etcd's default for --max-txn-ops
 
-  /// etcd holds all key-values of a sorted range in memory, so 300 sorts of all keys could exhaust
-  /// the machine.
+  /// etcd holds all key-values of a sorted range in memory, so 300 concurrent sorts of all keys
+  /// could run the machine out of memory.
   private static final int SORTED_KEYS = 10_000;
 
   private final String description;

@@ -141,7 +141,7 @@ public record KubernetesWorkload(ValueGenerator valueGenerator, int objects, int
             if (!succeeded) {
               revisions[object] =
                   CasTxns.currentModRevision(response); // left over from an earlier run
-              callback.onSuccess("refused", 0);
+              callback.onSuccess("conflict", 0);
               return;
             }
             revisions[object] = kind.equals("delete") ? ABSENT : RawResponses.revision(response);
@@ -181,7 +181,7 @@ public record KubernetesWorkload(ValueGenerator valueGenerator, int objects, int
       }
     }
 
-    /// Watches the prefix. Its events are this workload's units.
+    /// Watches the prefix. The events received are counted as this workload's units.
     private void watch() {
       var _ =
           connection.open(

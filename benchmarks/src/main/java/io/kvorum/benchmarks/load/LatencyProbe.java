@@ -166,7 +166,7 @@ public final class LatencyProbe implements AutoCloseable {
 
     @Override
     public void onCompleted() {
-      millis.complete(Double.POSITIVE_INFINITY); // no effect after a correct response
+      millis.complete(Double.POSITIVE_INFINITY); // no effect after a valid response
     }
   }
 }

@@ -7,8 +7,8 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.util.SplittableRandom;
 
-/// Writes several keys in one unconditional transaction. The keys are consecutive from a random
-/// start, because a transaction must not write a key twice.
+/// Writes several keys in one unconditional transaction. The keys are consecutive, starting at a
+/// random key, because a transaction must not write a key twice.
 public record TxnPutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator, int puts)
     implements Workload {
   private static final MethodDescriptor<TxnRequest, byte[]> TXN =

@@ -43,7 +43,7 @@ final class JvmPauseImpact {
             "max put latency over five minutes at half load",
             String.format(
                 Locale.ROOT,
-                "%,.0f puts per s, p50 %.2f, p99 %.2f, p99.9 %.2f, p99.99 %.2f ms",
+                "%,.0f puts/s, p50 %.2f, p99 %.2f, p99.9 %.2f, p99.99 %.2f ms",
                 result.operationsPerSecond(),
                 result.millisAt(50),
                 result.millisAt(99),

@@ -53,7 +53,7 @@ final class KeyCountScaling {
 
   private static MeasurementResult cpu(String operation, double million, double tenMillion) {
     return new MeasurementResult(
-        "CPU of a " + operation + " with 10 M keys, compared with 1 M",
+        "CPU time per " + operation + " with 10 M keys, compared with 1 M",
         String.format(Locale.ROOT, "%.1f → %.1f µs", million, tenMillion),
         tenMillion / million,
         MAX_CPU_RATIO,

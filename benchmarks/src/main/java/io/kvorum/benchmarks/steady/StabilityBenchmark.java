@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Runs the selected measurements of this package and overwrites the previous results.
+/// Runs the selected measurements in this package and overwrites the previous results.
 public final class StabilityBenchmark {
   private static final Map<String, Measurement> ALL =
       new TreeMap<>(

@@ -41,7 +41,8 @@ final class UnsyncedWatchImpact {
       SingleMemberFixture server, long fromRevision, double rate, String loadLevel)
       throws IOException, InterruptedException {
     List<Double> ratios = new ArrayList<>();
-    StringBuilder details = new StringBuilder("puts per s, p50 ms, result is the median:");
+    StringBuilder details =
+        new StringBuilder("puts/s and p50 in ms per round (the result is the median):");
     for (int round = 0; round < ROUNDS; round++) {
       LoadResult baseline = measurePuts(server, rate);
       CompletableFuture<LoadResult> watching =
@@ -53,7 +54,7 @@ final class UnsyncedWatchImpact {
       details.append(
           String.format(
               Locale.ROOT,
-              " %,.0f, %.2f → %,.0f, %.2f with %,.0f events per s;",
+              " %,.0f, %.2f → %,.0f, %.2f with %,.0f events/s;",
               baseline.operationsPerSecond(),
               baseline.millisAt(50),
               withWatchers.operationsPerSecond(),

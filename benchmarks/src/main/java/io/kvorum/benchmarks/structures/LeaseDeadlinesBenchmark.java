@@ -44,7 +44,8 @@ public class LeaseDeadlinesBenchmark {
         new LeaseId(1L + IDS[position]), ttlSeconds, new LeaseGeneration(grantIndex));
   }
 
-  /// Creates deadlines for leases granted sequentially during the first round of the clock.
+  /// Creates deadlines for leases granted one after another during the first round of simulated
+  /// time.
   private static LeaseDeadlines createDeadlines(long ttlSeconds) {
     LeaseLimits limits = LeaseLimits.of(Duration.ofSeconds(1), Duration.ofSeconds(7));
     LeaseDeadlines deadlines = LeaseDeadlines.onPromotion(new LeaseRegistry(), limits, 0);
@@ -88,7 +89,7 @@ public class LeaseDeadlinesBenchmark {
   }
 
   /// Renews one lease, including the amortized cost of the ticks, which occur twice per simulated
-  /// second. Ticks are when the deadline heaps pick up extended deadlines.
+  /// second. The deadline heaps pick up extended deadlines on each tick.
   @Benchmark
   public RenewalResult renew(RenewedLeases leases) {
     RenewalResult renewalResult = leases.renew();
@@ -114,7 +115,7 @@ public class LeaseDeadlinesBenchmark {
     leases.nowNanos += LEASES_PER_TICK * STEP_NANOS;
     List<Lease> expired = leases.deadlines.takeExpired(leases.nowNanos, LEASES_PER_TICK);
     if (expired.size() != LEASES_PER_TICK) {
-      throw new IllegalStateException(expired.size() + " leases expired");
+      throw new IllegalStateException(expired.size() + " leases expired instead of a full batch");
     }
     for (Lease lease : expired) {
       leases.deadlines.onRevoked(lease.id());

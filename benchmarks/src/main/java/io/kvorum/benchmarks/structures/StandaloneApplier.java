@@ -26,7 +26,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// An applier without clients or watchers. Its entries come from another member, so no local
-/// proposals await a result. Used by a single thread, which blocks on the `apply` thread.
+/// proposals await a result. Must be used from a single thread, which blocks while the `apply`
+/// thread runs.
 final class StandaloneApplier implements AutoCloseable {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(7);

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import javax.naming.NamingException;
 import org.jspecify.annotations.Nullable;
 
-/// Gives a command its streams, its printer and its clients, and closes the clients afterward.
+/// Provides a command with its streams, printer and clients, and closes the clients afterward.
 ///
 /// Not thread-safe: create clients on the thread that runs the command.
 public final class CommandContext implements AutoCloseable {

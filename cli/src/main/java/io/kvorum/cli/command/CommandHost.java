@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/// Everything a command uses from its process. Tests substitute in-memory equivalents.
+/// The process environment in which a command runs. Tests substitute in-memory equivalents.
 ///
-/// @param out buffered: a long-running command must flush it
+/// @param out buffered, so a long-running command must flush it
 /// @param trapSignals traps SIGINT and SIGTERM, and returns a future that completes on either
 /// @param transport configures the network transport of each client
 public record CommandHost(

@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.logging.LogManager;
 
-/// Runs a command tree on this process's streams, environment and signals.
+/// Runs a command tree with this process's streams, environment and signals.
 public final class CommandMain {
   private static final long EVENT_LOOP_SHUTDOWN_MILLIS = 100;
 
   private CommandMain() {}
 
-  /// Runs the command that the process's arguments select, and exits the JVM.
+  /// Runs the command selected by the process arguments and exits the JVM.
   public static void runAndExit(CommandTree tree, String[] arguments) {
     configureJvm();
     SignalTrap signals = new SignalTrap();
@@ -60,7 +60,7 @@ public final class CommandMain {
     }
   }
 
-  /// Silences the libraries, and turns off features that take longer to initialize than most
+  /// Silences library logging and disables features that take longer to initialize than most
   /// commands take to run.
   public static void configureJvm() {
     DnsCache.disable();

@@ -32,7 +32,7 @@ public final class CommandRunner {
     this.context = context;
   }
 
-  /// Runs the command that `arguments` select, and returns its exit code.
+  /// Runs the command selected by `arguments` and returns its exit code.
   public static int run(CommandTree tree, CommandHost host, List<String> arguments) {
     try (CommandContext context = new CommandContext(host)) {
       return new CommandRunner(context).run(tree.create(context, arguments), arguments);

@@ -3,7 +3,7 @@ package io.kvorum.cli.command;
 import java.util.List;
 import picocli.CommandLine;
 
-/// Creates a program's root command with the subcommands that `arguments` may select.
+/// Creates the root command, along with the subcommands needed to parse `arguments`.
 public interface CommandTree {
   CommandLine create(CommandContext context, List<String> arguments);
 }

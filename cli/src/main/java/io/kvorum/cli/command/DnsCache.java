@@ -2,8 +2,9 @@ package io.kvorum.cli.command;
 
 import java.security.Security;
 
-/// The JVM's DNS cache ignores TTLs: it keeps addresses for 30 seconds and failures for 10. A
-/// member whose container restarts with a new address would be unreachable for that long.
+/// Controls the JVM's DNS cache, which ignores TTLs and caches addresses for 30 seconds and
+/// failures for 10. A member whose container restarts with a new address would be unreachable for
+/// that long.
 public final class DnsCache {
   private DnsCache() {}
 

@@ -63,7 +63,7 @@ final class GlobalOptions {
       names = "--key",
       paramLabel = "<file>",
       scope = INHERIT,
-      description = "Private key of the client certificate.")
+      description = "Private key for the client certificate.")
   @Nullable Path keyFile;
 
   @Option(

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// Lossless UTF-8 decoding, as in Python's `surrogateescape` error handler (PEP 383).
 ///
 /// Keys and values are arbitrary bytes, but picocli parses strings. Each byte that is not valid
-/// UTF-8 crosses the parser as an unpaired surrogate, and [#encode] restores it.
+/// UTF-8 passes through the parser as an unpaired surrogate, and [#encode] restores it.
 public final class SurrogateEscape {
   private static final int ESCAPE_BASE = 0xDC00;
 

@@ -1,8 +1,8 @@
 /// The infrastructure shared by `kvorum ctl`, `kvorum snapshot` and `kvorum mirror`: global
 /// options, client connections, signal handling and exit codes.
 ///
-/// Start at [CommandRunner], which parses a command line and runs the command it selects. A command
-/// reaches the outside world only through its [CommandContext].
+/// Start with [CommandRunner], which parses a command line and runs the selected command. Commands
+/// perform all I/O through their [CommandContext].
 @NullMarked
 package io.kvorum.cli.command;
 

@@ -7,7 +7,7 @@ import java.util.List;
 /// The action that the process should take, given its arguments and environment.
 public sealed interface CommandLine {
 
-  /// Set up logging, log the notices, and start a member.
+  /// Sets up logging, logs the notices, and starts a member.
   record Run(KvorumServerBuilder builder, LogConfig logging, List<Notice> notices)
       implements CommandLine {
     public Run {
@@ -15,11 +15,11 @@ public sealed interface CommandLine {
     }
   }
 
-  /// Print the output verbatim and exit.
+  /// Prints the output verbatim and exits.
   record Print(String standardOutput, String standardError, int exitCode) implements CommandLine {}
 
-  /// The configuration is invalid: log `notices` and then `reason` using `logging`, and exit with
-  /// code 1.
+  /// Reports an invalid configuration: logs `notices` and then `reason` using `logging`, and exits
+  /// with code 1.
   record Fail(LogConfig logging, List<Notice> notices, Notice reason) implements CommandLine {
     public Fail {
       notices = List.copyOf(notices);

@@ -31,7 +31,7 @@ public record Notice(Severity severity, String message, List<Field> fields) {
     return new Notice(Severity.FATAL, message, List.of(fields));
   }
 
-  /// Reports flags that are invalid or contradict each other, with etcd's message.
+  /// Reports invalid or conflicting flags using etcd's message.
   public static Notice invalidFlags(String error) {
     return fatal("failed to verify flags", field("error", error));
   }

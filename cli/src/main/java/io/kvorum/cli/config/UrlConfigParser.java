@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// Translates the flags for listen and advertised URLs. As in etcd, and unlike with the builder,
-/// the advertised URLs are not derived from the listen URLs.
+/// Parses the listen and advertise URL flags. As in etcd, the advertised URLs are not derived from
+/// the listen URLs, although the builder would do so by default.
 final class UrlConfigParser {
   private UrlConfigParser() {}
 

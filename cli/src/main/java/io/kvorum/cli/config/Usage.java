@@ -60,7 +60,7 @@ final class Usage {
     text.append(note.isEmpty() ? "" : " ").append(note).append('\n');
   }
 
-  /// Returns four lines, the first of which is parsed by tools.
+  /// Returns the four-line version output. Tools parse the first line.
   static String version(String etcdVersion) {
     return """
         etcd Version: %s

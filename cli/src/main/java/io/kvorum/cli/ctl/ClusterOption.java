@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import picocli.CommandLine.Option;
 
-/// The `--cluster` option of commands that contact each endpoint in turn.
+/// The `--cluster` option for commands that contact each endpoint in turn.
 final class ClusterOption {
   @Option(names = "--cluster", description = "Use the endpoints of all cluster members.")
   private boolean cluster;

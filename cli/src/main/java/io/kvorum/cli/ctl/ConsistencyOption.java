@@ -2,7 +2,7 @@ package io.kvorum.cli.ctl;
 
 import picocli.CommandLine.Option;
 
-/// The `--consistency` option of read commands.
+/// The `--consistency` option for read commands.
 final class ConsistencyOption {
   private enum Consistency {
     L,

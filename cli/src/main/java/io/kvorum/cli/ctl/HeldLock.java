@@ -16,10 +16,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// An acquired lock or election leadership. Both use the same protocol: the oldest key under the
-/// name wins.
+/// Holds a lock or the leadership of an election. Both use the same protocol: the oldest key under
+/// the name's prefix wins.
 ///
-/// @param key the winning key, read after acquisition
+/// @param key the owner key, read after acquisition
 /// @param interrupted completes on SIGINT or SIGTERM
 record HeldLock(
     CommandContext context,
@@ -51,7 +51,7 @@ record HeldLock(
     }
   }
 
-  /// Prints the key and holds it until the process is interrupted.
+  /// Prints the key and holds the lock until the process is interrupted.
   void hold() {
     if (key.getKvsCount() == 0) {
       throw sessionExpired();

@@ -23,9 +23,9 @@ final class InputLines {
 
   private InputLines() {}
 
-  /// Reads a line and strips its surrounding whitespace.
+  /// Reads a line and strips leading and trailing whitespace.
   ///
-  /// @throws CommandException at the end of the input, so that truncated input is never executed
+  /// @throws CommandException on EOF, so that truncated input is never executed
   static String read(InputStream in) throws IOException {
     ByteString.Output line = ByteString.newOutput();
     for (int next = in.read(); next != '\n'; next = in.read()) {

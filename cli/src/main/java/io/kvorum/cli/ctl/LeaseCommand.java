@@ -30,7 +30,7 @@ record LeaseCommand(CommandContext context) {
 
   @Command(
       name = "timetolive",
-      description = "Show a lease's remaining time.",
+      description = "Show a lease's remaining TTL.",
       exitCodeOnExecutionException = ExitCode.BAD_CONNECTION)
   void timeToLive(
       @Parameters(paramLabel = "<id>", converter = LeaseIdConverter.class) long id,

@@ -54,8 +54,8 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
     }
   }
 
-  /// Retries while the cluster is reported as unhealthy: after a membership change, a peer counts
-  /// as healthy only once it has been connected for five seconds.
+  /// Retries while the cluster is reported as unhealthy: after a membership change, a peer is not
+  /// considered healthy until it has been connected for five seconds.
   private static void remove(Client client, long id) throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {

@@ -67,7 +67,8 @@ record RoleCommand(CommandContext context) {
         "Permission of " + describe(key.toStringUtf8(), range) + " is revoked from role " + name);
   }
 
-  /// The API has no empty key, so etcdctl substitutes the smallest one and ignores the range end.
+  /// The API does not allow an empty key, so etcdctl substitutes the smallest key and ignores the
+  /// range end.
   private static KeyRange range(KeyRangeOptions options, ByteString key, @Nullable ByteString end) {
     KeyRange range = options.toRange(key, end);
     return range.key().isEmpty() ? KeyRange.key("\0") : range;

@@ -23,7 +23,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "txn",
     description = {
-      "Run a transaction that is read from stdin.",
+      "Run a transaction read from stdin.",
       "The input has three sections, each terminated by a blank line: comparisons such as mod(\"key\") > \"5\", the get, put and del requests to run if all of them hold, and those to run otherwise."
     })
 final class TransactionCommand implements Callable<Integer> {

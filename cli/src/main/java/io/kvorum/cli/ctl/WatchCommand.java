@@ -149,7 +149,7 @@ final class WatchCommand implements Runnable {
       }
       context.warn("watch was canceled: " + Rpcs.describe(reason));
       print(canceled);
-      if (!interactive) { // otherwise the remaining watches continue
+      if (!interactive) { // in interactive mode, the other watches keep running
         failure.completeExceptionally(
             new CommandException(ExitCode.INTERRUPTED, "watch was canceled by the server"));
       }

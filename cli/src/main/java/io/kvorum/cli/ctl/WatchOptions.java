@@ -11,7 +11,7 @@ import java.util.Map;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// The arguments of one watch, from the command line or from a line of interactive input.
+/// The arguments for a single watch, from the command line or a line of interactive input.
 final class WatchOptions {
   static final String KEY_VARIABLE = "ETCDCTL_WATCH_KEY";
   private static final String RANGE_END_VARIABLE = "ETCDCTL_WATCH_RANGE_END";
@@ -34,7 +34,8 @@ final class WatchOptions {
   /// A watch specification and the command to run for each event. The command can be empty.
   record Subscription(WatchSpec spec, List<String> command) {}
 
-  /// @param arguments the unparsed arguments, because picocli does not report where `--` was
+  /// @param arguments the raw arguments, needed because picocli does not report the position of
+  ///   `--`
   Subscription resolve(List<String> arguments, Map<String, String> environment) {
     int separator = arguments.indexOf("--");
     List<String> command =

@@ -32,7 +32,7 @@ record LogLine(
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSX", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  /// Messages and fields can quote client input, so their length must be bounded.
+  /// Messages and fields may contain client input, so their length must be bounded.
   private static final int MAX_STRING_CHARS = 2 << 10;
 
   private static final int MAX_STACK_TRACE_CHARS = 32 << 10;

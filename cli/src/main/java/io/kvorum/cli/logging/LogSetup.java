@@ -81,7 +81,8 @@ public final class LogSetup {
     }
   }
 
-  /// Creates the file ahead of Logback, which would leave its permissions to the umask.
+  /// Creates the file before Logback does, because Logback would create it with the default umask
+  /// permissions.
   private static void createIfMissing(Path path) throws IOException {
     Path directory = path.toAbsolutePath().getParent();
     if (directory != null) {

@@ -19,7 +19,7 @@ record DestinationValidator(
   /// Large enough to skip over the markers of other mirrors.
   private static final int SAMPLE_KEYS = 100;
 
-  /// Requires that every key on the destination was written by a mirror of this source. Does not
+  /// Verifies that every key on the destination was written by a mirror of this source. Does not
   /// detect keys deleted by other clients.
   void requireOnlyMirroredKeys(ProgressMarker marker, long clusterId) {
     if (marker.exists() && marker.clusterId() != clusterId) {
@@ -47,7 +47,7 @@ record DestinationValidator(
     throw new CommandException("key " + quote(foreign.get()) + " " + problem);
   }
 
-  /// Requires that the destination matches the source at `revision`. Keys with a lease may be
+  /// Verifies that the destination matches the source at `revision`. Keys with a lease may be
   /// missing, because the lease may have expired since the restore.
   void requireRestoredFrom(long revision) {
     new KeyDiff(
@@ -66,9 +66,9 @@ record DestinationValidator(
             });
   }
 
-  /// Requires that the marker just written is not visible on the source, or the mirror would replay
-  /// its own writes forever. Comparing cluster IDs is not enough, because clusters with default
-  /// settings have the same ID.
+  /// Verifies that the marker just written is not visible on the source; otherwise, the mirror
+  /// would replay its own writes forever. Comparing cluster IDs is not enough, because clusters
+  /// with default settings have the same ID.
   void requireDistinctClusters() {
     ByteString written = ProgressMarker.read(destination, markerKey).value();
     try {

@@ -36,7 +36,7 @@ final class Mirror {
   /// The number of differences per write.
   private static final int DIFF_BATCH_SIZE = 100;
 
-  /// The idle timeout for draining outstanding events on shutdown.
+  /// The idle timeout while draining outstanding events on shutdown.
   private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /// How often an idle mirror checks that the source has not been rolled back.
@@ -58,7 +58,7 @@ final class Mirror {
   ///
   /// @param restoredRevision the revision of the source snapshot that the destination was restored
   ///   from, or 0
-  /// @param overwrite whether to replace keys that no mirror has written
+  /// @param overwrite whether to replace keys that were not written by a mirror
   /// @param maxTxnOps the destination's limit on operations per transaction
   record Config(ByteString prefix, long restoredRevision, boolean overwrite, int maxTxnOps) {}
 
@@ -138,7 +138,7 @@ final class Mirror {
     }
   }
 
-  /// A cheap linearizable read within the range that the user is allowed to access.
+  /// Returns a cheap linearizable read that stays within the range the user is permitted to access.
   private Get probe() {
     return Get.of(range).limit(1).keysOnly();
   }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     name = "mirror",
     description = "Replicate another cluster's keys and leases to this one until interrupted.")
 public final class MirrorCommand implements Callable<Integer> {
-  /// Bounds the heap: a [RangeScanner] retries a larger page with a lower limit.
+  /// Bounds heap usage. If a page exceeds it, [RangeScanner] retries with a lower limit.
   private static final int MAX_RESPONSE_BYTES = 32 << 20;
 
   private final CommandContext context;
@@ -41,7 +41,7 @@ public final class MirrorCommand implements Callable<Integer> {
       description = "Resume after the source snapshot that this cluster was restored from.")
   private long restoredRevision;
 
-  @Option(names = "--overwrite", description = "Replace keys that no mirror has written.")
+  @Option(names = "--overwrite", description = "Replace keys that were not written by a mirror.")
   private boolean overwrite;
 
   @Option(

@@ -21,8 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The leases of the replicated keys. Each is granted on the destination with its original ID and
-/// TTL, and kept alive while it exists on the source, so a copy never expires before its original.
+/// Tracks the leases of replicated keys. Each lease is granted on the destination with its original
+/// ID and TTL, and kept alive while it exists on the source, so it never expires on the destination
+/// first.
 final class MirroredLeases {
   private static final long PRUNE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -37,7 +38,7 @@ final class MirroredLeases {
     this.destination = destination;
   }
 
-  /// Resumes renewing the leases that an earlier attempt or process replicated, before they expire.
+  /// Resumes renewing leases replicated by an earlier attempt or process, before they expire.
   void resume() {
     Set<Long> existing = ids(destination.call(MirroredLeases::list));
     keepAlives.keySet().stream()
@@ -66,8 +67,8 @@ final class MirroredLeases {
     }
   }
 
-  /// Returns the lease to attach to the copy of `original`, or 0 if the lease has expired on the
-  /// source, in which case the key's delete event is about to arrive.
+  /// Returns the lease ID to use for `original` on the destination, or 0 if the lease has expired
+  /// on the source, in which case the key's delete event is about to arrive.
   long leaseFor(KeyValue original) {
     return keepAlives.containsKey(original.getLease()) ? original.getLease() : 0;
   }

@@ -11,19 +11,20 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The mirror's position, stored in a destination key that each of its transactions rewrites.
+/// The mirror's position, stored in a destination key that every mirror transaction updates.
 ///
-/// The destination has no change newer than `sourceRevision`. It must still be diffed before
-/// resuming: that revision may be only partly applied, and leases expire while no mirror runs.
+/// The destination contains no changes newer than `sourceRevision`. It must still be diffed before
+/// resuming: that revision may be only partially applied, and leases can expire while the mirror is
+/// not running.
 ///
 /// @param value the key's value, unique per transaction; empty if the key does not exist
 /// @param clusterId the source's cluster ID
-/// @param modRevision the destination revision that wrote the key
+/// @param modRevision the key's mod revision on the destination
 record ProgressMarker(ByteString value, long clusterId, long sourceRevision, long modRevision) {
   private static final ByteString KEY_PREFIX = ByteString.copyFromUtf8("kvorum/mirror/");
   private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{1,16}) ([0-9]{1,18}) .*");
 
-  /// The marker key of the mirror for `prefix`.
+  /// Returns the marker key for the mirror of `prefix`.
   static KeyRange key(ByteString prefix) {
     return KeyRange.key(KEY_PREFIX.concat(prefix));
   }

@@ -23,7 +23,8 @@ import java.util.function.Supplier;
 /// Makes blocking calls to one cluster, and retries transient failures until the mirror is stopped.
 /// Requests must be idempotent.
 ///
-/// Nothing is retried before the first successful call, because the address is probably wrong.
+/// Calls are not retried until one has succeeded, because an initial failure usually means that the
+/// address is wrong.
 final class RetryingClient {
   private static final long BACKOFF_MILLIS = 500;
   private static final int MAX_CONCURRENT_CALLS = 256;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class SourceEvents implements WatchListener {
   private static final int POLL_MILLIS = 100;
 
-  /// Events, and the revision through which the stream is complete.
+  /// A batch of events and the revision up to which all events have been delivered.
   private record EventBatch(List<Event> events, long revision) {}
 
   private final BlockingQueue<EventBatch> queue = new ArrayBlockingQueue<>(1);
@@ -77,17 +77,18 @@ final class SourceEvents implements WatchListener {
       return List.of();
     }
     if (reason.code() == Status.Code.OUT_OF_RANGE) {
-      throw new ResyncException("the source compacted events that were not yet replicated");
+      throw new ResyncException("the source compacted events that had not yet been replicated");
     }
     throw reason;
   }
 
-  /// The source revision through which [#poll] has returned every event.
+  /// The source revision up to which [#poll] has returned all events.
   long revision() {
     return revision;
   }
 
-  /// Releases a blocked listener. Call it after closing the watcher.
+  /// Unblocks the listener if it is waiting on the queue. Must be called after the watcher is
+  /// closed.
   void discard() {
     queue.clear();
   }

@@ -22,8 +22,9 @@ import java.util.concurrent.ThreadLocalRandom;
 /// Applies transactions to the destination in order and exactly once, with many in flight.
 ///
 /// The transactions form a compare-and-swap chain: each writes a unique [ProgressMarker] and is
-/// conditional on its predecessor's. One that arrives early or twice therefore has no effect. After
-/// a failure, the stored marker shows how far the chain got, and the rest is resent.
+/// conditional on its predecessor's. A reordered or duplicate transaction therefore has no effect.
+/// After a failure, the stored marker identifies the last committed transaction, and the remaining
+/// ones are resent.
 final class WritePipeline {
   private static final int MAX_IN_FLIGHT = 64;
   private static final long MAX_TXN_BYTES = 1 << 20;

@@ -17,7 +17,7 @@ public sealed interface CommandReport {
   /// A summary of a snapshot file.
   ///
   /// @param hash the CRC-32C of its contents
-  /// @param version the storage version, or empty if an old release wrote the file
+  /// @param version the storage version, or empty if the file was written by an older release
   record SnapshotReport(int hash, long revision, long keys, long sizeBytes, String version)
       implements CommandReport {}
 

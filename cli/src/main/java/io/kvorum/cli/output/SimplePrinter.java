@@ -189,7 +189,8 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
     out.println();
   }
 
-  /// Concatenates byte strings as they are, and everything else as UTF-8 text.
+  /// Concatenates the parts. Byte strings are copied verbatim, and everything else is encoded as
+  /// UTF-8.
   private static ByteString concat(Object... parts) {
     ByteString result = ByteString.EMPTY;
     for (Object part : parts) {

@@ -16,7 +16,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /// Halts the process on a fatal error: an invariant violation, a failed write or fsync, or an
 /// uncaught exception on a thread that owns state. It logs the cause and skips shutdown hooks,
-/// because nothing must be sent, acknowledged or written after such a failure.
+/// because nothing may be sent, acknowledged or written after such a failure.
 final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(FatalErrorHandler.class);
 

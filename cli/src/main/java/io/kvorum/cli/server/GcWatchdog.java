@@ -26,7 +26,7 @@ final class GcWatchdog {
   private static final double MAX_GC_RATIO = 0.9;
   private static final double FULL_HEAP_RATIO = 0.75;
 
-  /// The excess of bad samples over good ones that triggers a halt.
+  /// The process is halted once bad samples outnumber good ones by this many.
   private static final int MAX_STRIKES = 10;
 
   /// Heap headroom, released just before logging so that the log call can allocate.

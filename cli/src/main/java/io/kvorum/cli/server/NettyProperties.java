@@ -10,8 +10,8 @@ final class NettyProperties {
   /// large responses.
   private static final String LOW_MEMORY = "io.netty.allocator.lowMemory";
 
-  /// With a smaller heap, the member has less than 1 GiB in total and cannot afford the large
-  /// chunks that the pool retains after a burst, which no budget accounts for.
+  /// Below this heap size, the member has less than 1 GiB of memory in total and cannot afford the
+  /// large chunks that the pool retains after a burst, which are not counted against any budget.
   private static final long MIN_HEAP_BYTES_FOR_POOLING = 240L << 20;
 
   /// Controls per-buffer JFR events. Loading their classes delays the first request.

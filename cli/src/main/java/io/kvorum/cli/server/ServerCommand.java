@@ -26,7 +26,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 public final class ServerCommand {
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
-  /// Extra time allowed for shutdown on top of the request timeout, during which calls are drained.
+  /// Extra time allowed for shutdown, in addition to the request timeout used for draining calls.
   private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
 
   private ServerCommand() {}

@@ -55,7 +55,7 @@ public final class StartupTraining {
     flags.add("--listen-client-urls=" + first.url() + "," + httpsUrl);
     flags.add("--auto-tls");
     ServerCommand.main(flags.toArray(String[]::new));
-    var _ = ServerFlags.defaultHost(); // also called by a member started without flags
+    var _ = ServerFlags.defaultHost(); // also called when a member is started without flags
     requestHttpEndpoints(first.url());
     trustAllCertificates();
     requestHttpEndpoints(httpsUrl);
@@ -157,7 +157,8 @@ public final class StartupTraining {
     HttpsURLConnection.setDefaultSSLSocketFactory(context.getSocketFactory());
   }
 
-  /// Requests the HTTP endpoints. Status codes are ignored because a learner reports not ready.
+  /// Sends a request to each HTTP endpoint. Status codes are ignored because a learner reports that
+  /// it is not ready.
   private static void requestHttpEndpoints(String url) throws IOException {
     for (String path : List.of("/health", "/readyz", "/version", "/metrics")) {
       var _ =

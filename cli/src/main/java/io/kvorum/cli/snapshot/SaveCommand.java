@@ -51,7 +51,7 @@ public final class SaveCommand implements Callable<Integer> {
   @Option(
       names = "--wal-dir",
       paramLabel = "<dir>",
-      description = "Its Raft log directory, if separate.")
+      description = "Raft log directory of the stopped member, if separate.")
   private String walDirectory = "";
 
   public SaveCommand(CommandContext context) {

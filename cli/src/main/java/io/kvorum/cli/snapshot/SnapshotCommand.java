@@ -62,7 +62,7 @@ public record SnapshotCommand(CommandContext context) {
                 summary.version()));
   }
 
-  /// Reading a backup needs random access, so a pipe does not work.
+  /// Reading a backup requires random access, so pipes are not supported.
   static void requireRegularFile(Path file) throws IOException {
     if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
       throw new CommandException(file + " is not a regular file");

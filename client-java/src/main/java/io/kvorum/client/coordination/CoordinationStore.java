@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
 /// their state. The Java client sends these requests to a cluster; a member executes them locally
 /// to serve the `Lock` and `Election` services.
 ///
-/// Futures can complete on any thread.
+/// Futures may complete on any thread.
 public interface CoordinationStore {
   CompletableFuture<TxnResponse> txn(Txn txn);
 

@@ -69,16 +69,16 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
 
   /// Receives updates on a key's position in its queue.
   public interface Listener {
-    /// Called when older keys exist. Can be called again when one of them is deleted.
+    /// Called when older keys exist. May be called again when one of them is deleted.
     default void onWaiting() {}
 
-    /// Called when the key is the oldest. Can be called more than once.
+    /// Called when the key is the oldest in the queue. May be called more than once.
     ///
-    /// @param header the header of the response that showed this
+    /// @param header the header of the response that confirmed ownership
     void onAcquired(ResponseHeader header);
 
-    /// Called when the key was deleted ([LockLostException]) or its state cannot be determined. No
-    /// further callbacks follow.
+    /// Called when the key has been deleted ([LockLostException]) or its state cannot be
+    /// determined. No further callbacks follow.
     void onLost(Throwable reason);
   }
 

@@ -128,7 +128,7 @@ public final class Session implements AutoCloseable {
     return coordinationStore;
   }
 
-  /// Unregisters a handle whose key is permanently deleted, so that the key can be reused.
+  /// Unregisters a handle whose key has been permanently deleted, so that the key can be reused.
   void unregister(LockHandle handle) {
     handles.remove(handle.key(), handle);
   }
@@ -146,8 +146,8 @@ public final class Session implements AutoCloseable {
     dispatch(() -> terminated.complete(reason));
   }
 
-  /// Releases all locks and leaderships of this session. Blocks until the cluster confirms it or
-  /// the lease expires.
+  /// Releases all locks and resigns from all elections held by this session. Blocks until the
+  /// cluster confirms the release or the lease expires.
   @Override
   public void close() {
     isTerminated = true;

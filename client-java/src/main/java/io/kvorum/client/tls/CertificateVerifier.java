@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// A trust manager that accepts the certificate chains that etcd accepts; [ChainValidator] has the
+/// A trust manager that accepts the same certificate chains as etcd; see [ChainValidator] for the
 /// rules. It does not verify hostnames, so clients wrap it in a [HostnameTrustManager].
 /// Thread-safe.
 public final class CertificateVerifier extends X509ExtendedTrustManager {

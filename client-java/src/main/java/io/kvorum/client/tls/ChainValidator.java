@@ -27,12 +27,13 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Validates certificate chains by the rules of Go's `crypto/x509`, which etcd uses (decision 44).
+/// Validates certificate chains according to the rules of Go's `crypto/x509`, which etcd uses
+/// (decision 44).
 ///
 /// The JDK builds and validates the path (RFC 5280). It treats a root as just a name and a key, so
-/// this class adds the root's validity and constraints. It also rejects the signature algorithms
-/// that Go rejects, and applies the extended key usage of every CA. Like Go, it ignores the key
-/// usage of the leaf.
+/// this class also checks the root's validity period and constraints. In addition, it rejects the
+/// signature algorithms that Go rejects, and enforces the extended key usage of every CA. Like Go,
+/// it ignores the leaf's key usage.
 final class ChainValidator {
   private static final String ANY_USAGE = "2.5.29.37.0";
   private static final String NAME_CONSTRAINTS = "2.5.29.30";
@@ -60,7 +61,7 @@ final class ChainValidator {
       checkPath(List.of(leaf), usage);
       return;
     }
-    // An expired chain is built as of its last valid moment, so that checkPath can report the
+    // Build an expired chain as of the last time it was valid, so that checkPath can report the
     // expiry instead of an unknown CA.
     Instant now = Instant.now();
     List<X509Certificate> candidates = new ArrayList<>(roots);
@@ -119,7 +120,7 @@ final class ChainValidator {
         .getCertPath()
         .getCertificates()
         .forEach(certificate -> path.add((X509Certificate) certificate));
-    if (path.isEmpty()) { // the leaf has the name and the key of a root
+    if (path.isEmpty()) { // the leaf has the same name and key as a root
       throw new CertPathBuilderException("the certificate is not issued by a trusted CA");
     }
     path.add(result.getTrustAnchor().getTrustedCert());

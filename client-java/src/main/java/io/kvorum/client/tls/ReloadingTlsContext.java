@@ -116,7 +116,8 @@ public final class ReloadingTlsContext {
   public void reload() {
     try {
       Map<Path, ByteString> contents = read();
-      boolean isStable = contents.equals(lastSeen); // files are not all replaced atomically
+      boolean isStable =
+          contents.equals(lastSeen); // the files are not replaced atomically as a group
       lastSeen = contents;
       if (isStable && !contents.equals(installed)) {
         install(contents);

@@ -39,7 +39,7 @@ public final class Cluster implements AutoCloseable {
   private final ClusterBuilder config;
   private final List<ClusterMember> members = new CopyOnWriteArrayList<>();
 
-  /// Every member ever created, including those that are not in the membership.
+  /// Every member ever created, including those that are not part of the cluster membership.
   private final List<ClusterMember> allMembers = new CopyOnWriteArrayList<>();
 
   private final Thread shutdownHook = new Thread(this::destroy, "close-cluster");

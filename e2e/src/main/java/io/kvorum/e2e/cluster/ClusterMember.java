@@ -28,9 +28,10 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One member of a [Cluster]. Its name, ports, data and log file outlive its processes.
+/// One member of a [Cluster]. Its name, ports, data and log file are preserved across restarts.
 ///
-/// Only one thread at a time may start, stop or reconfigure a member. Any thread may query it.
+/// Only one thread at a time may start, stop or reconfigure a member. It may be queried from any
+/// thread.
 public final class ClusterMember implements AutoCloseable {
   static final String JOIN_FLAG = "--initial-cluster-state=existing";
 
@@ -248,7 +249,7 @@ public final class ClusterMember implements AutoCloseable {
     return isDecommissioned;
   }
 
-  /// Lets a decommissioned member start and join again, once it is back in the membership.
+  /// Allows a decommissioned member to start and rejoin after it has been re-added to the cluster.
   public synchronized void recommission() {
     isDecommissioned = false;
     addFlags(JOIN_FLAG);

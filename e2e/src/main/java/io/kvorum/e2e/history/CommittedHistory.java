@@ -28,8 +28,8 @@ public final class CommittedHistory {
     private final NavigableMap<String, ObservedKeyValue> keys = new TreeMap<>();
     private long revision;
 
-    /// Advances to revision `targetRevision`, which must not decrease between calls, and returns
-    /// the key space at that revision.
+    /// Advances to `targetRevision`, which must not decrease between calls, and returns the key
+    /// space at that revision.
     NavigableMap<String, ObservedKeyValue> advanceTo(long targetRevision) {
       for (var next : revisions.subMap(revision, false, targetRevision, true).entrySet()) {
         next.getValue().forEach(change -> apply(next.getKey(), change));

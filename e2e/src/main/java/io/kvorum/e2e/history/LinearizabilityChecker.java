@@ -133,8 +133,8 @@ public final class LinearizabilityChecker {
   }
 
   /// Matches deletes with unknown outcomes to revisions. A delete has no unique value, so it could
-  /// account for any unclaimed revision that deletes its key. Greedily giving the earliest revision
-  /// to the earliest operation is consistent with real time if any assignment is.
+  /// account for any unclaimed revision that deletes its key. Greedily assigning the earliest
+  /// revision to the earliest operation preserves real-time order whenever any assignment does.
   private void matchUnknownDeletes(List<Operation> history) {
     Map<String, List<Operation>> pendingDeletes = new HashMap<>();
     history.stream()

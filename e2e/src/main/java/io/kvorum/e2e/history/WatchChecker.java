@@ -18,7 +18,7 @@ public final class WatchChecker {
 
   /// Returns a description of each violation, if any.
   ///
-  /// @param expectedRevision the revision up to which the watcher had time to receive all events
+  /// @param expectedRevision the revision that the watcher is expected to have caught up to
   public static List<String> violations(
       WatchRecord record, CommittedHistory committed, long expectedRevision) {
     WatchChecker check = new WatchChecker(record);

@@ -10,8 +10,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Forwards connections to one target, copying data in each direction as that direction's [Link]
-/// allows.
+/// Forwards connections to one target. Each direction is subject to the faults of its [Link].
 ///
 /// Each direction of a connection buffers up to 256 KiB and then applies backpressure to the
 /// sender.

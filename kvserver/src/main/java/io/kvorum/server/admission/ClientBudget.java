@@ -91,7 +91,7 @@ public final class ClientBudget {
   /// evicted, the new one only as a last resort.
   ///
   /// @param address the client's IP address
-  /// @param disconnect closes the connection on eviction. It can be called on any thread in the
+  /// @param disconnect closes the connection on eviction. It may be called from any thread in the
   ///   middle of an allocation, so it must only schedule the close
   public ConnectionAccount open(String address, Runnable disconnect) {
     Tenant tenant = new Tenant.Anonymous(address);
@@ -178,7 +178,8 @@ public final class ClientBudget {
   }
 
   /// A client is over its share if it would use at least half as much as the heaviest one. The
-  /// margin keeps equally greedy clients from evading rejection by alternating in second place.
+  /// margin prevents two equally heavy clients from avoiding rejection by taking turns as the
+  /// second heaviest.
   boolean canAllocate(ConnectionAccount account, long bytes) {
     if (usedBytes.get() + bytes <= softLimitBytes()) {
       return true;
@@ -232,9 +233,9 @@ public final class ClientBudget {
     evicted.forEach(Eviction::execute);
   }
 
-  /// An evicted connection frees its memory asynchronously. To keep allocations from outrunning
-  /// that, nothing large is admitted past this threshold, and heavy tenants are evicted as they
-  /// allocate.
+  /// An evicted connection frees its memory asynchronously. To keep allocations from outpacing
+  /// reclamation, large allocations are rejected above this threshold, and heavy tenants are
+  /// evicted as they allocate.
   private boolean isOvercommitted() {
     return usedBytes.get() > limitBytes + limitBytes / 4;
   }
@@ -250,8 +251,8 @@ public final class ClientBudget {
     return requester.isAnonymous || isAnonymousOverReserve(bytes);
   }
 
-  /// If authenticated users have exhausted the limit, the anonymous reserve is granted on top of it
-  /// and reclaimed from them on their next allocation.
+  /// If authenticated users have exhausted the limit, anonymous clients still get their reserve.
+  /// The excess is reclaimed from the authenticated users on their next allocation.
   @GuardedBy("lock")
   private boolean isWithinReserve(Share requester) {
     return requester.isAnonymous && !isAnonymousOverReserve(share -> share.bytes.get());

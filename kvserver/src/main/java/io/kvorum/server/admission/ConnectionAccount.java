@@ -65,7 +65,7 @@ public final class ConnectionAccount {
     openCalls.decrementAndGet();
   }
 
-  /// Moves this connection and its usage to the share of a user or certificate name.
+  /// Moves this connection and its usage to the share of the given user or certificate common name.
   public void authenticate(String name) {
     if (!(client.tenant() instanceof Tenant.Authenticated(String current)
         && current.equals(name))) {
@@ -104,7 +104,8 @@ public final class ConnectionAccount {
     return budget.usedBytes() > budget.softLimitBytes();
   }
 
-  /// Charges heap unconditionally, or refunds it. This can evict a connection.
+  /// Charges heap memory unconditionally, or refunds it if `bytes` is negative. This can evict a
+  /// connection.
   public void chargeHeap(long bytes) {
     synchronized (this) {
       long before = usage.chargedBytes();

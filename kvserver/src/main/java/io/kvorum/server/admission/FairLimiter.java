@@ -24,7 +24,8 @@ public final class FairLimiter {
   @GuardedBy("lock")
   private long inFlight;
 
-  /// An operation that needs capacity. Exactly one of its methods is called, on any thread.
+  /// An operation that needs capacity. Exactly one of its methods is called, from an arbitrary
+  /// thread.
   public interface Operation {
     /// Starts the operation, which must call [FairLimiter#release] on completion, but not from
     /// within this method.

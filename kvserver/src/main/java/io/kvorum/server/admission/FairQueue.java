@@ -113,7 +113,7 @@ public final class FairQueue<T> {
     private final Map<Object, Flow> children = new HashMap<>();
     private final NavigableSet<Flow> byService = new TreeSet<>(BY_SERVICE);
     private final SequencedSet<Entry> entries = new LinkedHashSet<>();
-    private long virtualTime; // the initial service of a newly active child
+    private long virtualTime; // the start tag of a newly active child
     private long service;
     private long sequence; // breaks ties in favor of the flow that has waited longer
     private int waiting;

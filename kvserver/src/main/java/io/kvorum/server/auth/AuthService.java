@@ -149,8 +149,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build()));
   }
 
-  /// Passes the Base64 hash of the password to `callback`, or an empty string if there is no
-  /// password. Hashing is expensive, so the caller is also authorized beforehand.
+  /// Passes the Base64-encoded hash of the password to `callback`, or an empty string if there is
+  /// no password. Hashing is expensive, so the caller is also authorized beforehand.
   private void withHash(Optional<String> password, Reply<?> reply, Consumer<String> callback) {
     if (password.isEmpty()) {
       callback.accept("");

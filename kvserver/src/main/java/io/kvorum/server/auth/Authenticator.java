@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Authenticates users by password and issues tokens. Can be called from any event loop.
+/// Authenticates users by password and issues tokens. May be called from any event loop.
 final class Authenticator {
   private static final Logger log = LoggerFactory.getLogger(Authenticator.class);
 

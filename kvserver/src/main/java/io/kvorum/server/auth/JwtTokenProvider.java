@@ -49,7 +49,7 @@ final class JwtTokenProvider implements TokenProvider {
   private static final Pattern COMPACT_FORMAT =
       Pattern.compile("[\\w-]{1,1024}+\\.[\\w-]++\\.[\\w-]++");
 
-  /// How long a token counts as just issued. Allows for some clock skew between members.
+  /// How long a token is considered recently issued. Allows for some clock skew between members.
   private static final Duration JUST_ISSUED_WINDOW = Duration.ofSeconds(10);
 
   private static final String USERNAME_CLAIM = "username";

@@ -70,7 +70,7 @@ public final class Bootstrapper {
   }
 
   /// Completes a join: requests promotion to voter in the background until the leader accepts it or
-  /// the result is closed.
+  /// the returned handle is closed.
   ///
   /// @param isLearner whether this member is still a learner, according to its local state
   public static AutoCloseable startPromotion(

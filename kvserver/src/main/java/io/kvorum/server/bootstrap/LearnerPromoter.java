@@ -56,7 +56,9 @@ final class LearnerPromoter implements AutoCloseable {
         Thread.sleep(RETRY_INTERVAL);
       }
     } catch (DiscoveryException e) {
-      log.atError().addKeyValue("error", e.getMessage()).log("this member remains a learner");
+      log.atError()
+          .addKeyValue("error", e.getMessage())
+          .log("failed to request promotion; this member remains a learner");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

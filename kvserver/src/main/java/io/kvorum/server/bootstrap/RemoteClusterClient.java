@@ -138,7 +138,8 @@ final class RemoteClusterClient {
       List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
     try {
       Tls.generateCertificate(
-          tls); // up front, since the requests would race and can be interrupted
+          tls); // done up front, because concurrent requests would race to generate it and can be
+                // interrupted
     } catch (IOException e) {
       log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
       return Optional.empty();

@@ -19,7 +19,7 @@ public final class StartupWait implements AutoCloseable {
 
   /// Starts timing a startup step.
   ///
-  /// @param subject completes the phrase "waiting for"
+  /// @param subject what the step is waiting for, as it should appear in the log
   public static StartupWait begin(String subject) {
     return new StartupWait(Thread.ofVirtual().name("startup-wait").start(() -> report(subject)));
   }

@@ -92,7 +92,7 @@ public record MemberConfig(
 
     /// Credentials for a running cluster.
     sealed interface UserCredentials {
-      /// A user name and password.
+      /// A username and password.
       record WithPassword(String name, String password) implements UserCredentials {
         @Override
         public String toString() {
@@ -313,8 +313,8 @@ public record MemberConfig(
     private static final long PEER_RESERVE_BYTES = 32L << 20;
 
     /// Returns the budget for requests, watchers and small responses (decision 38). All of it can
-    /// be on heap, so it is capped at a quarter of the heap, but it always fits the largest
-    /// request.
+    /// be on the heap, so it is capped at a quarter of the heap size, but it is always large enough
+    /// for the largest request.
     public long clientMemoryBytes(long heapBytes) {
       return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), 3L * sizes.maxReceivedBytes());
     }
@@ -334,8 +334,8 @@ public record MemberConfig(
 
   /// Corruption check settings (spec/operations.md §5.9).
   ///
-  /// @param interval the interval of the leader's full check; zero disables it
-  /// @param compactionInterval the interval of the leader's compaction hash check; zero disables it
+  /// @param interval how often the leader runs a full check; zero disables it
+  /// @param compactionInterval how often the leader compares compaction hashes; zero disables it
   public record CorruptionCheckConfig(
       InitialCheck initialCheck, Duration interval, Duration compactionInterval) {
     /// Whether a restarting member compares its data with its peers before serving clients.
@@ -429,8 +429,8 @@ public record MemberConfig(
       return new FeatureGates(states);
     }
 
-    /// Returns these gates with the given overrides. `AllAlpha` and `AllBeta` set all gates of that
-    /// stage that have no override of their own.
+    /// Returns a copy with the given overrides. `AllAlpha` and `AllBeta` set all gates of that
+    /// stage that are not explicitly overridden.
     public FeatureGates with(Map<String, Boolean> overrides) {
       NavigableMap<String, Boolean> next = new TreeMap<>();
       states.forEach(

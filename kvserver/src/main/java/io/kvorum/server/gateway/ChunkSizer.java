@@ -10,7 +10,7 @@ import java.io.InputStream;
 ///
 /// Not thread-safe.
 final class ChunkSizer {
-  /// The maximum JSON overhead of a key-value and its event, beyond the Base64 length of their
+  /// The maximum JSON overhead of a key-value pair and its event, beyond the Base64 length of their
   /// encoding: 115 bytes of field names and punctuation, 28 for the digits of four numbers, and 6
   /// of Base64 padding.
   private static final int KEY_VALUE_OVERHEAD_BYTES = 150;

@@ -27,10 +27,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Writes the responses of one gateway call. Encoded messages are queued in network buffers until
-/// the client has consumed the JSON of earlier ones.
+/// Writes the responses for one gateway call. Encoded messages are queued in network buffers until
+/// the client has consumed the JSON for earlier ones.
 ///
-/// Messages can be added from any thread. All other state is confined to the exchange's event loop.
+/// Messages may be added from any thread. All other state is confined to the exchange's event loop.
 final class GatewayResponseWriter implements CallStream {
   /// The number of queued bytes at which backpressure is applied to the handler.
   private static final int MAX_QUEUED_BYTES = 32 << 10;
@@ -260,7 +260,7 @@ final class GatewayResponseWriter implements CallStream {
     return isPadding || !segments.isEmpty();
   }
 
-  /// Pads an oversized chunk with spaces and a final newline.
+  /// Pads the unused remainder of a chunk with spaces and a final newline.
   private void pad() {
     long remaining = exchange.remainingChunkBytes();
     byte[] spaces = new byte[(int) Math.min(remaining, SEGMENT_BYTES)];

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 
 /// Serves `/metrics` in the Prometheus text format, gzipped if the client accepts it. Rendering
-/// takes milliseconds, so it runs off the event loops. Scrapes that arrive in the meantime are
-/// coalesced into the next rendering, so a flood of them cannot starve other scrapers.
+/// takes milliseconds, so it runs off the event loop. Scrapes that arrive in the meantime are
+/// coalesced and share the next result, so a flood of them cannot starve other scrapers.
 final class MetricsEndpoint implements HttpExchange.Handler {
   private static final Header CONTENT_TYPE =
       new Header("content-type", "text/plain; version=0.0.4; charset=utf-8");

@@ -18,11 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Completes responses to applied commands that return too many key-values to read during apply
-/// ([DeferredRead]). [ReadExecutor] reads them afterward, as of the command's revision, and
+/// Completes responses to applied commands that return too many key-value pairs to read during
+/// apply ([DeferredRead]). [ReadExecutor] reads them afterward, as of the command's revision, and
 /// reserves memory for them.
 ///
-/// This can fail if a compaction removes the key-values first or memory is short. The command has
+/// This can fail if a compaction removes them first or there is not enough memory. The command has
 /// taken effect regardless.
 final class DeferredReadHandler {
   private final ReadExecutor readExecutor;
@@ -73,7 +73,7 @@ final class DeferredReadHandler {
       in.enableAliasing(true);
       return RangeResponse.parseFrom(in);
     } catch (IOException e) {
-      throw new UncheckedIOException("reading from memory failed", e);
+      throw new UncheckedIOException("unexpected I/O error reading from a byte array", e);
     }
   }
 }

@@ -57,7 +57,8 @@ final class KeyValueBuffer implements AutoCloseable {
     return complete;
   }
 
-  /// Writes the key-values added between two values of [#sizeBytes()].
+  /// Writes the buffered bytes in `[from, to)`. Both offsets must have been returned by
+  /// [#sizeBytes()].
   void writeTo(CodedOutputStream out, long from, long to) throws IOException {
     Invariant.check(isComplete(), "key-values up to byte %d were discarded", to);
     long position = from;

@@ -26,8 +26,8 @@ final class KvReadHandler {
   private final RangeStreamFactory streamFactory;
   private final IntConsumer rangeCounter;
 
-  /// @param rangeCounter receives the number of ranges that each read looks up; called by any
-  ///   thread
+  /// @param rangeCounter receives the number of ranges that each read looks up; may be called from
+  ///   any thread
   KvReadHandler(
       ReadIndexBarrier readBarrier,
       ResponseHeaders headers,

@@ -59,8 +59,8 @@ public final class KvService implements BindableService {
   private final LeaseKeyReader leaseKeys;
 
   /// @param maxTxnOperations see [RequestValidator]
-  /// @param rangeCounter receives the number of ranges that each read looks up; called by any
-  ///   thread
+  /// @param rangeCounter receives the number of ranges that each read looks up; may be called from
+  ///   any thread
   public KvService(
       ServiceContext context, RequestSizes sizes, int maxTxnOperations, IntConsumer rangeCounter) {
     MvccStore store = context.store();
@@ -87,8 +87,8 @@ public final class KvService implements BindableService {
     this.leaseKeys = new LeaseKeyReader(context.access(), largeReads);
   }
 
-  /// Completes a `LeaseTimeToLive` call that asks for the attached keys. Listing them is a read
-  /// like any other, and shares this service's pools and memory budget.
+  /// Completes a `LeaseTimeToLive` call that requests the attached keys. Listing them is an
+  /// ordinary read, so it shares this service's pools and memory budget.
   public void sendWithLeaseKeys(
       LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
     leaseKeys.addKeys(response, reply);

@@ -38,8 +38,8 @@ final class PinnedRead implements AutoCloseable {
   ///
   /// @param size an upper bound on the memory needed to build and send the key-values
   /// @param rows an upper bound on the number of key-values
-  /// @param response builds the response. Above [#SMALL_RESPONSE_BYTES], memory must be reserved
-  ///   first
+  /// @param response builds the response. If it is larger than [#SMALL_RESPONSE_BYTES], memory must
+  ///   be reserved first
   record SizedRange(Size size, long rows, Supplier<RangeBody> response) {}
 
   /// The key-values of a response and its trailing fields.

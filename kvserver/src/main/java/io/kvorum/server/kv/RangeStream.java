@@ -218,7 +218,7 @@ final class RangeStream {
       return keys;
     }
 
-    /// A chunk is cut short once it exceeds this size, because large values can follow many small
+    /// A chunk ends early once it exceeds this size, because large values can follow many small
     /// ones.
     long maxChunkBytes() {
       return 2L * targetBytes;

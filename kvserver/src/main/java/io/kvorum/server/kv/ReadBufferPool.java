@@ -8,8 +8,8 @@ import java.util.Optional;
 
 /// The buffer pool for [KeyValueBuffer], shared by all reads.
 ///
-/// Buffers are allocated lazily and never freed. Those of a large response live long enough to be
-/// promoted, and discarding them in the old generation would grow the heap to its limit.
+/// Buffers are allocated lazily and never freed. The buffers of a large response live long enough
+/// to be promoted to the old generation, so discarding them would grow the heap to its limit.
 ///
 /// Thread-safe.
 final class ReadBufferPool {

@@ -96,7 +96,8 @@ final class ReadExecutor {
       this.sizer = sizer;
     }
 
-    /// Skips canceled calls, whose requests are no longer charged and so must not be queued.
+    /// Starts the task unless the call has been canceled. A canceled request no longer counts
+    /// against the memory budget, so it must not be queued.
     void start() {
       if (!reply.isCancelled()) {
         execute(pools.smallReads(), Optional.of(SMALL_READ_LIMIT));
@@ -172,7 +173,8 @@ final class ReadExecutor {
       /// The call closed while the response was being built. The building thread releases the
       /// memory.
       CLOSED_WHILE_SENDING,
-      /// Building is over: the transport has the full response, or the call has failed or closed.
+      /// The send has finished: the transport has the full response, or the call has failed or
+      /// closed.
       SENT
     }
 

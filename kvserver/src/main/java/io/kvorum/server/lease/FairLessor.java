@@ -26,8 +26,9 @@ final class FairLessor implements Lessor {
   /// In-flight requests share heartbeat rounds, so this is enough to keep the leader busy.
   private static final int MAX_IN_FLIGHT = 1_024;
 
-  /// A keep-alive that takes longer is blocked, for example on a revocation, and releases its
-  /// permit. Otherwise one client could exhaust the permits with such requests.
+  /// A keep-alive that takes longer than this is assumed to be blocked, for example on a
+  /// revocation, and releases its permit. Otherwise, one client could exhaust the permits with such
+  /// requests.
   private static final long PERMIT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Set<Request<?>> keepAlivesInFlight = ConcurrentHashMap.newKeySet();

@@ -93,8 +93,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     sendResponses();
   }
 
-  /// Sends responses in request order, until the next one is not available yet or the call is not
-  /// ready.
+  /// Sends responses in request order while the next one is available and the call is ready.
   private void sendResponses() {
     while (!closed && call.isReady() && !pendingRequests.isEmpty()) {
       Optional<LeaseKeepAliveResponse> response = pendingRequests.peek().response;

@@ -191,8 +191,8 @@ final class CallScopedStoreFactory {
       return call(KVGrpc.getRangeMethod(), get.request());
     }
 
-    /// Reveals only the event's revision. Anything more requires reading the keys, which is subject
-    /// to authorization.
+    /// Exposes only the event's revision. To learn more, the caller must read the keys, which
+    /// requires authorization.
     @Override
     public CompletableFuture<Long> awaitChange(List<WatchSpec> specs) {
       CompletableFuture<Long> first = new CompletableFuture<>();

@@ -22,9 +22,9 @@ import java.util.Optional;
 /// the call closes first, it deletes its key.
 ///
 /// Calls with the same lease share a key. A disconnected client retries on another member, often
-/// long before the first member notices. The first member must not release the lock at that point,
-/// as etcd does. Each call therefore writes the key when it joins the queue, and deletes it only if
-/// no other call has written it since. A call that finds the lock already held by its client never
+/// long before the first member notices the disconnect. etcd releases the lock at that point, which
+/// is unsafe. Instead, each call writes the key when it joins the queue, and deletes it only if no
+/// other call has written it since. A call that finds the lock already held by its client never
 /// deletes the key.
 ///
 /// Confined to the call's event loop.

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class SnapshotDownload {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
-  /// As in etcd.
+  /// The same size that etcd uses.
   private static final int BLOB_BYTES = 32 << 10;
 
   /// The maximum number of queued chunks.

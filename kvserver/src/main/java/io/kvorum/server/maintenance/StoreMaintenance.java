@@ -17,7 +17,7 @@ final class StoreMaintenance {
   /// @param scans runs full-store scans serially and rejects them when its queue is full. Must not
   ///   share the read pool, where a few hashes would block all large reads
   /// @param background runs tasks that can take minutes and that no client waits for
-  /// @param defragmentation rewrites the store's files to drop dead rows
+  /// @param defragmentation rewrites the store's files to reclaim the space used by deleted rows
   StoreMaintenance(
       MvccStore store,
       Executor scans,

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /// Exports alarms as etcd does: one series per active alarm in the cluster, plus one per alarm type
-/// for this member, active or not. Thread-safe.
+/// for this member, whether or not it is active. Thread-safe.
 final class AlarmMetrics {
   private final MemberId self;
   private final Supplier<List<AlarmMember>> activeAlarms;

@@ -155,7 +155,7 @@ final class ApplyMetrics implements ApplyRecorder {
     }
   }
 
-  /// Records the operations of the executed branch and returns their number.
+  /// Records the operations of the executed branch and returns the operation count.
   private int recordOperations(TxnRequest request, TxnResponse response) {
     List<RequestOp> branch =
         response.getSucceeded() ? request.getSuccessList() : request.getFailureList();

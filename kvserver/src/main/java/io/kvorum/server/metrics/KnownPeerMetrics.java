@@ -6,7 +6,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Exports `etcd_network_known_peers`, which tells current members from removed ones. Thread-safe.
+/// Exports `etcd_network_known_peers`, which distinguishes current members from removed ones.
+/// Thread-safe.
 final class KnownPeerMetrics {
   private final Meters meters;
   private final MemberId self;

@@ -118,8 +118,8 @@ public final class ServerMetrics {
     return new PeerMetrics(meters, self);
   }
 
-  /// Creates the known peers gauge for the local member `self`. Pass the result the full set of
-  /// members whenever it changes.
+  /// Creates the known peers gauge for the local member `self`. The returned consumer must be given
+  /// the full set of members whenever membership changes.
   public Consumer<Set<MemberId>> knownPeers(MemberId self) {
     return new KnownPeerMetrics(meters, self)::updateMembers;
   }

@@ -22,8 +22,7 @@ public interface CallStream {
   /// A call is aborted if the client stalls it for this many ticks (30 to 40 s).
   int DEADLINE_TICKS = 4;
 
-  /// The stream of the call being opened. The transport sets it in the context in which it opens
-  /// the call.
+  /// The context key for the stream. The transport sets it while it is starting the call.
   Context.Key<CallStream> CONTEXT_KEY = Context.key("kvorum-opening-stream");
 
   /// The reason the transport stopped accepting a call's messages.
@@ -42,7 +41,7 @@ public interface CallStream {
     long pendingKeyValues();
   }
 
-  /// Returns the stream of the call being opened, if its transport provides one.
+  /// Returns the stream for the call that is being started, if its transport provides one.
   static Optional<CallStream> ofOpeningCall() {
     return Optional.ofNullable(CONTEXT_KEY.get());
   }

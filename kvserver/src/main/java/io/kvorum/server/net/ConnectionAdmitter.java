@@ -57,7 +57,8 @@ final class ConnectionAdmitter {
 
   /// Admits a new connection. Called on its event loop. The client must send a complete HTTP/1
   /// request head, or the HTTP/2 preface and SETTINGS frame, before a deadline. If too many
-  /// connections are pending, the oldest one from the address with the most is closed.
+  /// connections are pending, closes the oldest one from the address with the most pending
+  /// connections.
   void admit(Channel channel) {
     EventLoop loop = channel.eventLoop();
     String address =

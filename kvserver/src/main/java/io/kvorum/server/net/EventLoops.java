@@ -14,12 +14,12 @@ public interface EventLoops {
   /// delivered to the wrong loop would race with its connection.
   Executor current();
 
-  /// Like [#current()], but its tasks do not delay other requests.
+  /// Like [#current()], but for write results, which must not delay other requests.
   default Executor currentForWrites() {
     return current();
   }
 
-  /// Like [#current()], but its tasks are not delayed by other requests.
+  /// Like [#current()], but for keep-alives, which must not be delayed by other requests.
   default Executor currentForLiveness() {
     return current();
   }

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The HTTP/2 stream of a gRPC call, underneath grpc-java.
+/// The HTTP/2 stream of a gRPC call, below the grpc-java layer.
 ///
 /// Tracks the length prefixes of inbound messages. A message that spans several frames is charged
 /// in full as soon as its length is known, and must arrive within a deadline. A client that sends
-/// too many concurrently is thus rejected before they are buffered.
+/// too many such messages concurrently is therefore rejected before they are buffered.
 ///
 /// Confined to the connection's event loop.
 final class GrpcStream implements CallStream {

@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 /// ```
 ///
 /// Confined to the connection's event loop, where handlers and callbacks run and must not block.
-/// Only [#send] can be called from any thread.
+/// Only [#send] may be called from any thread.
 public final class HttpExchange {
   /// The high-water mark of unsent bytes, at which the writer must pause.
   private static final int MAX_UNSENT_BYTES = 64 << 10;
@@ -295,8 +295,8 @@ public final class HttpExchange {
     write(head);
   }
 
-  /// Returns whether more data should be written now. Data written regardless is buffered until the
-  /// client has read everything before it.
+  /// Returns whether more data can be written without excessive buffering. Data written while this
+  /// is false is buffered until the client has read everything before it.
   public boolean isReady() {
     return state == State.STREAMING && unsentBytes < MAX_UNSENT_BYTES;
   }
@@ -353,7 +353,7 @@ public final class HttpExchange {
     return writeUnframed(remainingChunkBytes == 0 ? data.concat(CRLF) : data);
   }
 
-  /// Writes the next data of a streamed response, or drops it if the exchange has closed.
+  /// Writes the next part of a streamed response, or drops it if the exchange has closed.
   public void write(ByteString data) {
     if (state == State.STREAMING && !data.isEmpty()) {
       unsentBytes += data.size();
@@ -391,10 +391,10 @@ public final class HttpExchange {
     }
   }
 
-  /// Copies bytes into network memory, to be buffered until the client reads them. Closing the
-  /// returned stream releases the memory. Thread-safe.
+  /// Copies bytes into a direct buffer charged to the connection, where they stay until the client
+  /// reads them. Closing the returned stream releases the buffer. Thread-safe.
   ///
-  /// @throws IOException if network memory is exhausted
+  /// @throws IOException if direct memory is exhausted
   public InputStream copyToNetworkMemory(byte[] bytes, int from, int length) throws IOException {
     try {
       ByteBuf copy = transport.context().alloc().directBuffer(length);

@@ -14,10 +14,10 @@ import java.util.concurrent.ScheduledFuture;
 /// Half-closes the connection and drains its input, so that a TCP reset cannot discard unread
 /// responses. The socket is fully closed when the client closes its end, or after a short timeout.
 ///
-/// If the server closed the socket while the client was still sending, even just a ping, the kernel
-/// would reset the connection. The client's next write would fail, and it would lose any responses
-/// that it had not read. This handler is first in the pipeline and is confined to the connection's
-/// event loop.
+/// If the server closed the socket while the client was still sending anything, even a ping, the
+/// kernel would reset the connection. The client's next write would fail, and it would lose any
+/// responses that it had not yet read. This handler is first in the pipeline and is confined to the
+/// connection's event loop.
 final class LingeringCloseHandler extends ChannelDuplexHandler {
   /// Long enough for a few intercontinental round trips.
   private static final long LINGER_MILLIS = 500;

@@ -44,7 +44,7 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The response of an HTTP endpoint on a member's peer port, such as `/members`. It is fetched with
+/// A response from an HTTP endpoint on a member's peer port, such as `/members`. It is fetched with
 /// Netty because the JDK's client cannot connect to a Unix domain socket.
 ///
 /// @param headers keyed by lowercase name
@@ -54,9 +54,9 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
   /// Far larger than any member list.
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  /// Extra time for local work, such as name resolution and the first TLS handshake of the process,
-  /// which can take seconds on a busy machine. A response must not be missed for that reason,
-  /// because it may show that this member must not start.
+  /// Extra time for local work, such as name resolution and the process's first TLS handshake,
+  /// which can take seconds on a busy machine. Such delays must not cause a timeout, because the
+  /// response may indicate that it is unsafe for this member to start.
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
   /// Extra time for the peer to sign its ServerHello.
@@ -68,7 +68,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
 
   /// Sends a GET request to a peer URL. Returns empty if it fails or times out.
   ///
-  /// @param timeout applies to connecting, and again to the peer's first byte
+  /// @param timeout applies separately to connecting and to waiting for the peer's first byte
   public static Optional<PeerHttpResponse> get(
       String url, String path, Duration timeout, TlsConfig tls) {
     Optional<PeerAddress> address = PeerAddress.parse(url);
@@ -147,7 +147,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
             });
   }
 
-  /// Gives up on a silent peer without waiting for [#GRACE_PERIOD].
+  /// Times out an unresponsive peer without waiting for [#GRACE_PERIOD].
   private static final class FirstByteTimeout extends ReadTimeoutHandler {
     FirstByteTimeout(Duration timeout) {
       super(timeout.toMillis(), TimeUnit.MILLISECONDS);

@@ -9,8 +9,8 @@ import java.util.Map;
 
 /// Limits for the client port.
 ///
-/// @param maxConnections the maximum number of open connections; beyond it, one is evicted from the
-///   tenant with the most
+/// @param maxConnections the maximum number of open connections; when it is exceeded, a connection
+///   is evicted from the tenant that has the most
 /// @param memoryBytes the memory shared by all clients (decision 38)
 /// @param maxStreamsPerConnection the maximum number of concurrent HTTP/2 streams per connection
 /// @param maxMessageBytes the maximum inbound gRPC message size
@@ -58,7 +58,7 @@ public record PortLimits(
   /// The heap used by an idle HTTP/2 connection.
   private static final int CONNECTION_HEAP_BYTES = 12 << 10;
 
-  /// Idle connections can use up to a third of the heap above this size.
+  /// The baseline heap size. Idle connections can use up to a third of the heap beyond it.
   private static final long BASE_HEAP_BYTES = 64L << 20;
 
   private static final int MIN_CONNECTIONS = 512;

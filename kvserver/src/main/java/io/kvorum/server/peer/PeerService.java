@@ -116,8 +116,8 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     return connections;
   }
 
-  /// Returns the reasons why peers reject this member's data directory, each with a suggested fix;
-  /// one line per peer.
+  /// Returns the reasons that peers gave for rejecting this member's data directory, one line per
+  /// peer, each with a suggested fix.
   public List<String> rejections() {
     return rejections.entrySet().stream()
         .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 /// Starts call handlers with their [ClientCredentials] attached.
 ///
 /// A client can present a token issued by another member before this member has applied the entry
-/// that created it. In that case the handler starts only after everything committed before the call
-/// has been applied. Can be called from any event loop.
+/// that created it. In that case, the handler starts only after everything committed before the
+/// call has been applied. May be called from any event loop.
 final class CallStarter implements CallValidationInterceptor.HandlerStarter {
   private final AccessControl access;
   private final LinearizableReads.Barrier barrier;

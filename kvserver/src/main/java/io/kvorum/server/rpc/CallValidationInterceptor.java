@@ -25,7 +25,7 @@ import java.util.Set;
 /// Header values are read as raw bytes through an internal grpc-java marshaller, because the public
 /// ones replace non-ASCII bytes.
 final class CallValidationInterceptor implements ServerInterceptor {
-  /// The client's API version. Only validated as UTF-8.
+  /// The client's API version. The only check is that it is valid UTF-8.
   private static final Metadata.Key<byte[]> CLIENT_API_VERSION = rawKey("client-api-version");
 
   /// `true` if the client requires this member to have a leader.

@@ -48,9 +48,9 @@ public final class ClientServices {
     this.nanoClock = context.nanoClock();
   }
 
-  /// Returns what a port needs to serve `services`. Only these are bound, so that reflection lists
-  /// exactly what this server implements. Calls to any other etcd service fail with
-  /// `UNIMPLEMENTED`.
+  /// Returns the gRPC configuration that a port needs to serve `services`. Only these services are
+  /// bound, so that reflection lists exactly what this server implements. Calls to any other etcd
+  /// service fail with `UNIMPLEMENTED`.
   ///
   /// @param tracing present if tracing is enabled; runs first, so that rejected calls are also
   ///   traced

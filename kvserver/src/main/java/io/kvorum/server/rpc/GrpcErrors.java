@@ -34,7 +34,7 @@ public final class GrpcErrors {
   public static final Status NO_CLUSTER_VERSION =
       failedPrecondition("etcdserver: cluster version not found during downgrade");
 
-  /// Rejects a request to downgrade the cluster, which etcd would accept.
+  /// Returned for a cluster downgrade request, which etcd would accept.
   public static final Status DOWNGRADE_UNSUPPORTED =
       failedPrecondition(
           "kvorum: downgrading a cluster is not supported; start a new one on the older version and copy"
@@ -70,7 +70,7 @@ public final class GrpcErrors {
           "kvorum: too many concurrent snapshots; try again later");
   public static final Status SNAPSHOT_STALLED =
       Status.RESOURCE_EXHAUSTED.withDescription(
-          "kvorum: the client stopped reading the snapshot for a minute");
+          "kvorum: the client has not read any snapshot data for one minute");
   private static final Status LEADER_CHANGED =
       Status.UNAVAILABLE.withDescription("etcdserver: leader changed");
   private static final Status TIMED_OUT =

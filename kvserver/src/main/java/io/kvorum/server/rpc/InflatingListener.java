@@ -68,7 +68,7 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
   }
 
   /// The handler may request another message, which gRPC delivers reentrantly. An event therefore
-  /// stays in the queue while it is handled, so that the new one is queued behind it.
+  /// stays in the queue while it is being handled, so that the new one is queued behind it.
   private void deliver(Decoded<ReqT> message) {
     if (isClosed) {
       return;

@@ -5,7 +5,7 @@ import io.kvorum.replica.auth.RequiredAccess;
 /// Defines when calls to an RPC method are authorized while auth is enabled. Every method that a
 /// member serves must be listed in [#of]; unlisted methods are denied.
 enum MethodAuthPolicy {
-  /// Never authorized: the method is open to all clients.
+  /// No authorization is required: the method is open to all clients.
   PUBLIC,
   /// Requires an authenticated user. Checked on arrival and again before responding, because the
   /// response reflects the member's state at that time. If the method accesses keys, the handler

@@ -83,8 +83,8 @@ public final class Reply<RespT> {
     }
   }
 
-  /// Marks the request as applied. Any later error says so, and uses a status code that clients
-  /// cannot mistake for a rejection.
+  /// Marks the request as applied. Any later error reports that the request took effect, and uses a
+  /// status code that clients cannot mistake for a rejection.
   public void markApplied() {
     effect = Effect.APPLIED;
   }

@@ -11,9 +11,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Reserves network memory for one stream's large responses (decision 35). gRPC buffers a response
-/// until the client reads it, so streams share a budget that keeps them from starving other
-/// requests of memory.
+/// Reserves memory for one stream's large responses (decision 35). gRPC buffers a response until
+/// the client reads it, so streams share a budget that keeps them from starving other requests of
+/// memory.
 ///
 /// ```
 /// idle ──tryAcquire──▶ waiting ──▶ granted ──tryAcquire──▶ in use ──onDrained──▶ idle
@@ -45,11 +45,10 @@ public final class ResponseMemoryLimiter {
   private int deferrals;
   private boolean isDeferred;
 
-  /// Creates an instance for the call being opened on the current thread.
+  /// Creates a limiter for the call that is being started on the current thread.
   ///
-  /// @param resume prompts the call to check whether its responses have drained and it can send
-  ///   more
-  /// @param fail closes the call if the budget rejects it
+  /// @param resume invoked when the call should recheck whether it can send more
+  /// @param fail closes the call if its reservation is rejected
   public ResponseMemoryLimiter(
       ReadBudget budget, Executor loop, Runnable resume, Consumer<Status> fail) {
     this.budget = budget;

@@ -11,10 +11,10 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// The parts of a member that its gRPC services share. Each service builds its own components from
+/// The dependencies shared by a member's gRPC services. Each service builds its own components from
 /// this context.
 ///
-/// @param store for metadata and maintenance; keys are read through `access`
+/// @param store used for metadata and maintenance; keys are read through `access`
 /// @param clusterState supplies the members, alarms and cluster version as of the last applied
 ///   batch
 /// @param readBudget bounds the memory held by large read responses

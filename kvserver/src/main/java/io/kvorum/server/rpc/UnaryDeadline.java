@@ -9,8 +9,8 @@ import java.util.function.BooleanSupplier;
 /// the response. Server-side processing time is not limited, because a `Lock` call can wait for
 /// hours.
 ///
-/// Each phase is allowed [CallStream#DEADLINE_TICKS]. Large responses have a separate deadline in
-/// [ReadBudget].
+/// Each phase times out after [CallStream#DEADLINE_TICKS] ticks. Large responses have a separate
+/// deadline in [ReadBudget].
 ///
 /// Confined to the call's event loop.
 final class UnaryDeadline {
@@ -23,7 +23,7 @@ final class UnaryDeadline {
   private int requestWaitTicks;
   private int responseWaitTicks;
 
-  /// Starts the deadline for the call being opened on the current thread.
+  /// Starts the deadline for the current call.
   UnaryDeadline(CallStream stream, BooleanSupplier hasResponded, Runnable onRequestTimeout) {
     this.stream = stream;
     this.hasResponded = hasResponded;

@@ -44,7 +44,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// a time.
   private static final long LARGE_COMPARE_COST = CAPACITY;
 
-  /// A large range delete is slow only the first time. Repeats skip the tombstones.
+  /// A large range delete is slow only the first time; repeating it skips the tombstones.
   private static final long LARGE_DELETE_COST = CAPACITY / 16;
 
   /// A put with `ignore_value` rewrites a stored value of unknown size.

@@ -31,7 +31,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Executes requests that go through Raft: checks the quota, proposes the command, and responds
-/// once the outcome is known. Can be called from any event loop.
+/// once the outcome is known. May be called from any event loop.
 public final class WriteExecutor {
   /// Proposes commands. Backed by `ProposalTracker` in production and by a scripted log in tests.
   @FunctionalInterface

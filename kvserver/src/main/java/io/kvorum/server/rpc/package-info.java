@@ -1,10 +1,10 @@
-/// The path that every gRPC call takes before and after its service: decoding, authentication,
-/// authorization, tracing and error mapping.
+/// Request processing shared by all gRPC services: decoding, authentication, authorization, tracing
+/// and error mapping.
 ///
-/// [ClientServices] installs the interceptors, and [ServiceContext] holds what the services share.
-/// A service submits commands through [WriteExecutor], waits for linearizable reads with
-/// [ReadIndexBarrier], and reads the store through [AccessControl]. [GrpcErrors] maps every failure
-/// to etcd's status code and message. Everything runs on event loops and never blocks.
+/// [ClientServices] installs the interceptors, and [ServiceContext] holds the services' shared
+/// dependencies. A service submits commands through [WriteExecutor], waits for linearizable reads
+/// with [ReadIndexBarrier], and reads the store through [AccessControl]. [GrpcErrors] maps every
+/// failure to etcd's status code and message. Everything runs on event loops and never blocks.
 @NullMarked
 package io.kvorum.server.rpc;
 

@@ -18,7 +18,7 @@ import javax.naming.ldap.Rdn;
 
 /// The names and addresses that a certificate is valid for.
 ///
-/// @param commonName the subject's common name, used only where the configuration calls for it
+/// @param commonName the subject's common name, used only if the configuration requires it
 /// @param hosts the DNS SANs, which can start with `*.`
 /// @param addresses the IP SANs
 record CertificateNames(

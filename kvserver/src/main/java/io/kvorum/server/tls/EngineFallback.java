@@ -19,8 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /// handshake also fails on that engine. The switch becomes permanent if the host authenticates with
 /// a certificate that requires it. Thread-safe.
 final class EngineFallback {
-  /// Bounds each collection. A full one is cleared, which costs each of its hosts one more failed
-  /// handshake.
+  /// The maximum size of each collection. A full collection is cleared, which costs each of its
+  /// hosts one more failed handshake.
   private static final int MAX_HOSTS = 4_096;
 
   /// Longer than gRPC's maximum reconnect backoff, which is two minutes.

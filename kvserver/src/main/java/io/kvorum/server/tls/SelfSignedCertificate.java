@@ -40,7 +40,7 @@ final class SelfSignedCertificate {
 
   private SelfSignedCertificate() {}
 
-  /// Generates the certificate and key, unless both files exist.
+  /// Generates the certificate and key, unless both files already exist.
   static void generateIfMissing(TlsConfig.KeyPair files, TlsConfig.SelfSigned options)
       throws IOException {
     if (Files.exists(files.certificate()) && Files.exists(files.key())) {

@@ -117,8 +117,8 @@ public final class Tls implements AutoCloseable {
     return new Tls(EndpointType.CLIENT, config, EndpointType.CLIENT.protocols().reversed());
   }
 
-  /// Generates the certificate for `--auto-tls` or `--peer-auto-tls`, unless it exists. Not
-  /// thread-safe: call it before several threads use `config`.
+  /// Generates the certificate for `--auto-tls` or `--peer-auto-tls`, unless it already exists. Not
+  /// thread-safe: call it before `config` is shared between threads.
   public static void generateCertificate(TlsConfig config) throws IOException {
     if (config.selfSigned().isPresent()) {
       SelfSignedCertificate.generateIfMissing(
@@ -266,7 +266,7 @@ public final class Tls implements AutoCloseable {
             .map(names -> names.commonName().orElse(""));
   }
 
-  /// Counts and logs a connection rejected for its handshake or certificate.
+  /// Counts and logs a connection that was rejected because of a handshake or certificate error.
   ///
   /// @param reason the error to log
   public void recordRejection(Channel channel, String reason) {
@@ -346,7 +346,7 @@ public final class Tls implements AutoCloseable {
     return hasInvalidFiles;
   }
 
-  /// Returns the number of connections rejected for their handshake or certificate.
+  /// Returns the number of connections rejected because of a handshake or certificate error.
   public long rejectedConnections() {
     return rejectedConnections.get();
   }

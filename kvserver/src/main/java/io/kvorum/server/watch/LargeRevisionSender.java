@@ -27,7 +27,7 @@ final class LargeRevisionSender {
   private boolean reading;
   private boolean writing;
 
-  /// @param onComplete runs when all events have been sent
+  /// @param onComplete runs once all events have been sent
   LargeRevisionSender(
       WatchMessage.ChunkedEvents message,
       WatchResponseEncoder encoder,

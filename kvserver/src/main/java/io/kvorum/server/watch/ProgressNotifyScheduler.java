@@ -18,8 +18,8 @@ final class ProgressNotifyScheduler {
   private final DoubleSupplier jitter;
   private final Duration interval;
 
-  /// @param timer only dispatches tasks to event loops; should remove canceled tasks
-  /// @param jitter returns a random number in [0, 1); can be called from any thread
+  /// @param timer used only to dispatch tasks to event loops; should have remove-on-cancel enabled
+  /// @param jitter returns a random number in [0, 1); may be called from any thread
   ProgressNotifyScheduler(
       ScheduledExecutorService timer, DoubleSupplier jitter, Duration interval) {
     this.timer = timer;

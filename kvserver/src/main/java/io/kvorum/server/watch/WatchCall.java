@@ -138,7 +138,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return GrpcErrors.toGoErrorString(GrpcErrors.statusOf(rejection));
   }
 
-  /// Cancels watchers whose ranges the client can no longer read, even if they are idle. Can be
+  /// Cancels watchers whose ranges the client can no longer read, even if they are idle. May be
   /// called from any thread.
   void scheduleReauthorization() {
     loop.execute(this::reauthorizeWatchers);
@@ -257,8 +257,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
   }
 
-  /// Returns whether a message contains events that the client cannot see, or reports progress past
-  /// them.
+  /// Returns whether a message contains events that the client is not authorized to see, or reports
+  /// progress past them.
   private boolean isForbidden(WatchMessage message) {
     return switch (message) {
       case WatchMessage.Events events -> isForbidden(events.recipient().watchId());
@@ -285,8 +285,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     };
   }
 
-  /// Returns whether the client is denied a watcher's events. The first denied event cancels the
-  /// watcher, even if the permission is restored immediately, because no event may follow a gap.
+  /// Returns whether the client is not authorized to see a watcher's events. The first denied event
+  /// cancels the watcher, even if the permission is restored immediately, because the event
+  /// sequence must have no gaps.
   private boolean isForbidden(long watchId) {
     if (!revokedWatchers.isEmpty() && revokedWatchers.contains(watchId)) {
       return true;

@@ -40,7 +40,7 @@ final class WatchEventWriter {
     deadline = stream.schedule(timeout, abortCall);
   }
 
-  /// Writes the next events and runs `onWritten` when the write completes.
+  /// Writes a chunk of events and runs `onWritten` when the write completes.
   void write(byte[] chunk, Runnable onWritten) {
     Future<?> timer = stream.schedule(policy.stallTimeout(), abortCall);
     stallTimer = timer;

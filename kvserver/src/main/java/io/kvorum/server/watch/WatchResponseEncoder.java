@@ -72,8 +72,8 @@ final class WatchResponseEncoder {
     };
   }
 
-  /// Encodes the next events of a large revision, either as a continuation of the current response
-  /// or as fragments.
+  /// Encodes the next batch of events of a large revision, either as a continuation of the current
+  /// response or as fragments.
   List<WatchFrame> continuationFrames(
       WatchMessage.ChunkedEvents message, List<WatchEvent> next, Position position) {
     WatchMessage.Recipient target = message.recipient();

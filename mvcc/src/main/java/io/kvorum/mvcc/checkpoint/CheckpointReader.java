@@ -35,7 +35,8 @@ public final class CheckpointReader implements AutoCloseable {
   private final CheckpointView view;
   private final CheckpointMetadata metadata;
   private final Path tempDir;
-  private @Nullable VersionSorter compactedVersions; // lazily built from the compacted versions
+  private @Nullable VersionSorter
+      compactedVersions; // the versions at the compacted revision; built lazily
 
   private CheckpointReader(CheckpointView view, Path tempDir) {
     this.tempDir = tempDir;

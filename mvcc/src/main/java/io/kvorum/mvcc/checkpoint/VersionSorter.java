@@ -50,7 +50,7 @@ final class VersionSorter implements Closeable {
   private record Run(long from, int count) {}
 
   /// @param path a temporary file to create; it is deleted on [#close] or when the process exits
-  /// @param memoryBytes the size of the sort buffer. Its index can take as much heap again
+  /// @param memoryBytes the size of the sort buffer. Its index can double the heap usage
   VersionSorter(Path path, int memoryBytes) throws IOException {
     this.file =
         FileChannel.open(

@@ -1,8 +1,8 @@
 /// Reads a store's full state and history in the order required for a backup.
 ///
-/// Compaction can drop history files from under a reader of the live store, but not from a
-/// checkpoint, which holds its own hard links. Usable from any thread; nothing here touches the
-/// live store.
+/// Compaction can delete history files while the live store is being read, but a checkpoint is
+/// unaffected because it holds its own hard links. These classes never access the live store and
+/// may be used from any thread.
 ///
 /// Start with [io.kvorum.mvcc.checkpoint.CheckpointReader].
 @NullMarked

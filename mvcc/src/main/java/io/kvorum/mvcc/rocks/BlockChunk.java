@@ -2,8 +2,8 @@ package io.kvorum.mvcc.rocks;
 
 import java.util.Arrays;
 
-/// A run of adjacent blocks and their total key count. Copy-on-write: a chunk is immutable once
-/// published (mvcc-N3).
+/// A sequence of adjacent blocks and their total key count. Copy-on-write: a chunk is immutable
+/// once published (mvcc-N3).
 final class BlockChunk {
   /// A chunk is split in two when it exceeds this many blocks.
   static final int MAX_BLOCKS = 128;

@@ -127,7 +127,7 @@ public final class BlockCountTracker implements KeyCounter {
     return median;
   }
 
-  /// Merges a small block into its left neighbor, if it has one with enough capacity.
+  /// Merges a small block into its left neighbor, if there is one with enough capacity.
   private boolean mergeLeft(int chunk, int block) {
     int leftChunk = block > 0 ? chunk : chunk - 1;
     if (leftChunk < 0) {

@@ -21,7 +21,7 @@ final class BulkHistoryWriter implements AutoCloseable {
   private List<Map.Entry<byte[], byte[]>> rows = new ArrayList<>();
   private long bytes;
 
-  // Accessed only by the running append, or between appends.
+  // Accessed only by the append task, or while none is running.
   private @Nullable ExternalSstFile file;
   private long fileBytes;
 
@@ -63,7 +63,7 @@ final class BulkHistoryWriter implements AutoCloseable {
     fileBytes = 0;
   }
 
-  /// Ingests all rows so far and makes them durable. More rows can be added afterward.
+  /// Ingests all rows added so far and makes them durable. More rows can be added afterward.
   void finish() {
     if (!rows.isEmpty()) {
       append();

@@ -128,7 +128,7 @@ public final class BulkRowWriter implements WritableView, AutoCloseable {
     return recycled;
   }
 
-  /// Makes all rows so far durable. More rows can be added afterward.
+  /// Makes all rows added so far durable. More rows can be added afterward.
   public void finish() {
     flushBuffer();
     history.finish();

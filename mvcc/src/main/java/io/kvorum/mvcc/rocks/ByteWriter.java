@@ -3,7 +3,7 @@ package io.kvorum.mvcc.rocks;
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
 
-/// A sequential encoder into an array of precomputed size (spec/mvcc.md §2).
+/// Encodes values sequentially into an array of precomputed size (spec/mvcc.md §2).
 final class ByteWriter {
   private final byte[] bytes;
   private int position;

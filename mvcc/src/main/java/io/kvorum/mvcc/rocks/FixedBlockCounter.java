@@ -36,7 +36,7 @@ public final class FixedBlockCounter implements KeyCounter {
     return index >= 0 ? index : -index - 2;
   }
 
-  /// Writes the count rows, from which [BlockCountTracker] takes over.
+  /// Writes the count rows, which [BlockCountTracker] maintains from then on.
   public void writeTo(WritableView rows) {
     for (int block = 0; block < fences.length; block++) {
       rows.put(ColumnFamily.COUNT, fences[block], BlockCountTracker.encode(counts[block]));

@@ -60,7 +60,7 @@ public final class HistoryEntry {
     return new HistoryEntry(rowKey, value);
   }
 
-  /// Encodes an entry. `cumulativeCost` must already include the entry's own cost.
+  /// Encodes an entry. `cumulativeCost` must already include the size of this entry.
   public static byte[] encode(
       long cumulativeCost, byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
     int size =

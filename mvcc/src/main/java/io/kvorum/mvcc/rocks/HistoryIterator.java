@@ -12,7 +12,8 @@ public final class HistoryIterator implements AutoCloseable {
   private final RowCursor rows;
   private final long lastMain;
 
-  // The next row must be (main, sub) or, if main is complete, (main + 1, 0).
+  // The next row must be (mainRevision, subRevision) or, if that revision is complete,
+  // (mainRevision + 1, 0).
   private long main;
   private int sub;
   private boolean started;

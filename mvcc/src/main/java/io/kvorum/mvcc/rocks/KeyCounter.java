@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
-/// Receives keys, in order, as they are added to and removed from the `latest` column family.
+/// Notified of each key added to or removed from the `latest` column family, in the order of the
+/// changes.
 public interface KeyCounter {
   void onKeyCreated(byte[] key);
 

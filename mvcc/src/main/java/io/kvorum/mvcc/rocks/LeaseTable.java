@@ -91,7 +91,8 @@ public final class LeaseTable {
     return attachedKeys(view, leaseId, after, limit, Long.MAX_VALUE);
   }
 
-  /// As above, but also stops once the total key length reaches `maxBytes`.
+  /// Like the overload without `maxBytes`, but also stops once the total key length reaches
+  /// `maxBytes`.
   public static List<byte[]> attachedKeys(
       StateView view, long leaseId, byte @Nullable [] after, int limit, long maxBytes) {
     List<byte[]> keys = new ArrayList<>();
@@ -114,7 +115,8 @@ public final class LeaseTable {
     return allAttachedKeysMatch(view, leaseId, null, condition);
   }
 
-  /// As above, but only for keys following `after`. A `null` lower bound starts at the first key.
+  /// Returns whether all attached keys following `after` match `condition`. A `null` lower bound
+  /// starts at the first key.
   public static boolean allAttachedKeysMatch(
       StateView view, long leaseId, byte @Nullable [] after, Predicate<byte[]> condition) {
     byte[] end = KeyLayout.prefixEnd(KeyLayout.attachmentPrefix(leaseId));

@@ -27,7 +27,7 @@ public record ReadLimit(Tier tier, int rows, long bytes, int tombstonesPerRow) {
     }
   }
 
-  /// Thrown when a read exceeds its limit. The read had no side effects.
+  /// Thrown when a read exceeds its limit. The aborted read has no side effects.
   public static final class ExceededException extends RuntimeException {
     ExceededException() {
       super("read limit exceeded", null, false, false);

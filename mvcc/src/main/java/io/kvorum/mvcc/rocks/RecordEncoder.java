@@ -123,8 +123,8 @@ public final class RecordEncoder {
     }
   }
 
-  /// A level that the predecessor lacks always points at this record, because the first ordinal
-  /// with level i is divisible by 8^i.
+  /// A level that the predecessor does not have always points to this record, because the first
+  /// ordinal with level i is divisible by 8^i.
   private long pointerMain(SkipPointers previous, long ordinal, int level) {
     return isSelfPointer(ordinal, level) ? main : previous.main(level);
   }

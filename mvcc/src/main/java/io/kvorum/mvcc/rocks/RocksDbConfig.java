@@ -59,7 +59,8 @@ final class RocksDbConfig implements AutoCloseable {
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
   private final long memtableBytes;
 
-  /// @param memory takes over the caller's reference, which is released on close
+  /// @param memory the shared native memory; this object takes ownership of the caller's reference
+  ///   and releases it on close
   RocksDbConfig(NativeMemory memory) {
     this.memory = memory;
     this.memtableBytes = Math.min(MAX_MEMTABLE_BYTES, memory.memtableBytes());
@@ -188,8 +189,8 @@ final class RocksDbConfig implements AutoCloseable {
     return options;
   }
 
-  /// Returns the descriptors of the unused default column family and then of each [ColumnFamily],
-  /// in order.
+  /// Returns the descriptor for the unused default column family, followed by one for each
+  /// [ColumnFamily], in order.
   List<ColumnFamilyDescriptor> families() {
     return families;
   }

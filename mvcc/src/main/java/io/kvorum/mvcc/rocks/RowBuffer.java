@@ -85,7 +85,7 @@ final class RowBuffer {
     return (byte) columnFamily.ordinal();
   }
 
-  /// Returns the slot that holds this key, or the free slot to insert it into.
+  /// Returns the slot that holds this key, or the empty slot to insert it into.
   private int slotOf(ColumnFamily columnFamily, byte[] key, int hash) {
     int slot = firstSlot(hash);
     while (slots[slot] != FREE && !matches(slots[slot], columnFamily, key, hash)) {

@@ -2,8 +2,8 @@ package io.kvorum.mvcc.rocks;
 
 /// A cursor over one column family in ascending key order, initially positioned at the first row.
 ///
-/// It must be closed by the method that opened it, because a native iterator that outlives its
-/// database crashes the process. Returned arrays are copies owned by the caller.
+/// The caller must close it before returning, because a native iterator that outlives its database
+/// crashes the process. Returned arrays are copies owned by the caller.
 public interface RowCursor extends AutoCloseable {
   /// Returns whether the cursor is positioned at a row. Throws [StorageException] on a disk error.
   boolean isValid();

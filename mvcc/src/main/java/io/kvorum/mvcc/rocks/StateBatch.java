@@ -314,8 +314,8 @@ public final class StateBatch implements WritableView, AutoCloseable {
     return bytes;
   }
 
-  /// Discards all pending rows and deletes the spilled ones, which would otherwise be left trailing
-  /// the rows of a later, smaller batch.
+  /// Discards all pending rows and deletes the spilled ones, which would otherwise be left behind
+  /// if a later batch wrote fewer rows.
   public void rollback() {
     spills.await();
     spills.getAndResetBytes();

@@ -312,7 +312,7 @@ public final class StateDb implements AutoCloseable {
     return new DbCursor(iterator, options, this::reportFailure, lowerBound, upperBound);
   }
 
-  /// Takes a snapshot of all writes so far. The caller must close it.
+  /// Takes a snapshot that includes all prior writes. The caller must close it.
   public SnapshotView newSnapshotView() {
     return new SnapshotView(this, db.getSnapshot());
   }
@@ -369,7 +369,7 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Starts an external SST file for ingestion.
+  /// Creates an external SST file for ingestion.
   ExternalSstFile newExternalFile(ColumnFamily columnFamily) {
     String path = db.getName() + "/new-" + externalFileCount.incrementAndGet();
     return new ExternalSstFile(

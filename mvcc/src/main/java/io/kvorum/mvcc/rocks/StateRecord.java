@@ -7,7 +7,7 @@ package io.kvorum.mvcc.rocks;
 /// @param currentRevision the current main revision; 1 for an empty store
 /// @param compacted the logical compacted revision; −1 before the first compaction
 /// @param liveBytes the sum of (64 + key + value) over all live keys
-/// @param cumulativeHistoryBytes the total cost of all history entries ever written
+/// @param cumulativeHistoryBytes the total logical size of all history entries ever written
 /// @param compactedHistoryBytes the portion of that total removed by compaction
 /// @param liveHashSum the sum of all live record hashes, modulo 2^64 (mvcc-H3)
 /// @param lastDeleteRevision the main revision of the latest delete, or 0 if there is none

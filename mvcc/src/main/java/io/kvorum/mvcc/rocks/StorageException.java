@@ -61,7 +61,8 @@ public final class StorageException extends RuntimeException {
   public static Kind kindOf(Throwable failure) {
     for (Throwable t = failure; t != null; t = t.getCause()) {
       String message = String.valueOf(t.getMessage());
-      if (message.contains("Too many open files")) { // neither Java nor RocksDB has a code for it
+      if (message.contains(
+          "Too many open files")) { // neither Java nor RocksDB has an error code for this
         return Kind.TOO_MANY_OPEN_FILES;
       } else if (message.contains("No space left on device")
           || message.contains("quota exceeded")) {

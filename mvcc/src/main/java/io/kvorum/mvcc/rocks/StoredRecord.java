@@ -199,7 +199,7 @@ public final class StoredRecord {
     return to - from;
   }
 
-  /// Copies the encoded record into `target` at offset `offset`.
+  /// Copies the encoded record into `target`, starting at `offset`.
   public void copyTo(byte[] target, int offset) {
     System.arraycopy(bytes, from, target, offset, to - from);
   }

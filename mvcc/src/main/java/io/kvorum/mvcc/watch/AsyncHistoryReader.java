@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 
 /// Loads history slices on worker threads for the unsynced watchers of all event loops.
 ///
-/// Writes take priority. Event loop lag in picking up a slice indicates that the machine is busy,
-/// so the next read backs off for a multiple of that lag. The backoff ends early once the store has
+/// Writes take priority. If an event loop is slow to pick up a slice, the machine is busy, so the
+/// next read backs off for a multiple of that lag. The backoff ends early once the store has
 /// written enough new revisions: half the size of the last slice for a single reader, and fewer
 /// with more readers. Backoff therefore never prevents a reader from catching up.
 ///
@@ -199,7 +199,8 @@ final class AsyncHistoryReader {
         });
   }
 
-  /// Stops all reads. Once the in-flight reads finish, nothing here holds the store open.
+  /// Stops all reads. Once the in-flight reads have finished, this reader holds no references to
+  /// the store's data.
   void close() {
     closed = true;
     open.forEach(ChunkedEventReader::release);

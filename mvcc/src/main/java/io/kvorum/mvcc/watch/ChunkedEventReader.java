@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /// Streams one watcher's events, in chunks, from a revision that is too large to buffer. The events
-/// remain readable until this is closed.
+/// remain readable until the reader is closed.
 ///
 /// Confined to the stream's event loop; chunks are read on worker threads.
 public final class ChunkedEventReader {
@@ -64,8 +64,8 @@ public final class ChunkedEventReader {
   }
 
   /// Reads the next non-empty chunk and passes it to `callback` as a task on the event loop, unless
-  /// this has been closed. Must not be called again until the callback has run, or after the last
-  /// event.
+  /// the reader has been closed. Must not be called again until the callback has run, or after the
+  /// last event.
   public void next(Consumer<List<WatchEvent>> callback) {
     workers.execute(
         () -> {

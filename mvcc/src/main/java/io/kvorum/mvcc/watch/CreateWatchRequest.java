@@ -13,7 +13,7 @@ public record CreateWatchRequest(WatcherId id, KeyRange range, Start start, Set<
 
   /// The watcher's ID within its stream.
   public sealed interface WatcherId {
-    /// Assigns the next free ID, counting from 0. Assigned IDs are never reused.
+    /// Assigns the next available ID, starting from 0. Assigned IDs are never reused.
     record Auto() implements WatcherId {}
 
     /// A client-specified ID, which must not be in use on the stream.

@@ -83,7 +83,7 @@ final class IntervalTree {
 
   private static @Nullable Node remove(@Nullable Node node, KeyRange range) {
     if (node == null) {
-      throw new IllegalArgumentException("no such range");
+      throw new IllegalArgumentException("range not found in the interval tree");
     }
     int order = compare(range, node.watchers.range());
     if (order < 0) {
@@ -130,7 +130,7 @@ final class IntervalTree {
   private static Node rotateLeft(Node node) {
     Node pivot = node.right;
     if (pivot == null) {
-      throw new IllegalStateException("missing pivot node");
+      throw new IllegalStateException("cannot rotate without a pivot node");
     }
     node.right = pivot.left;
     node.refresh();
@@ -142,7 +142,7 @@ final class IntervalTree {
   private static Node rotateRight(Node node) {
     Node pivot = node.left;
     if (pivot == null) {
-      throw new IllegalStateException("missing pivot node");
+      throw new IllegalStateException("cannot rotate without a pivot node");
     }
     node.left = pivot.right;
     node.refresh();

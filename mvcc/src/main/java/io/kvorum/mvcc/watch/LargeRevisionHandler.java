@@ -33,7 +33,7 @@ final class LargeRevisionHandler {
   private int activeDeliveries;
   private long lastLargeRevision = NONE;
 
-  /// @param catchUpScheduler advances the groups, and calls [#startSizingPass()] at the end of each
+  /// @param catchUpScheduler advances the groups and calls [#startSizingPass()] at the end of each
   ///   run
   LargeRevisionHandler(
       AsyncHistoryReader history,

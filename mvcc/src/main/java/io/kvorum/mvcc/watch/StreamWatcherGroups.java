@@ -18,7 +18,8 @@ import java.util.List;
 /// not match cost the stream nothing.
 final class StreamWatcherGroups {
   /// Watchers that start far apart get separate groups, so that a nearly synced watcher does not
-  /// wait for one far behind. At this limit, new watchers join the group that is furthest behind.
+  /// wait for one that is far behind. Once this limit is reached, new watchers join the group that
+  /// is furthest behind.
   private static final int MAX_UNSYNCED_GROUPS = 4;
 
   private final WatchStream stream;
@@ -97,8 +98,8 @@ final class StreamWatcherGroups {
     }
   }
 
-  /// Sends events from the revision just matched. If the stream cannot accept them, the live group
-  /// becomes unsynced.
+  /// Sends the events from the revision that was just matched. If the stream cannot accept them,
+  /// the live group becomes unsynced.
   void deliverLive(WatchEventBatch batch, RevisionBlock block) {
     if (liveIsSynced && stream.accepts(batch)) {
       stream.deliver(batch, block.revision());
@@ -144,7 +145,8 @@ final class StreamWatcherGroups {
     removeGroup(group);
   }
 
-  /// Cancels the watchers in `group` that need history below `compacted`. The others continue.
+  /// Cancels the watchers in `group` that need history below `compacted`. The other watchers are
+  /// unaffected.
   void cancelBelow(WatcherGroup group, long compacted) {
     for (Watcher watcher : stream.watchersOf(group)) {
       if (Math.max(watcher.minRevision(), group.position()) < compacted) {

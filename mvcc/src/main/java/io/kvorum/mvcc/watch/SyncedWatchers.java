@@ -39,7 +39,7 @@ final class SyncedWatchers {
     index.remove(watcher.leaveSynced());
   }
 
-  /// Matches the next revision against the synced streams and advances the position.
+  /// Matches the next revision against the synced watchers and advances the position.
   Collection<WatchEventBatch> match(RevisionBlock block) {
     Invariant.check(
         block.revision() == position,

@@ -20,8 +20,8 @@ final class WatchFeed {
   /// Appends and publishes the revisions of an applied batch. Must be called on the `apply` thread.
   ///
   /// The ring buffer must hold consecutive revisions, so it is reset after a gap, which occurs when
-  /// revisions are skipped for lack of watchers or a snapshot is installed. Watchers read missing
-  /// revisions from history.
+  /// revisions are skipped because there are no watchers, or when a snapshot is installed. Watchers
+  /// read missing revisions from history.
   void publish(List<ChangeSet> changes, PublishedState publishedState, Subscribers subscribers) {
     switch (subscribers) {
       case PRESENT -> {

@@ -27,7 +27,7 @@ final class WatchLoop {
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private boolean draining;
 
-  // Accessed from any thread.
+  // May be accessed from any thread.
   private final AtomicBoolean runScheduled = new AtomicBoolean();
   private final AtomicInteger openStreams = new AtomicInteger();
 

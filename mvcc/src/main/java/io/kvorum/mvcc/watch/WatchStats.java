@@ -18,7 +18,7 @@ public final class WatchStats {
     return streams.sum();
   }
 
-  /// Watchers of all streams (`etcd_debugging_mvcc_watcher_total`).
+  /// Watchers across all streams (`etcd_debugging_mvcc_watcher_total`).
   public long watchers() {
     return watchers.sum();
   }

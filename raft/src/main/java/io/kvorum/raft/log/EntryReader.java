@@ -10,9 +10,9 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Reads a range of entries from disk, verifying every frame. Can run on any thread. It opens its
-/// own file handles, so it does not interfere with the writer and can finish reading a segment that
-/// is dropped concurrently.
+/// Reads a range of entries from disk, verifying every frame. May be used from any thread. It opens
+/// its own file handles, so it does not interfere with the writer and can finish reading a segment
+/// that is dropped concurrently.
 final class EntryReader {
   private final LogFiles files;
   private final EntryIndex.View view;

@@ -94,7 +94,7 @@ final class FrameBuffer {
   /// The position of a frame and the preceding log state that it records.
   ///
   /// @param offset the file offset
-  /// @param syncedSequence the highest sequence known to be synced
+  /// @param syncedSequence the highest sequence number known to be synced
   record FrameContext(
       int salt, long offset, long sequence, long syncedSequence, int previousChain) {}
 }

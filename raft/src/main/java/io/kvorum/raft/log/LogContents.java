@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The state obtained by replaying the log's records in order: the latest hard state, the latest
-/// marker, and the valid entries (raft-W5). Built during recovery and then maintained by the `log`
-/// thread.
+/// snapshot metadata, and the valid entries (raft-W5). Built during recovery and then maintained by
+/// the `log` thread.
 ///
 /// Each [#apply] overload returns a validation error, or null if the record is valid. An error
-/// indicates corruption during recovery and a bug in the writer.
+/// indicates corruption if it occurs during recovery, and a bug if it occurs in the writer.
 final class LogContents {
   private HardState hardState = HardState.NONE;
   private @Nullable SnapshotMarker marker;
@@ -33,12 +33,12 @@ final class LogContents {
     return hardState;
   }
 
-  /// The latest marker. Null only if log creation never completed.
+  /// The latest snapshot metadata. Null only if log creation never completed.
   @Nullable SnapshotMarker marker() {
     return marker;
   }
 
-  /// The id preceding the first entry.
+  /// The ID preceding the first entry.
   EntryId previous() {
     return terms.base();
   }
@@ -117,7 +117,7 @@ final class LogContents {
 
   @Nullable String apply(SnapshotMarker next, MarkerMode mode) {
     if (mode != modeOf(next) && !isBeforeLogStart(next)) {
-      return "marker %s has mode %s, but the log contains (%s, %s]"
+      return "snapshot %s has mode %s, but the log contains (%s, %s]"
           .formatted(next.id(), mode, previous(), last());
     }
     if (mode == MarkerMode.REPLACE) {
@@ -129,8 +129,8 @@ final class LogContents {
     return null;
   }
 
-  /// Determines whether writing this marker keeps the existing entries (raft-S5). They are kept if
-  /// the log contains the marker's entry.
+  /// Determines whether recording this snapshot keeps the existing entries (raft-S5). They are kept
+  /// if the log contains the snapshot's last entry.
   MarkerMode modeOf(SnapshotMarker next) {
     return contains(next.id()) || isBeforeLogStart(next) ? MarkerMode.RETAIN : MarkerMode.REPLACE;
   }
@@ -141,7 +141,7 @@ final class LogContents {
         && terms.termAt(id.index()) == id.term();
   }
 
-  /// Whether the marker refers to an entry whose term is no longer known, in which case it cannot
+  /// Whether the snapshot ends at an entry whose term is no longer known, in which case it cannot
   /// conflict with the log.
   private boolean isBeforeLogStart(SnapshotMarker next) {
     return next.id().index() < previous().index()

@@ -20,9 +20,9 @@ sealed interface LogRecord {
   /// Marks a clean shutdown. Everything before this record was synced before it was written.
   record CleanShutdown() implements LogRecord {}
 
-  /// How a snapshot marker affects the entries written before it (Raft §7, raft-S5).
+  /// How a snapshot record affects the entries written before it (Raft §7, raft-S5).
   enum MarkerMode {
-    /// The log contains the marker's id or starts after it; entries after the marker are kept.
+    /// The log contains the snapshot's last entry or starts after it; later entries are kept.
     RETAIN(1),
     /// The log conflicts with the snapshot or is too short: all entries are discarded.
     REPLACE(2);

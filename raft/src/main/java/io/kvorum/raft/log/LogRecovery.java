@@ -34,7 +34,7 @@ final class LogRecovery {
   ///
   /// @param headers the headers of all segments, in order
   /// @param scan the scan of those segments
-  /// @param marker the marker to pass to the core
+  /// @param marker the snapshot metadata to pass to the core
   record Result(
       List<SegmentHeader> headers,
       LogScan scan,
@@ -133,7 +133,7 @@ final class LogRecovery {
         && scan.firstUnsynced().sequence() != scan.end().sequence();
   }
 
-  /// Rewrites the clean-close frame in place, since it might exist only in the page cache
+  /// Rewrites the clean-shutdown frame in place, since it might exist only in the page cache
   /// (raft-W9). The next frame is appended after it. Rewriting identical bytes is safe even if
   /// interrupted, whereas overwriting them with different bytes could leave a mix that looks like
   /// corruption.
@@ -164,7 +164,7 @@ final class LogRecovery {
 
   /// A compacted log can start with an entry that overwrote an older one, in which case the term of
   /// the preceding entry is unknown. The first entry is then dropped and serves only as the base
-  /// id.
+  /// ID.
   private static void dropEntryAfterUnknownTerm(LogContents contents) {
     EntryId previous = contents.previous();
     if (previous.term() == 0 && previous.index() > 0) {
@@ -204,7 +204,7 @@ final class LogRecovery {
     return new HardState(stored.termAndVote(), commitIndex);
   }
 
-  /// The bootstrap marker represents an empty state, so it needs no snapshot (raft-M14).
+  /// The bootstrap metadata represents an empty state, so it needs no snapshot data (raft-M14).
   private static boolean isBootstrapState(LogContents contents, long storeAppliedIndex) {
     return storeAppliedIndex == 0 && contents.previous().equals(new EntryId(1, 1));
   }

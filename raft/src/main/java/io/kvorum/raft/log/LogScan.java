@@ -28,7 +28,7 @@ final class LogScan {
 
   /// A frame boundary.
   ///
-  /// @param sequence the sequence of the next frame
+  /// @param sequence the sequence number of the next frame
   /// @param chain the chained checksum of the previous frame
   record Position(long offset, long sequence, int chain) {
     static Position startOf(SegmentHeader header) {
@@ -82,7 +82,7 @@ final class LogScan {
   }
 
   /// The start of the first frame that might not be durable, or [#end] if all are. After a clean
-  /// shutdown this can only be the close frame, because everything else was synced before it was
+  /// shutdown this can only be the shutdown frame, because everything else was synced before it was
   /// written.
   Position firstUnsynced() {
     return unsynced.isEmpty() ? end : unsynced.getFirst();

@@ -21,7 +21,7 @@ public interface LogStore extends AutoCloseable {
   List<Entry> read(long fromIndex, long toIndexExclusive, long maxBytes) throws IOException;
 
   /// Drops entries up to `index`, in whole segments and no further than the latest durable snapshot
-  /// marker. The state store must have persisted everything up to `index`.
+  /// record. The state store must have persisted everything up to `index`.
   void dropPrefix(long index) throws IOException;
 
   /// Durably records a clean shutdown and closes the log.

@@ -88,7 +88,7 @@ final class RecordReader {
     return switch (subtype) {
       case 1 -> LogRecord.MarkerMode.RETAIN;
       case 2 -> LogRecord.MarkerMode.REPLACE;
-      default -> throw unknown("marker mode " + subtype);
+      default -> throw unknown("snapshot mode " + subtype);
     };
   }
 

@@ -9,8 +9,8 @@ import java.util.Optional;
 /// The log metadata found by recovery. Entries are read on demand.
 ///
 /// @param hardState the latest hard state, with the highest known commit index (raft-RC2, raft-RC4)
-/// @param marker the latest marker at or below the state store's applied index
-/// @param previous the id preceding the first readable entry
+/// @param marker the latest snapshot metadata at or below the state store's applied index
+/// @param previous the ID preceding the first readable entry
 /// @param last the last entry, or `previous` if the log is empty
 /// @param termStarts the terms of all entries after `previous`, in index order
 /// @param committedConfigurationIndex the index of the latest configuration entry known to be

@@ -10,7 +10,7 @@ import java.util.UUID;
 /// @param capacity the size of the preallocated file
 /// @param number the segment's position in the log, starting at 1
 /// @param previous the last entry before this segment
-/// @param firstSequence the sequence of the first frame
+/// @param firstSequence the sequence number of the first frame
 /// @param syncedSequence the last frame that was synced before the file was renamed into place
 /// @param start the end offset and chained checksum of the previous segment
 record SegmentHeader(

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 /// disk is full (raft-W11).
 ///
 /// The spare grows in chunks as the active segment fills, and each chunk is synced separately.
-/// Writing a whole segment in one go would saturate the disk and delay the log's own syncs.
+/// Writing a whole segment at once would saturate the disk and delay the log's own syncs.
 ///
 /// [#preallocateAhead], [#take] and [#close] are called on the `log` thread. Preallocation runs in
 /// the background and never touches a live segment. Files are filled with zeros rather than left
@@ -28,7 +28,8 @@ final class SegmentPreallocator {
   /// The most recently requested size of the spare.
   private int requestedBytes;
 
-  /// Whether the log is blocked waiting for the spare, in which case the rest is written in one go.
+  /// Whether the log is blocked waiting for the spare, in which case the remainder is written in a
+  /// single step.
   private volatile boolean isWriterWaiting;
 
   private volatile boolean isReserveUsed;
@@ -70,8 +71,8 @@ final class SegmentPreallocator {
   }
 
   /// Returns a zero-filled file of at least `requiredBytes`. The caller must rename it to a segment
-  /// name before the next call. Since the log blocks on this, the rest of the spare is written in
-  /// one go.
+  /// name before the next call. Since the log blocks on this call, the remainder of the spare is
+  /// written in a single step.
   PreallocatedFile take(long requiredBytes) throws IOException {
     isWriterWaiting = true;
     growTo(options.segmentBytes());

@@ -4,8 +4,8 @@ import io.kvorum.raft.SnapshotMarker;
 import io.kvorum.raft.log.LogRecord.MarkerMode;
 import java.nio.ByteBuffer;
 
-/// The first frame of a segment. It repeats the hard state and the latest marker so that the log
-/// can start at any segment.
+/// The first frame of a segment. It repeats the hard state and the latest snapshot metadata so that
+/// the log can start at any segment.
 final class SegmentPreamble {
   private SegmentPreamble() {}
 

@@ -63,7 +63,8 @@ final class SegmentReader implements Closeable {
         int checksum,
         int chain)
         implements ReadResult {
-      /// Whether this frame has the expected sequence and continues the given checksum chain.
+      /// Whether this frame has the expected sequence number and continues the given checksum
+      /// chain.
       boolean isSuccessorOf(int previousChain, long expectedSequence) {
         return sequence == expectedSequence && chain == Checksum.chain(previousChain, checksum);
       }

@@ -161,7 +161,7 @@ public final class SegmentedLog implements LogStore {
     try {
       if (active.isUnsynced()) {
         write(active);
-        sync(); // the marker must be durable first
+        sync(); // the snapshot record must be durable first
       }
       while (segments.size() > 1 && secondSegment().previous().index() <= limit) {
         dropFirstSegment();
@@ -213,7 +213,7 @@ public final class SegmentedLog implements LogStore {
   }
 
   /// Returns the exclusive end of the run of commands that fit in one frame starting at `start`. A
-  /// command that truncates the log or contains a marker always starts a new frame.
+  /// command that truncates the log or contains snapshot metadata always starts a new frame.
   private int endOfFrame(List<Persist> commands, int start) {
     long last = contents.last().index();
     long bytes = 0;
@@ -359,8 +359,8 @@ public final class SegmentedLog implements LogStore {
 
   /// Drops the first segment. The file is deleted in the background because deletion can be slow.
   /// Files are deleted durably, one at a time and oldest first, since a gap between segments would
-  /// be treated as corruption. If a crash preempts a deletion, the segment is simply part of the
-  /// log again after recovery.
+  /// be treated as corruption. If the process crashes before a deletion, the segment simply
+  /// reappears in the log after recovery.
   private void dropFirstSegment() {
     EntryId before = secondSegment().previous();
     long number = segments.removeFirst().number();

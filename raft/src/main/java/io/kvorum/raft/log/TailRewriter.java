@@ -11,7 +11,7 @@ import java.util.List;
 /// the old file could report success without writing them.
 ///
 /// A short last segment is rewritten in full and replaced by a rename, so repeated crashes leave
-/// only one small segment. A long one is cut at its first unsynced frame, and the new segment's
+/// only one small segment. A long one is split at its first unsynced frame, and the new segment's
 /// header records that offset.
 final class TailRewriter {
   private static final String TEMP_FILE = "rewrite" + LogFileNames.TEMP_SUFFIX;

@@ -19,7 +19,8 @@ final class TornTail {
   private final long offset;
   private final long missingSequence;
 
-  /// Inspects the tail at `offset`, where no valid frame with sequence `missingSequence` was found.
+  /// Inspects the tail at `offset`, where no valid frame with sequence number `missingSequence` was
+  /// found.
   TornTail(SegmentReader reader, long offset, long missingSequence) {
     this.reader = reader;
     this.offset = offset;

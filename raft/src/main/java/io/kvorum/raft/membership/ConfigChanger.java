@@ -79,7 +79,7 @@ public final class ConfigChanger {
   }
 
   /// A demoted voter keeps its vote in the outgoing configuration and becomes a learner only when
-  /// the joint configuration is left.
+  /// the group leaves the joint configuration.
   private static Configuration enterJoint(
       Configuration from,
       NavigableSet<MemberId> voters,

@@ -11,8 +11,9 @@ import java.util.TreeSet;
 ///
 /// `outgoing` is non-empty only in a joint configuration, where elections and commits require
 /// separate majorities of `voters` and `outgoing` (Raft §6). A voter being demoted still votes in
-/// `outgoing`; it is listed in `learnersNext` and becomes a learner when the joint configuration is
-/// left (raft-M6). `autoLeave` makes the leader leave the joint configuration automatically.
+/// `outgoing`; it is listed in `learnersNext` and becomes a learner when the group leaves the joint
+/// configuration (raft-M6). `autoLeave` makes the leader leave the joint configuration
+/// automatically.
 ///
 /// The configuration is empty only on a member that has not yet learned its group's membership.
 /// Such a member has no quorum and cannot campaign.
@@ -82,7 +83,7 @@ public record Configuration(
         && (outgoing.isEmpty() || (outgoing.size() == 1 && outgoing.contains(member)));
   }
 
-  /// All voters (incoming and outgoing) and learners, in id order.
+  /// All voters (incoming and outgoing) and learners, in ID order.
   public NavigableSet<MemberId> members() {
     NavigableSet<MemberId> members = new TreeSet<>(voters);
     members.addAll(outgoing);

@@ -1,4 +1,4 @@
-/// Group membership: member ids, configurations, and the valid transitions between them (Raft §6,
+/// Group membership: member IDs, configurations, and the valid transitions between them (Raft §6,
 /// thesis §4). Configurations are immutable; applying a change validates it and returns a new
 /// configuration.
 ///

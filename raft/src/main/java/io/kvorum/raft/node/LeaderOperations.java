@@ -24,8 +24,8 @@ public interface LeaderOperations {
   boolean proposeConfigChange(long token, ConfigChange change, ByteString payload);
 
   /// Requests a leadership transfer to `target`. An invalid request results in a rejection for
-  /// `token`. Otherwise the status reflects a successful transfer, and the transfer has failed if
-  /// it does not change within an election timeout (raft-L4).
+  /// `token`. Otherwise, success is reflected in the status; if the status does not change within
+  /// an election timeout, the transfer has failed (raft-L4).
   ///
   /// @return false if the inbox is full
   boolean transferLeadership(long token, MemberId target);

@@ -8,8 +8,8 @@ import io.kvorum.raft.SnapshotMarker;
 import java.util.List;
 
 /// Receives events from a [RaftNode]. All methods are called on the `raft` thread except
-/// [#onFailure], which can be called on any thread. They must not block, since that would delay the
-/// next batch.
+/// [#onFailure], which may be called from any thread. They must not block, since that would delay
+/// the next batch.
 public interface RaftListener {
   /// Delivers entries to apply, in index order, including each leader's initial no-op entry. Every
   /// entry is delivered once per boot and is durable locally. `RaftOptions.Limits` bounds the
@@ -27,9 +27,9 @@ public interface RaftListener {
   /// later.
   void onSnapshotRequested(SnapshotRequest request);
 
-  /// Instructs the listener to stream the ready snapshot to the envelope's recipient, followed by
-  /// the envelope itself. The listener must always call [RaftNode#snapshotSent] afterward, because
-  /// nothing else is sent to that member until it does.
+  /// Instructs the listener to stream the prepared snapshot to the envelope's recipient, followed
+  /// by the envelope itself. The listener must always call [RaftNode#snapshotSent] afterward,
+  /// because nothing else is sent to that member until it does.
   void onSnapshotOffered(Envelope offer);
 
   /// The read can be served once everything up to `index` is applied.

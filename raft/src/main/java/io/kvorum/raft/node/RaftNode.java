@@ -84,10 +84,10 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     this.status = buildStatus(core.currentRole());
   }
 
-  /// Starts the `raft` thread. Can be called only once. The node takes ownership of the log and is
-  /// responsible for closing it.
+  /// Starts the `raft` thread. Must be called at most once. The node takes ownership of the log and
+  /// is responsible for closing it.
   ///
-  /// @param listener can be called before this method returns
+  /// @param listener may be called before this method returns
   /// @param peers the transport for outgoing messages
   public void start(RaftListener listener, RaftMessageSender peers) {
     Invariant.check(loop == null, "the raft thread is already started");

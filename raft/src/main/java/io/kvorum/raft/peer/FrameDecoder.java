@@ -30,12 +30,12 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
   private static final byte[] EMPTY = new byte[0];
 
   private int maxBytes = MAX_HANDSHAKE_BYTES;
-  private long length; // of the next frame; may be partially read
+  private long length; // length of the next frame; may be partially read
   private int lengthBytes;
   private byte @Nullable [] frame; // null between frames
   private int filled;
   private boolean isDiscarding;
-  private boolean hasEmitted; // since the last socket read
+  private boolean hasEmitted; // whether a frame was emitted since the last socket read
 
   /// Sets the maximum size of subsequent frames.
   void setMaxFrameBytes(int bytes) {

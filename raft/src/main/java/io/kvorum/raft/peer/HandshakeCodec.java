@@ -163,7 +163,7 @@ final class HandshakeCodec {
         : Optional.empty();
   }
 
-  /// Returns the cause and remedy if the verdict rejects this member's data directory.
+  /// Returns the cause and remedy if the result is a rejection of this member's data directory.
   static Optional<String> remediationFor(HandshakeReply.Verdict verdict) {
     String remedy =
         "; remove this member from the cluster and add it again with empty data and log"
@@ -191,7 +191,7 @@ final class HandshakeCodec {
     };
   }
 
-  /// Formats a verdict for log messages, for example `wrong cluster`.
+  /// Formats a handshake result for log messages, for example `wrong cluster`.
   static String describe(Enum<?> verdict) {
     return verdict.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

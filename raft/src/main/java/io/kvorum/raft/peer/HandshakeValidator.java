@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 /// effects.
 ///
 /// Checks run in [Verdict] order, from most to least general: if the sender uses an unsupported
-/// protocol or belongs to another cluster, its member id is irrelevant.
+/// protocol or belongs to another cluster, its member ID is irrelevant.
 final class HandshakeValidator {
   /// The oldest supported protocol version. If the sender supports a newer version than this
   /// member, the two use the lower of their maximum versions.
@@ -30,7 +30,7 @@ final class HandshakeValidator {
   }
 
   /// @param version the sender's maximum protocol version
-  /// @param knownPeer the stored record for the sender's member id, if any
+  /// @param knownPeer the stored record for the sender's member ID, if any
   Verdict validate(int version, PeerIdentity sender, Optional<KnownPeer> knownPeer) {
     if (version < MIN_VERSION) {
       return Verdict.UNSUPPORTED_VERSION;
@@ -72,9 +72,9 @@ final class HandshakeValidator {
     /// The members were restored from different backups, so identical logs do not imply identical
     /// state.
     DIFFERENT_BACKUP,
-    /// The member id was previously seen with a different store.
+    /// The member ID was previously seen with a different store.
     STORE_REPLACED,
-    /// The member id was previously seen with a higher boot epoch.
+    /// The member ID was previously seen with a higher boot epoch.
     OUTDATED_BOOT,
     /// The connection's certificate belongs to a different member. Checked by [PeerServer], since
     /// this class has no access to the certificate.

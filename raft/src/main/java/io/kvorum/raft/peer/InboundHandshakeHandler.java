@@ -80,7 +80,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Sends the handshake reply. All state that the verdict depends on is already durable.
+  /// Sends the handshake reply. All state that the result depends on is already durable.
   private void sendReply(HandshakeRequest handshakeRequest, Verdict verdict) {
     if (state != State.VALIDATING || !channel.isActive()) {
       return;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// stops. Not thread-safe; used on the `peer-files` thread.
 public final class KnownPeers {
   /// Far more than any cluster has, even counting removed members. Bounds the state that a peer can
-  /// create by forging member ids.
+  /// create by forging member IDs.
   static final int MAX_MEMBERS = 4096;
 
   static final String FILE = "known-peers";

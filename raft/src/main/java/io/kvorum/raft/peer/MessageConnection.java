@@ -43,7 +43,8 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private long receivedBytes;
   private boolean hasReceivedMessage;
   private @Nullable PeerLink sender; // null unless used for sending
-  private Iterator<Envelope> fragments = Collections.emptyIterator(); // of the message being sent
+  private Iterator<Envelope> fragments =
+      Collections.emptyIterator(); // remaining fragments of the message being sent
   private boolean isClosed;
 
   /// @param dialedAddress the dialed address, or empty for an inbound connection

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Any thread can add messages; only the link's event loop removes them.
 final class OutgoingQueue {
-  /// Further heartbeats are of no use to a peer that is already this far behind.
+  /// Additional heartbeats are useless to a peer that is already this far behind.
   private static final int MAX_URGENT_MESSAGES = 64;
 
   private final Lane urgent = new Lane(MAX_URGENT_MESSAGES, Long.MAX_VALUE);

@@ -35,10 +35,12 @@ final class PeerDialer {
   private final Backoff backoff;
   private final Map<PeerAddress, String> lastErrors = new HashMap<>();
   private List<PeerAddress> addresses = List.of();
-  private int failures; // since the last connection to or from the peer
-  private int refusedConnects; // consecutive
+  private int failures; // failed attempts since the last connection to or from the peer
+  private int refusedConnects; // consecutive refused connection attempts
   private boolean isDownReported = true; // cleared when an outbound connection is lost
-  private boolean isRejected; // by the peer, since the last connection to or from it
+  private boolean
+      isRejected; // whether the peer has rejected this member since the last connection to or from
+                  // it
   private @Nullable Attempt attempt;
   private @Nullable ScheduledFuture<?> retry;
 
@@ -150,8 +152,8 @@ final class PeerDialer {
     }
   }
 
-  /// A running peer always listens, so if all its addresses refuse connections after one was lost,
-  /// its process has exited.
+  /// A running peer is always listening. If a connection was lost and all of the peer's addresses
+  /// now refuse connections, its process has exited.
   private void reportIfDown() {
     if (!isDownReported && refusedConnects >= addresses.size()) {
       isDownReported = true;

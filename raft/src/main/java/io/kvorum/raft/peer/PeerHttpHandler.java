@@ -24,9 +24,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Responds to a single HTTP/1 GET with a JSON body and closes the connection. Unknown paths return
-/// 404. Every response includes the cluster id. Netty's HTTP codec precedes this handler and limits
-/// the size of the request line and headers.
+/// Responds to a single HTTP/1 GET with a JSON body and closes the connection. A 404 is returned
+/// for unknown paths. Every response includes the cluster ID. Netty's HTTP codec precedes this
+/// handler and limits the size of the request line and headers.
 ///
 /// Confined to the connection's event loop.
 final class PeerHttpHandler extends ChannelInboundHandlerAdapter {

@@ -3,8 +3,8 @@ package io.kvorum.raft.peer;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Set;
 
-/// Receives transport events. Methods can be called on event loops, the `peer-files` thread,
-/// snapshot threads, or a thread whose message was dropped. They must not block or throw.
+/// Receives transport events. Methods may be called from event loops, the `peer-files` thread,
+/// snapshot threads, or the thread that sent a dropped message. They must not block or throw.
 public interface PeerListener {
   /// Messages to `peer` were dropped or its connection is down. Reported once per outage; after a
   /// drop, it is not reported again until the queue has drained.

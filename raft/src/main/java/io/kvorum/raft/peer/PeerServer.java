@@ -254,7 +254,7 @@ public final class PeerServer implements AutoCloseable {
 
   /// Receives a snapshot on a dedicated thread.
   ///
-  /// @param source opens the connection; can block
+  /// @param source opens the connection; may block
   /// @return the reason if a snapshot cannot be received now, otherwise empty
   Optional<String> receiveSnapshot(MemberId peer, SnapshotConnector source) {
     Optional<SnapshotConnectionHandler> handler = context.snapshots();

@@ -34,7 +34,7 @@ public interface PeerTlsProvider {
   /// Returns an initializer that sets up TLS on a new connection to the unresolved `address`. The
   /// initializer is called on the event loop before any other handler is added.
   ///
-  /// This method can read files, so it is never called on an event loop.
+  /// This method may read files, so it is never called on an event loop.
   ///
   /// @throws IOException if the TLS credentials are unavailable
   Consumer<Channel> newClientInitializer(PeerAddress address) throws IOException;

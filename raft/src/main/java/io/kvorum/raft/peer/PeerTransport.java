@@ -63,8 +63,8 @@ public final class PeerTransport implements AutoCloseable {
     return snapshots;
   }
 
-  /// Listens on all given addresses. Can be called only once, and must be called before any peer is
-  /// dialed, because a dialed peer immediately dials back.
+  /// Listens on all given addresses. Must be called at most once, and before any peer is dialed,
+  /// because a dialed peer immediately dials back.
   ///
   /// @throws IOException if any address cannot be bound
   public PeerServer listen(List<PeerAddress> addresses, PeerServer.Context context)

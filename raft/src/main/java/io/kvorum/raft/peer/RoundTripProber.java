@@ -20,9 +20,9 @@ final class RoundTripProber {
   private long sentNanos;
   private boolean isAwaitingPong;
 
-  /// @param firstPingId must not collide with ping ids from earlier boots, whose replies can still
+  /// @param firstPingId must not collide with ping IDs from earlier boots, whose replies may still
   ///   arrive
-  /// @param sender sends a ping with the given id
+  /// @param sender sends a ping with the given ID
   /// @param roundTrips receives each round-trip time in nanoseconds
   RoundTripProber(EventLoop loop, long firstPingId, LongConsumer sender, LongConsumer roundTrips) {
     this.loop = loop;

@@ -16,7 +16,7 @@ public sealed interface Quorum {
   /// no voters.
   long quorumValue(ToLongFunction<MemberId> value);
 
-  /// Returns the outcome of an election, given each voter's response so far.
+  /// Returns the result of an election, given each voter's response so far.
   VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses);
 
   /// Whether the members matching `isPresent` form a quorum.

@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// An on-disk checkpoint and the members that still need it: those currently receiving it, and
-/// those it is reserved for until the core offers it, either for the first time or after a failure.
-/// Mutable state is confined to the `snapshots` thread.
+/// An on-disk checkpoint and the members that still need it. A member needs it while a transfer is
+/// in progress, or while the checkpoint is reserved for that member and the core has yet to offer
+/// it (initially or after a failure). Mutable state is confined to the `snapshots` thread.
 final class OutgoingSnapshot {
   private final SnapshotId id;
   private final Path directory;

@@ -132,8 +132,8 @@ public final class OutgoingSnapshotRegistry {
     }
   }
 
-  /// The index beyond which the log must not be compacted, or a snapshot being sent would leave a
-  /// gap before the remaining entries (raft-S8). Thread-safe.
+  /// The index beyond which the log must not be compacted. Compacting further would leave a gap
+  /// between a snapshot being sent and the remaining entries (raft-S8). Thread-safe.
   public long pinnedIndex() {
     return pinnedIndex;
   }

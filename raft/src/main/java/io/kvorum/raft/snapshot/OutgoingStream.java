@@ -14,7 +14,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
-/// Sends one snapshot over one connection, from the opening message to the receiver's final
+/// Sends one snapshot over one connection, from the initial message to the receiver's final
 /// response. Not thread-safe.
 final class OutgoingStream {
   private final OutgoingSnapshot snapshot;
@@ -62,8 +62,8 @@ final class OutgoingStream {
     }
   }
 
-  /// Whether corrupt files could explain a failure of [#run]: either they could not be read, or the
-  /// receiver rejected them after receiving all of them.
+  /// Whether a failure of [#run] may have been caused by corrupt files: either they could not be
+  /// read, or the receiver rejected them after receiving all of them.
   boolean areFilesSuspect() {
     return areFilesSuspect;
   }

@@ -50,7 +50,8 @@ public final class SnapshotDirectory {
     return snapshots;
   }
 
-  /// The directory for checkpoint `number` of this boot.
+  /// Returns the directory for the checkpoint with the given sequence number, which is unique until
+  /// the next restart.
   Path outgoing(long number) {
     return root.resolve(OUTGOING + hex(number));
   }
@@ -71,8 +72,8 @@ public final class SnapshotDirectory {
     return Files.getFileStore(root).getUsableSpace();
   }
 
-  /// Durably marks the incoming snapshot as complete. Its files must already be durable, and there
-  /// must not be a complete snapshot with the same last entry.
+  /// Durably marks the incoming snapshot as complete. Its files must already be durable, and no
+  /// complete snapshot with the same last entry may exist.
   void complete(EntryId last) throws IOException {
     DirectoryFiles.at(incoming()).forceDirectory();
     Files.move(incoming(), pathOf(last), StandardCopyOption.ATOMIC_MOVE);

@@ -14,11 +14,11 @@ import java.util.zip.CRC32C;
 ///
 /// ```
 /// sender:   Begin            Chunk* FileEnd   Chunk* FileEnd  ...
-/// receiver:        Resume                                        Verdict
+/// receiver:        Resume                                        Result
 /// ```
 ///
-/// The receiver can send `Verdict` at any time and sends nothing after it. Files are numbered by
-/// their position in `Begin`.
+/// The receiver can send `Verdict` at any time and sends nothing after it. Files are identified by
+/// their index in `Begin`.
 public sealed interface SnapshotMessage {
   /// Starts a snapshot transfer.
   ///
@@ -50,7 +50,7 @@ public sealed interface SnapshotMessage {
     }
   }
 
-  /// The numbers of the files that the receiver already has, in ascending order.
+  /// The indexes of the files that the receiver already has, in ascending order.
   record Resume(List<Integer> complete) implements SnapshotMessage {
     public Resume {
       complete = List.copyOf(complete);

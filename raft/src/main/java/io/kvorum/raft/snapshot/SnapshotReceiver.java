@@ -172,9 +172,9 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     }
   }
 
-  /// Whether the transfer can be skipped, because the files were already received or the state
-  /// machine has otherwise applied those entries. In the latter case the core reports its position
-  /// to the sender.
+  /// Whether the transfer can be skipped, because the files have already been received or the state
+  /// machine has already applied those entries. In the latter case, the core reports its log
+  /// position to the sender.
   private boolean hasSnapshot(SnapshotMarker marker) {
     return directory.received(marker.id()).isPresent()
         || store.appliedIndex() >= marker.id().index();

@@ -60,7 +60,7 @@ public final class SnapshotSender implements AutoCloseable {
     void snapshotSent(MemberId peer, long index, Delivery delivery);
   }
 
-  /// @param snapshots the sender takes ownership of it
+  /// @param snapshots the checkpoint registry; the sender takes ownership of it
   public SnapshotSender(
       OutgoingSnapshotRegistry snapshots,
       SnapshotConnector connector,
@@ -80,9 +80,9 @@ public final class SnapshotSender implements AutoCloseable {
             snapshots::sweep, SWEEP_INTERVAL_MILLIS, SWEEP_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Prepares a snapshot for a follower that needs entries that were already compacted. The core is
-  /// notified once a checkpoint is ready; if none can be created, it gets no response and repeats
-  /// the request. Never blocks.
+  /// Prepares a snapshot for a follower that needs entries that have already been compacted. The
+  /// core is notified once a checkpoint is ready; if none can be created, it gets no response and
+  /// retries the request. Never blocks.
   public void requestSnapshot(SnapshotRequest request) {
     if (pendingRequests.put(request.peer(), request) == null) {
       submit(() -> prepare(request.peer()), () -> pendingRequests.remove(request.peer()));
@@ -164,7 +164,7 @@ public final class SnapshotSender implements AutoCloseable {
         stream.run(offer);
       } catch (IOException e) {
         if (stream.areFilesSuspect() && !isClosed) {
-          snapshots.verify(snapshot); // otherwise a corrupt file is resent forever
+          snapshots.verify(snapshot); // otherwise a corrupt file would be resent forever
         }
         throw e;
       } finally {

@@ -4,11 +4,11 @@ import io.kvorum.raft.SnapshotMarker;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Creates and verifies state machine snapshots. Can be called on any thread except `raft` and
+/// Creates and verifies state machine snapshots. May be called from any thread except `raft` and
 /// `apply`.
 public interface SnapshotStore {
   /// Writes an immutable checkpoint of the latest state to `directory`, which must not exist, and
-  /// returns its marker.
+  /// returns its metadata.
   ///
   /// @throws IOException on failure, in which case the directory might be left behind
   SnapshotMarker checkpoint(Path directory) throws IOException;

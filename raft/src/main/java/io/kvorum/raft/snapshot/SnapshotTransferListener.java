@@ -11,12 +11,12 @@ public interface SnapshotTransferListener {
   /// Called when a stream to `peer` starts.
   default void onSendStarted(MemberId peer) {}
 
-  /// Follows every [#onSendStarted].
+  /// Called when a stream to `peer` finishes, once per [#onSendStarted].
   default void onSendFinished(MemberId peer, Delivery delivery, long nanos) {}
 
   /// Called when a stream from `peer` starts.
   default void onReceiveStarted(MemberId peer) {}
 
-  /// Follows every [#onReceiveStarted].
+  /// Called when a stream from `peer` finishes, once per [#onReceiveStarted].
   default void onReceiveFinished(MemberId peer, Delivery delivery, long nanos) {}
 }

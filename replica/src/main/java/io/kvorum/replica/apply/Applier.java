@@ -23,9 +23,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Runs the `apply` thread. Each iteration drains the inbox, applies the entries in batches, runs
-/// the queued tasks, and checks lease deadlines. When applying has used up a time slice, the thread
-/// also runs tasks and checks leases at the next yield point, between two commands or two steps of
-/// one command (decision 19).
+/// the queued tasks, and checks lease deadlines. If its time slice expires while it is applying
+/// entries, the thread also runs tasks and checks leases at the next yield point, between two
+/// commands or two steps of one command (decision 19).
 ///
 /// Other threads submit committed entries, status changes and lease requests, and read the
 /// published [ClusterState]. Any failure stops the thread and is reported to the [ApplyListener].
@@ -199,7 +199,8 @@ public final class Applier implements AutoCloseable {
     leases.setLookahead(lookahead);
     tasks.addAll(inbox.takeTasks());
     serveLeases();
-    // Applying gets at least half of the time, so that a flood of tasks cannot starve it.
+    // Spend at least half of the time applying entries, so that a flood of tasks cannot starve
+    // them.
     long resumedNanos = leaseClock();
     sliceEndNanos = resumedNanos + Math.max(TIME_SLICE_NANOS, resumedNanos - pausedNanos);
   }

@@ -3,7 +3,7 @@ package io.kvorum.replica.apply;
 import io.kvorum.replica.lease.LessorLimits;
 import java.time.Duration;
 
-/// Limits of the apply thread.
+/// Limits for the apply thread.
 ///
 /// @param batchEntries the maximum number of entries per write batch. It is small so that the first
 ///   responses are sent while later entries are still being applied

@@ -94,7 +94,8 @@ public final class BatchApplier {
     return publishedState;
   }
 
-  /// Applies entries, skipping already applied ones that the log redelivers after a restart.
+  /// Applies entries, skipping any that have already been applied and are being redelivered after a
+  /// restart.
   ///
   /// @param yieldHook called before each command and between its steps. Earlier commands in the
   ///   batch may still be unpublished at that point, but never one that revoked a lease: a client

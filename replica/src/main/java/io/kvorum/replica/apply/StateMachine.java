@@ -20,10 +20,10 @@ import java.util.Optional;
 /// Executes commands deterministically: the same log produces the same state and responses on every
 /// member.
 ///
-/// Commands are validated before they are proposed. One can still be rejected here, in which case
-/// every member rejects it for the same reason; it cannot fail in any other way. An unknown command
-/// was written by a newer version. Skipping it would make the replicas diverge, so the member stops
-/// instead.
+/// Commands are validated before they are proposed. A command can still be rejected here, in which
+/// case every member rejects it for the same reason; it cannot fail in any other way. An unknown
+/// command must have been written by a newer version. Skipping it would cause the replicas to
+/// diverge, so the member stops instead.
 ///
 /// Confined to the `apply` thread.
 final class StateMachine {

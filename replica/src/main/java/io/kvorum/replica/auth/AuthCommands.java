@@ -70,7 +70,7 @@ public final class AuthCommands {
     return rejection.map(Rejection.Auth::new);
   }
 
-  /// Authorizes a key-value command. Leases are only consulted when attaching keys to them, and
+  /// Authorizes a key-value command. A lease is checked only when a key is attached to it, and
   /// [LeaseWriterCache] caches most of those checks.
   private Optional<AuthError> checkAccess(
       Principal principal, RequiredAccess.Keys access, LeasedKeys leasedKeys) {

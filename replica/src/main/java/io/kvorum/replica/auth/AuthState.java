@@ -22,10 +22,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/// An immutable snapshot of the users, roles and permissions, and of whether auth is enabled.
+/// An immutable snapshot of the auth store: users, roles, permissions, and whether auth is enabled.
 ///
-/// [#authorize] is the single place where requests are authorized. It uses each user's permissions,
-/// merged in advance across roles.
+/// All requests are authorized by [#authorize], which uses each user's permissions, precomputed
+/// across all of the user's roles.
 ///
 /// Storage layout (spec/mvcc.md §2):
 ///
@@ -72,7 +72,7 @@ public final class AuthState {
   private static final Account NO_PERMISSIONS =
       new Account(User.getDefaultInstance(), false, new KeySpans(), new KeySpans());
 
-  /// Provides access to lease keys in the state that a request applies to.
+  /// Provides access to the keys attached to a lease, in the state that the request runs against.
   @FunctionalInterface
   public interface LeasedKeys {
     /// Returns whether `condition` holds for every key attached to the lease.
@@ -321,7 +321,7 @@ public final class AuthState {
     return new AuthState(status, rebuildAccounts(updated.getName().toStringUtf8(), next), next);
   }
 
-  /// Returns a copy without the role. Users that had it still list its name.
+  /// Returns a copy without the role. Users that had the role still reference it by name.
   public AuthState withoutRole(String name) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
     next.remove(name);

@@ -10,7 +10,7 @@ import java.util.Optional;
 ///
 /// @param passwordHash the user's password hash at that time, or empty if there was none
 /// @param isCurrent whether the credentials had the current auth revision at that time. A stale JWT
-///   may predate that password, so it remains stale
+///   may have been issued before the password was set, so it is still treated as stale
 public record AuthenticatedUser(String user, Optional<ByteString> passwordHash, boolean isCurrent) {
   /// Older than every auth revision.
   private static final long STALE_REVISION = 0;

@@ -37,7 +37,7 @@ final class LeaseWriterCache {
     return true;
   }
 
-  /// Evicts the users who cannot write a key that may be about to be attached to the lease.
+  /// Called when a key might be attached to the lease. Evicts the users that cannot write that key.
   void onAttach(ByteString key, LeaseId lease, AuthState state) {
     NavigableSet<String> writers = writersByLease.get(lease);
     if (writers != null) {

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// An API version, as major and minor. Patch releases share the same API version.
+/// A `major.minor` API version. Patch releases share the same API version.
 public record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
   private static final Pattern PATTERN = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
   private static final Comparator<ApiVersion> ORDER =

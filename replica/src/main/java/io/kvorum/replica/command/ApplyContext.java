@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 ///   lease deadlines
 public record ApplyContext(
     ApplyBatch batch, EntryId entry, ResponseMode responseMode, LongSupplier clock) {
-  /// Whether a request on this member is waiting for the response. If not, the response need not be
-  /// built, but the command must write the same data.
+  /// Whether a request on this member is waiting for the response. If not, the command can skip
+  /// building the response, but must still perform the same writes.
   public enum ResponseMode {
     AWAITED,
     DISCARDED

@@ -15,8 +15,8 @@ import java.io.IOException;
 /// Encodes and decodes commands as log entry payloads.
 ///
 /// Payloads are validated before they are proposed and checksummed in the log, so one that fails to
-/// decode was written by a newer or buggy build. Skipping it would cause the member to diverge, so
-/// the member must stop.
+/// decode must have been written by a newer or buggy build. Skipping it would cause the member to
+/// diverge, so the member must stop.
 public final class CommandCodec {
   /// The only format version that this build reads and writes.
   public static final int VERSION = 1;

@@ -78,7 +78,7 @@ public record CommandTraits(
   public enum Effect {
     /// At most one.
     BOUNDED,
-    /// Any number of keys in the ranges that it names.
+    /// Any number of keys in the specified ranges.
     RANGES,
     /// All keys attached to the leases that it revokes.
     REVOKES_LEASES

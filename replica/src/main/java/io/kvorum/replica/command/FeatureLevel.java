@@ -1,8 +1,8 @@
 package io.kvorum.replica.command;
 
 /// Feature levels, which version the behavior of the replicated state machine (decision 13). The
-/// effect of a command can depend on the cluster's feature level, but on no other difference
-/// between builds.
+/// effect of a command may depend on the cluster's feature level, but must otherwise be the same in
+/// every build.
 public final class FeatureLevel {
   /// The initial level, supported by every build.
   public static final int INITIAL = 1;

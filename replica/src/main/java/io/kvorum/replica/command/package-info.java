@@ -1,6 +1,6 @@
-/// The types that all commands share: their encoding in the log ([CommandCodec]), their properties
-/// ([CommandTraits]) and their results ([ApplyResult], [Rejection]). Everything here is immutable
-/// or stateless.
+/// Types shared by all commands: their log encoding ([CommandCodec]), their properties
+/// ([CommandTraits]) and their results ([ApplyResult], [Rejection]). All classes are immutable or
+/// stateless.
 @NullMarked
 package io.kvorum.replica.command;
 

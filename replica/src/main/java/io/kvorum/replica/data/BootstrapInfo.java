@@ -61,7 +61,8 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
         clusterId, findMemberId(name, cluster, initialMembers), initialMembers, Kind.NEW_CLUSTER);
   }
 
-  /// Returns the ID of the member in `members` that has the peer URLs of `name` in `cluster`.
+  /// Returns the ID of the member in `members` whose peer URLs match those listed for `name` in
+  /// `cluster`.
   public static MemberId findMemberId(
       String name, Map<String, List<ListenUrl>> cluster, List<Member> members) {
     List<String> peerUrls = MemberIds.sortedUrls(cluster.getOrDefault(name, List.of()));
@@ -91,7 +92,7 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
         directory.identity().toLogIdentity(),
         logOptions,
         initialSnapshot);
-    // This store is closed right away; the `apply` thread opens its own later.
+    // This store is closed immediately; it is reopened later for the `apply` thread.
     try (MvccStore store =
         MvccStore.open(directory.database(), storeOptions.withRecordCacheBytes(0))) {
       ApplyBatch batch = store.newBatch();

@@ -94,7 +94,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Wraps a file system error in a data directory.
+  /// Wraps an I/O error that occurred while accessing the data directory.
   public static DataDirectoryException unusable(Path dataDirectory, IOException cause) {
     return new DataDirectoryException("cannot use data directory " + dataDirectory, cause);
   }
@@ -154,8 +154,8 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Restricts an existing log directory to its owner. Its segments could be world-readable, and
-  /// with `--wal-dir` they are not protected by the permissions on `member`.
+  /// Makes an existing log directory accessible only to its owner. Its segments could be
+  /// world-readable, and with `--wal-dir` they are not protected by the permissions on `member`.
   private static void restrictPermissions(Path wal) {
     try {
       PrivateFiles.restrict(wal);

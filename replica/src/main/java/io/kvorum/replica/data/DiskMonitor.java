@@ -73,7 +73,7 @@ public final class DiskMonitor {
     return checkStall(Duration.ZERO);
   }
 
-  /// Returns the reason for failing the liveness check if the stall has been prolonged.
+  /// Returns the reason for failing the liveness check if the disk has been stalled for too long.
   public Optional<String> checkLiveness() {
     return checkStall(LIVENESS_TIMEOUT);
   }

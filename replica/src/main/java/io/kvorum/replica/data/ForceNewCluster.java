@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 /// Implements `--force-new-cluster` by modifying a stopped member's log to make it the only member
 /// of its cluster (decision 12).
 ///
-/// Appends one configuration entry in a new term, records a vote for this member, and commits
-/// through that entry. The log then looks as if the member had won an election and committed the
-/// change, so startup proceeds normally.
+/// Appends one configuration entry in a new term, records a vote for this member, and advances the
+/// commit index to that entry. The log then looks as if the member had won an election and
+/// committed the change, so startup proceeds normally.
 final class ForceNewCluster {
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
 

@@ -27,9 +27,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A member's open, mutually consistent storage: the data directory, the store and the log.
+/// A member's open storage: the data directory, the store and the log, which are consistent with
+/// each other.
 ///
-/// @param knownPeers maps members to their stores
+/// @param knownPeers the known store UUID of each peer
 /// @param snapshots creates and installs store snapshots
 /// @param configuration the configuration at the store's applied index
 /// @param openedLog the open log, owned by the Raft node once it starts
@@ -201,8 +202,8 @@ public record MemberStorage(
     return new AppliedState(new EntryId(store.appliedTerm(), store.appliedIndex()), configuration);
   }
 
-  /// Closes the log and the store, and releases the lock. Any Raft node must have stopped, in which
-  /// case it has already closed the log.
+  /// Closes the log and the store, and releases the lock. If a Raft node was started, it must
+  /// already have stopped, which closes the log.
   @Override
   public void close() throws IOException {
     try (directory;

@@ -42,8 +42,8 @@ public final class RestoreStagingArea implements AutoCloseable {
     this.isNew = isNew;
   }
 
-  /// Prepares a data directory, which must be empty or absent, and cleans up after any interrupted
-  /// restore.
+  /// Prepares a data directory, which must be empty or nonexistent, and cleans up after any
+  /// interrupted restore.
   ///
   /// @param logDirectory the log directory, if it is outside the data directory
   /// @throws DataDirectoryException with etcd's message, if a directory is in use
@@ -83,7 +83,7 @@ public final class RestoreStagingArea implements AutoCloseable {
     }
   }
 
-  /// Returns whether a log directory is absent, empty, or left over from the same restore as
+  /// Returns whether a log directory is missing, empty, or left over from the same restore as
   /// `staging`.
   private static boolean isAvailable(Path logDirectory, Path staging) throws IOException {
     Path marker = staging.resolve(MARKER);

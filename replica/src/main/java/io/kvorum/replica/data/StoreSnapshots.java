@@ -66,7 +66,7 @@ public final class StoreSnapshots implements SnapshotStore {
     }
     if (!actual.equals(marker)) {
       throw new IOException(
-          "snapshot marker mismatch: found %s with members %s, expected %s with %s"
+          "snapshot metadata mismatch: found %s with members %s, expected %s with %s"
               .formatted(
                   actual.id(),
                   actual.configuration().members(),
@@ -115,8 +115,8 @@ public final class StoreSnapshots implements SnapshotStore {
     }
   }
 
-  /// Deletes received snapshots up to `index`, which are obsolete now that the store holds that
-  /// state durably.
+  /// Deletes received snapshots up to `index`, which are obsolete now that the store has persisted
+  /// that state.
   public void onStateDurable(long index) {
     try {
       files.snapshotDirectory().deleteReceivedUpTo(index);

@@ -65,13 +65,13 @@ final class CommandReads {
     return Optional.empty();
   }
 
-  /// Accounts for a key-value and returns whether it fits inline.
+  /// Adds a key-value to the inline byte count and returns whether it fits.
   private boolean fits(KeyValue kv) {
     inlineBytes += (long) kv.key().size() + kv.value().size();
     return inlineBytes <= MAX_INLINE_BYTES;
   }
 
-  /// Advances to the next operation, which subsequent reads are attributed to.
+  /// Advances to the next operation. Subsequent reads are attributed to it.
   void nextOperation() {
     operationIndex++;
   }

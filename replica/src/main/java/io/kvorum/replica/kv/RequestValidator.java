@@ -27,8 +27,8 @@ public final class RequestValidator {
 
   private final int maxTxnOperations;
 
-  /// Creates a validator that allows `maxTxnOperations` compares, and as many operations per branch
-  /// (`--max-txn-ops`).
+  /// Creates a validator that allows up to `maxTxnOperations` compares and the same number of
+  /// operations per branch (`--max-txn-ops`).
   public RequestValidator(int maxTxnOperations) {
     this.maxTxnOperations = maxTxnOperations;
   }

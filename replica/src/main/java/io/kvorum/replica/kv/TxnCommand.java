@@ -27,8 +27,9 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 public final class TxnCommand {
-  /// A put with `ignore_value` holds a copy of the stored value until its transaction completes.
-  /// This caps the total size when there are several such puts. Must be identical on all members.
+  /// Caps the total size of the stored values that puts with `ignore_value` copy and hold until
+  /// their transaction completes. Applies only if there is more than one such put. Must be
+  /// identical on all members.
   private static final long MAX_RETAINED_VALUE_BYTES = 16 << 20;
 
   private final KvCommands kv;

@@ -43,7 +43,7 @@ public final class TxnCompareEvaluator {
     this.yieldHook = yieldHook;
   }
 
-  /// Returns whether the compares of a read-only transaction succeed against a pinned state.
+  /// Returns whether the compares of a read-only transaction succeed against a pinned read view.
   ///
   /// @param yieldHook see the constructor
   public static boolean evaluateAt(ReadView state, TxnRequest txn, Runnable yieldHook) {

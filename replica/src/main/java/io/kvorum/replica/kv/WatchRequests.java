@@ -8,8 +8,8 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import java.util.EnumSet;
 import java.util.Set;
 
-/// Converts watch create requests (`rpc.proto`) to the store's types, replacing zero sentinels with
-/// explicit cases.
+/// Converts watch create requests (`rpc.proto`) to the store's types, mapping zero sentinel values
+/// to explicit variants.
 public final class WatchRequests {
   private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[] {0});
 

@@ -69,10 +69,10 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
 
   /// Timeouts and the concurrency limit for requests.
   ///
-  /// @param requestTimeout the overall timeout of a request
-  /// @param attemptTimeout how long to wait for one member's response; longer than it takes to
-  ///   revoke an expired lease
-  /// @param maxInFlight the maximum number of in-flight requests; excess ones fail with
+  /// @param requestTimeout the overall timeout for a request
+  /// @param attemptTimeout how long to wait for a single member to respond; longer than the time
+  ///   needed to revoke an expired lease
+  /// @param maxInFlight the maximum number of in-flight requests; further requests fail with
   ///   [LeaseFailure#TOO_MANY_REQUESTS]
   public record Limits(Duration requestTimeout, Duration attemptTimeout, int maxInFlight) {
     /// Returns the defaults for a request timeout: a third of it per attempt, and up to 65,536

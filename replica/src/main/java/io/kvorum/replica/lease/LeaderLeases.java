@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// Manages leases for one leadership term: renews them, proposes revoking expired ones, and
-/// checkpoints their remaining TTLs for the next leader.
+/// Manages leases for one leadership term: renews them, proposes the revocation of expired leases,
+/// and checkpoints remaining TTLs for the next leader.
 ///
 /// [LeaseRequestHandler] creates an instance once the leader has applied the first entry of its
 /// term, and discards it when leadership is lost. Every command proposed here carries the term and
@@ -122,8 +122,8 @@ final class LeaderLeases {
     pendingClears.clear();
   }
 
-  /// Proposes expiries and checkpoints, and fails keep-alives that timed out waiting for a revoke.
-  /// A failed proposal is retried when the lease is next due.
+  /// Proposes expirations and checkpoints, and fails keep-alives that timed out waiting for a
+  /// revoke. A failed proposal is retried when the lease is next due.
   void tick(long nowNanos) {
     failTimedOut(nowNanos);
     List<Lease> expired = deadlines.takeExpired(nowNanos, limits.maxLeasesPerTick());

@@ -27,7 +27,7 @@ import java.util.TreeSet;
 /// It keeps three things in sync: the in-memory leases, their records in the store and, on the
 /// leader, their deadlines ([LeaderLeases]).
 ///
-/// The leader proposes expiries and checkpoints based on its local clock. Such a command takes
+/// The leader proposes expirations and checkpoints based on its local clock. Such a command takes
 /// effect only if its entry has the term in which it was proposed, so a stale leader cannot affect
 /// a lease that clients have renewed with its successor (raft-B6).
 ///

@@ -138,8 +138,8 @@ public final class LeaseRequestHandler {
     }
   }
 
-  /// Serves requests ahead of these entries until [#onPublished] reports that all of them are
-  /// published.
+  /// Allows requests to be served ahead of the scanned entries, until [#onPublished] reports that
+  /// all of those entries have been published.
   public void setLookahead(CommitLookahead entries) {
     lookahead = Optional.of(entries);
   }
@@ -238,7 +238,7 @@ public final class LeaseRequestHandler {
     responses.dispatch();
   }
 
-  /// Proposes expiries and checkpoints, and fails timed-out requests.
+  /// Proposes expirations and checkpoints, and fails timed-out requests.
   public void tick(long nowNanos) {
     owner.check();
     long timeoutNanos = limits.requestTimeout().toNanos();

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 /// Serves the lease requests that bypass the log (etcd API: Lease.LeaseKeepAlive, LeaseTimeToLive,
 /// LeaseLeases).
 ///
-/// Thread-safe. Each callback is invoked once, on the event loop `loop`. Callbacks of different
-/// requests can run in any order.
+/// Thread-safe. Each callback is invoked once, on `loop`. Callbacks for different requests can run
+/// in any order.
 public interface Lessor {
   /// Renews the lease for its full TTL. If the lease has expired but has not been revoked yet, the
   /// response is delayed until it is.

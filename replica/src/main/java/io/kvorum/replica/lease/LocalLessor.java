@@ -24,11 +24,11 @@ import java.util.function.Supplier;
 /// 2. The member confirms that it was still the leader after the renewal ([LeadershipVerifier]).
 ///    Any new leader therefore takes over after the renewal and resets the lease to its full TTL.
 ///    (A checkpoint could shorten it, but the renewal has cleared the checkpoint.) The lease thus
-///    lasts at least as long as the client was promised. A stale leader fails this step, so it
-///    never acknowledges a renewal that its successor is unaware of.
-/// 3. The `apply` thread rechecks that the lease exists. Another member may have applied its grant
-///    or revoke before the leader did and responded to a client. After step 2, the leader has
-///    applied everything committed before the keep-alive arrived.
+///    lasts at least as long as the TTL returned to the client. A stale leader fails this step, so
+///    it never acknowledges a renewal that its successor is unaware of.
+/// 3. The `apply` thread rechecks that the lease exists, because another member may have applied
+///    its grant or revoke ahead of the leader and already responded to a client. After step 2, the
+///    leader has applied everything committed before the keep-alive arrived.
 ///
 /// Thread-safe.
 public final class LocalLessor implements Lessor {

@@ -77,8 +77,8 @@ public record HeapLimits(long heapBytes) {
     return scale(defaultBytes / 8, defaultBytes);
   }
 
-  /// Returns the lease count at which this member rejects new grants. Leases get 3/8 of the heap
-  /// above 96 MiB, and at least 1/16 of the total.
+  /// Returns the lease count at which this member rejects new grants. Leases can use 3/8 of the
+  /// heap above 96 MiB, and at least 1/16 of the total.
   public long maxLeases() {
     return Math.max(heapBytes / 16, (heapBytes - RESERVED_BYTES) / 8 * 3) / LEASE_BYTES;
   }

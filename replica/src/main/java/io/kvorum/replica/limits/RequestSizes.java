@@ -36,7 +36,7 @@ public record RequestSizes(int requestBytes) {
   }
 
   /// Returns the maximum inbound peer message size for this heap size. Unless the heap is too
-  /// small, it fits any entry that any member could have accepted.
+  /// small, this is large enough for any entry that any member could have accepted.
   public static int maxPeerMessageBytes(long heapBytes) {
     return (int) Math.min(MAX_REQUEST_BYTES + ENTRY_OVERHEAD_BYTES, heapBytes / 2);
   }
@@ -46,14 +46,15 @@ public record RequestSizes(int requestBytes) {
     return 4L * requestBytes;
   }
 
-  /// Returns the maximum size of a gRPC message that is decoded, as in etcd. One that exceeds the
-  /// request limit is then rejected as too large.
+  /// Returns the size of the largest gRPC message that the server will decode, as in etcd. A
+  /// message that exceeds the request limit is then rejected as too large.
   public int maxDecodedBytes() {
     return requestBytes + RECEIVE_SLACK_BYTES;
   }
 
-  /// Returns the maximum size of a gRPC message that is received. Up to this size, a message too
-  /// large to decode is rejected with etcd's error; beyond it, clients get grpc-java's error.
+  /// Returns the size of the largest gRPC message that the server will receive. Up to this size, a
+  /// message too large to decode is rejected with etcd's error; beyond it, clients get grpc-java's
+  /// error.
   public int maxReceivedBytes() {
     return requestBytes + READ_SLACK_BYTES;
   }

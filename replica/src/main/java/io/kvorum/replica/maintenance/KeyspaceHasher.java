@@ -20,12 +20,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Computes hashes of this member's keyspace, serially on the `hash` thread. Each hash scans the
-/// whole store, so concurrent ones would slow down client requests.
+/// whole store, so running them concurrently would slow down client requests.
 ///
-/// With [CompactionHashing#ENABLED], it also hashes the revision of each compaction and caches the
-/// last ten results, which members can compare even after compacting further. Such a hash does not
-/// depend on the compacted data, so it is computed in the background after the compaction. It is
-/// skipped if another compaction happens first.
+/// With [CompactionHashing#ENABLED], it also hashes the keyspace at each compaction's revision and
+/// caches the last ten results, which members can compare even after further compactions. Such a
+/// hash does not depend on the compacted data, so it is computed in the background after the
+/// compaction. It is skipped if another compaction happens first.
 ///
 /// Thread-safe.
 public final class KeyspaceHasher implements Executor, AutoCloseable {

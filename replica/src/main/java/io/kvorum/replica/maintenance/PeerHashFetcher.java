@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 public final class PeerHashFetcher {
   private static final Logger log = LoggerFactory.getLogger(PeerHashFetcher.class);
 
-  /// A peer gets this multiple of the local hashing time, plus the request timeout, to respond.
+  /// The timeout for a peer's response is this multiple of the local hashing time, plus the request
+  /// timeout.
   private static final int TIMEOUT_MULTIPLIER = 4;
 
   private final KeyspaceHasher hasher;

@@ -27,7 +27,7 @@ public final class ChangeRouter {
   private final Duration timeout;
 
   /// @param proposer proposes changes while this member is the leader
-  /// @param proposalTracker notified of changes that were definitely not appended to any log
+  /// @param proposalTracker notified of changes that are known not to have been appended to any log
   /// @param timeout how long to wait for the leader's response
   public ChangeRouter(
       Supplier<RaftStatus> status,

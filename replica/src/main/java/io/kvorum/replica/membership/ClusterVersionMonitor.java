@@ -93,8 +93,8 @@ public final class ClusterVersionMonitor {
     return next.build().equals(current) ? Optional.empty() : Optional.of(next.build());
   }
 
-  /// Polls the peers for their versions if this member is the leader and supports more than the
-  /// current cluster version or feature level. Called a few times per second.
+  /// Polls the peers for their versions if this member is the leader and supports a higher version
+  /// or feature level than the cluster currently uses. Called a few times per second.
   public void tick(long nowNanos) {
     ClusterState state = cluster.get();
     if (state.version().isEmpty()

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 public record InitialCluster(
     NavigableMap<String, List<ListenUrl>> members, State state, String token) {
 
-  /// `--initial-cluster-state`.
+  /// The value of `--initial-cluster-state`.
   public enum State {
     NEW,
     EXISTING

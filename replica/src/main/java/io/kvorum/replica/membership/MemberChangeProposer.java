@@ -57,7 +57,7 @@ public final class MemberChangeProposer {
         decodeChange(command), raft.status(), raft.matchIndexes());
   }
 
-  /// Proposes a locally requested change. Raft reports a rejection under `token`.
+  /// Proposes a locally requested change. If Raft rejects it, the rejection carries `token`.
   ///
   /// @return false if the proposal queue is full, in which case the change was not appended to any
   ///   log

@@ -47,7 +47,8 @@ public final class MemberRemovalHandler {
     maybeShutDown(nanoClock.getAsLong());
   }
 
-  /// Called when `member` rejects this member as removed. `voters` is the current set of voters.
+  /// Called when `member` rejects this member because it has been removed. `voters` is the current
+  /// set of voters.
   public void onRejectedBy(MemberId member, Set<MemberId> voters) {
     synchronized (lock) {
       startGracePeriod();

@@ -22,8 +22,9 @@ public final class ReconfigurationValidator {
   /// How long a member must have been connected to count as healthy.
   private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(5);
 
-  /// A learner disconnected for this long no longer counts toward the learner limit. The limit
-  /// bounds the leader's replication load, and such a learner adds none and may never return.
+  /// A learner that has been disconnected for this long no longer counts toward the learner limit.
+  /// The limit bounds the leader's replication load, and such a learner adds no load and may never
+  /// reconnect.
   private static final Duration INACTIVE_LEARNER_TIMEOUT = Duration.ofMinutes(1);
 
   /// The percentage of the leader's log that a learner must have replicated to be promoted.

@@ -14,7 +14,7 @@ public sealed interface CallFailure {
 
   /// The reason a peer rejected a request.
   enum RejectionReason {
-    /// The request type is newer than the peer's version.
+    /// The peer's version does not support the request type.
     UNSUPPORTED,
     /// The peer is not the leader or cannot confirm its leadership.
     NOT_LEADER,

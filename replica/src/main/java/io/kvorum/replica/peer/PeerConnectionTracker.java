@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 
-/// Tracks which peers are connected, and since when. A peer counts as connected only while both
+/// Tracks which peers are connected and for how long. A peer counts as connected only while both
 /// directions are up, since a one-way link cannot carry responses.
 ///
 /// Updated on the peer event loop; reads are thread-safe.

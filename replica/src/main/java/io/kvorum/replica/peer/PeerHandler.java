@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 /// Serves requests from other members. Methods are called on the peer event loop and must not
 /// block.
 ///
-/// Every request must get exactly one reply, from any thread. The `replies` executor runs a task
-/// inline and then sends all the replies it produced in a single message.
+/// Every request must get exactly one reply, which may be sent from any thread. `replyExecutor`
+/// runs a task inline and then sends all the replies it produced in a single message.
 public interface PeerHandler {
   void keepAlive(LeaseId lease, Executor replyExecutor, Reply<PeerResponse.KeepAlive> reply);
 

@@ -86,7 +86,7 @@ final class PeerMessageBatcher {
   private static void checkSize(MessageLite element) {
     Invariant.check(
         FIELD_OVERHEAD_BYTES + element.getSerializedSize() <= WireCodec.MAX_SERVER_MESSAGE_BYTES,
-        "%d bytes exceed the maximum peer message size",
+        "size of %d bytes exceeds the maximum peer message size",
         element.getSerializedSize());
   }
 

@@ -17,7 +17,7 @@ public sealed interface PeerResponse {
 
   /// The response to a hash request.
   sealed interface Hash extends PeerResponse {
-    /// Describes the response for the log.
+    /// Returns a description of the response for logging.
     default String description() {
       return switch (this) {
         case HashSuccess(HashResult hash, long current) -> hash + ", current revision " + current;

@@ -65,8 +65,8 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
     return state.getAndSet(State.COMPLETED) == State.PARKED;
   }
 
-  /// Unparks the command. Returns `true` to the one caller that may retry it, and to none if it has
-  /// completed.
+  /// Unparks the command. Returns `true` to exactly one caller, which may then retry it. Always
+  /// returns `false` once the command has completed.
   boolean tryUnpark() {
     return state.compareAndSet(State.PARKED, State.PROPOSED);
   }

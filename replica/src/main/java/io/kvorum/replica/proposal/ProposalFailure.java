@@ -4,7 +4,7 @@ import io.kvorum.replica.command.MembershipError;
 
 /// The reason a proposal failed, and whether its command can still take effect.
 public sealed interface ProposalFailure {
-  /// Describes the failure for the log.
+  /// Returns a description of the failure for logging.
   default String description() {
     return switch (this) {
       case NoLeader failure -> "no leader";

@@ -16,8 +16,8 @@ import java.time.Duration;
 /// @param maxBacklogAge the maximum age of the oldest unapplied entry. A limit on the entry count
 ///   would reject commands even when the applier is fast
 /// @param requestTimeout how long a command waits for its outcome
-/// @param leaderLossWindow a timeout is attributed to an election if the command was submitted
-///   within this long before it; two election timeouts
+/// @param leaderLossWindow the window before an election, two election timeouts long. If a command
+///   submitted in this window times out, the timeout is attributed to the election
 public record ProposalLimits(
     int maxRequestBytes,
     int maxPending,

@@ -3,8 +3,8 @@ package io.kvorum.replica.proposal;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Coalesces log wakeups: the proposals that an event loop makes between two polls for I/O share
-/// one wakeup, which costs about as much as a proposal.
+/// Coalesces log wakeups, each of which costs about as much as a proposal. All proposals that an
+/// event loop submits between two I/O polls share a single wakeup.
 ///
 /// Thread-safe.
 final class WakeupCoalescer {

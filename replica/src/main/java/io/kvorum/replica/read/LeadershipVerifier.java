@@ -38,8 +38,8 @@ public final class LeadershipVerifier {
   }
 
   /// Verifies that this member is still the leader of `term`, and fails `callback` with
-  /// [ReadFailure#LEADER_CHANGED] if it is not. On success, the apply thread knows how every entry
-  /// committed before this call affects leases.
+  /// [ReadFailure#LEADER_CHANGED] if it is not. On success, every entry committed before this call
+  /// has been applied or scanned for its effect on leases.
   public void verify(long term, Executor loop, LinearizableReads.Callback callback) {
     reads.whenReady(
         loop,

@@ -41,8 +41,8 @@ final class ReadIndexBatcher {
     return takeOutstanding();
   }
 
-  /// Aborts a round. Its reads fail if it was sent to a leader. Otherwise they join the next round,
-  /// which waits for one.
+  /// Aborts a round. If it was sent to a leader, its reads fail. Otherwise they join the next
+  /// round, which waits for a leader.
   void abort(long token, CallbackBatch tasks) {
     boolean sentToLeader =
         outstanding
@@ -57,8 +57,8 @@ final class ReadIndexBatcher {
     }
   }
 
-  /// Fails reads that were sent to a different leader, and starts a round for those that were
-  /// waiting for one.
+  /// Fails reads that were sent to a different leader, and starts a round for reads that were
+  /// waiting for a leader.
   OptionalLong onLeaderChanged(Optional<MemberId> newLeader, long nowNanos, CallbackBatch tasks) {
     if (leader.equals(newLeader)) {
       return OptionalLong.empty();

@@ -7,7 +7,7 @@ import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.replica.command.IncompatibleVersionException;
 
 /// The keys of the replicated metadata that the server stores in the `meta` column family,
-/// alongside the store's own. The key strings are part of the storage format.
+/// alongside the store's internal metadata. The key strings are part of the storage format.
 public enum ClusterMetaKey {
   ALARMS("alarms"),
   MEMBERSHIP("membership"),
