@@ -63,7 +63,7 @@ public final class BackupDirectory {
     Path file = Files.move(tempFile, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     sync();
     List<Backup> existing =
-        list(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
+        listBackups(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
     for (Backup old : allButLast(retentionCount - 1, existing)) {
       Files.deleteIfExists(old.file());
     }
@@ -75,7 +75,7 @@ public final class BackupDirectory {
   ///
   /// @return the deleted backups
   List<Backup> freeSpace(long bytes, Instant now) throws IOException {
-    List<Backup> all = list(now);
+    List<Backup> all = listBackups(now);
     List<Backup> deletable = new ArrayList<>();
     for (Backup old : allButLast(1, all)) {
       if (!isHardLinked(old.file())) {
@@ -114,7 +114,7 @@ public final class BackupDirectory {
   /// Returns the latest backup that is not dated after `now`.
   Optional<Backup> latest(Instant now) throws IOException {
     return Files.isDirectory(directory)
-        ? list(now).stream()
+        ? listBackups(now).stream()
             .filter(it -> !it.writtenAt().isAfter(now))
             .reduce((first, later) -> later)
         : Optional.empty();
@@ -122,7 +122,7 @@ public final class BackupDirectory {
 
   /// Lists this member's backups, oldest first. Those dated after `now` sort first: the clock has
   /// been set back, and they would otherwise outlive every later backup.
-  private List<Backup> list(Instant now) throws IOException {
+  private List<Backup> listBackups(Instant now) throws IOException {
     List<Path> files;
     try (Stream<Path> entries = Files.list(directory)) {
       files = entries.toList();

@@ -4,15 +4,15 @@ import java.io.IOException;
 
 /// Thrown when the target disk does not have enough free space for a backup.
 final class BackupDiskFullException extends IOException {
-  private final long missingBytes;
+  private final long shortfallBytes;
 
-  BackupDiskFullException(String message, long missingBytes) {
+  BackupDiskFullException(String message, long shortfallBytes) {
     super(message);
-    this.missingBytes = missingBytes;
+    this.shortfallBytes = shortfallBytes;
   }
 
   /// Returns a lower bound on the space that must be freed before a retry can succeed.
-  long missingBytes() {
-    return missingBytes;
+  long shortfallBytes() {
+    return shortfallBytes;
   }
 }

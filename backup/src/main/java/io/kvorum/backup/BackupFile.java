@@ -41,7 +41,7 @@ public final class BackupFile implements AutoCloseable {
       throws CorruptBackupException {
     this.digest = digest;
     this.database = database;
-    BoltCursor names = BoltCursor.ofRoot(database);
+    BoltCursor names = BoltCursor.forRoot(database);
     while (names.next()) {
       String name = new String(names.key(), StandardCharsets.ISO_8859_1);
       if (!names.isBucket()) {
@@ -49,7 +49,8 @@ public final class BackupFile implements AutoCloseable {
       }
       buckets.put(name, names.value());
     }
-    if (!buckets.containsKey(nameOf(Bucket.KEY)) || !buckets.containsKey(nameOf(Bucket.META))) {
+    if (!buckets.containsKey(bucketName(Bucket.KEY))
+        || !buckets.containsKey(bucketName(Bucket.META))) {
       throw new CorruptBackupException(
           "the file is a bbolt database, but not an etcd or Kvorum backup");
     }
@@ -93,7 +94,7 @@ public final class BackupFile implements AutoCloseable {
         },
         bytes < ASYNC_DIGEST_THRESHOLD_BYTES
             ? Runnable::run
-            : work -> Thread.ofPlatform().name("check-digest").daemon().start(work));
+            : task -> Thread.ofPlatform().name("check-digest").daemon().start(task));
   }
 
   private static void join(CompletableFuture<Void> digest) throws IOException {
@@ -127,7 +128,7 @@ public final class BackupFile implements AutoCloseable {
     byte[] actual = digest.digest();
     if (!MessageDigest.isEqual(expected, actual)) {
       throw new CorruptBackupException(
-          "expected sha256 " + formatLikeGo(expected) + ", got " + formatLikeGo(actual));
+          "expected sha256 " + formatAsGoSlice(expected) + ", got " + formatAsGoSlice(actual));
     }
   }
 
@@ -151,7 +152,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Formats bytes as a Go slice, such as `[7 0 255]`.
-  private static String formatLikeGo(byte[] bytes) {
+  private static String formatAsGoSlice(byte[] bytes) {
     List<String> numbers = new ArrayList<>();
     for (byte b : bytes) {
       numbers.add(Integer.toString(Byte.toUnsignedInt(b)));
@@ -160,7 +161,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Returns a bucket's name as it appears in [#buckets].
-  static String nameOf(Bucket bucket) {
+  static String bucketName(Bucket bucket) {
     return new String(bucket.key(), StandardCharsets.ISO_8859_1);
   }
 
@@ -176,12 +177,12 @@ public final class BackupFile implements AutoCloseable {
 
   /// Returns a cursor over the `key` bucket.
   BoltCursor changes() throws CorruptBackupException {
-    return rows(nameOf(Bucket.KEY));
+    return rows(bucketName(Bucket.KEY));
   }
 
   /// Returns a cursor over every `step`th page of the `key` bucket.
   BoltCursor sampleChanges(int step) throws CorruptBackupException {
-    return rows(nameOf(Bucket.KEY), step);
+    return rows(bucketName(Bucket.KEY), step);
   }
 
   /// Returns a cursor over an existing bucket.
@@ -194,7 +195,7 @@ public final class BackupFile implements AutoCloseable {
     if (bucketHeader == null) {
       throw new CorruptBackupException("missing bucket " + bucket);
     }
-    return BoltCursor.of(database, bucketHeader, step);
+    return BoltCursor.forBucket(database, bucketHeader, step);
   }
 
   /// Receives the rows of a bucket.
@@ -206,8 +207,8 @@ public final class BackupFile implements AutoCloseable {
   /// Iterates over a bucket. Old releases do not write all buckets, so a missing one is treated as
   /// empty.
   void forEach(Bucket bucket, RowConsumer consumer) throws CorruptBackupException {
-    if (buckets.containsKey(nameOf(bucket))) {
-      BoltCursor rows = rows(nameOf(bucket));
+    if (buckets.containsKey(bucketName(bucket))) {
+      BoltCursor rows = rows(bucketName(bucket));
       while (rows.next()) {
         consumer.accept(rows.key(), rows.value());
       }
@@ -248,7 +249,7 @@ public final class BackupFile implements AutoCloseable {
     for (String name : List.of("scheduledCompactRev", "finishedCompactRev")) {
       byte[] revision = value(Bucket.META, name);
       if (revision.length > 0) {
-        compacted = Math.max(compacted, StoredChange.revisionOf(revision).main());
+        compacted = Math.max(compacted, StoredChange.decodeRevision(revision).main());
       }
     }
     return compacted;
@@ -257,7 +258,7 @@ public final class BackupFile implements AutoCloseable {
   /// Returns the latest revision, which is 1 for an empty store.
   public long latestRevision() throws CorruptBackupException {
     byte[] last = changes().lastKey();
-    long latest = last.length == 0 ? 1 : StoredChange.revisionOf(last).main();
+    long latest = last.length == 0 ? 1 : StoredChange.decodeRevision(last).main();
     return Math.max(latest, compactedRevision());
   }
 

@@ -6,7 +6,7 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
@@ -95,12 +95,12 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
 
   /// Fails early if the disk has less free space than the size of the backup.
   private void checkFreeSpace() throws IOException, DataDirectoryException {
-    long needed = Files.size(file);
-    long usable = Files.getFileStore(target.dataDirectory()).getUsableSpace();
-    if (usable < needed) {
+    long requiredBytes = Files.size(file);
+    long usableBytes = Files.getFileStore(target.dataDirectory()).getUsableSpace();
+    if (usableBytes < requiredBytes) {
       throw new DataDirectoryException(
           "no space left in %s: the backup requires %d bytes, but only %d are available"
-              .formatted(target.dataDirectory(), needed, usable));
+              .formatted(target.dataDirectory(), requiredBytes, usableBytes));
     }
   }
 
@@ -108,11 +108,11 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
   static void createLog(DataDirectory directory, BootstrapInfo bootstrapInfo, LogOptions logOptions)
       throws IOException {
     SegmentedLog.create(
-        DirectoryFiles.at(directory.wal()),
+        DirectoryFiles.openDirectory(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
-        new SnapshotMarker(
-            RESTORED_ENTRY_ID, ClusterState.configurationOf(bootstrapInfo.members())));
+        new SnapshotMetadata(
+            RESTORED_ENTRY_ID, ClusterState.toConfiguration(bootstrapInfo.members())));
     directory.markBootstrapped();
   }
 

@@ -34,7 +34,7 @@ public final class BackupScheduler {
   private final InstantSource clock;
   private final AtomicBoolean isRunning = new AtomicBoolean();
   private final AtomicLong failures = new AtomicLong();
-  private volatile OptionalLong dueNanos = OptionalLong.empty(); // empty means due now
+  private volatile OptionalLong nextRunNanos = OptionalLong.empty(); // empty means due now
   private volatile Optional<BackupDirectory.Backup> latest = Optional.empty();
 
   /// @param clock the wall clock, used for file names
@@ -61,7 +61,7 @@ public final class BackupScheduler {
 
   /// Starts a backup if one is due.
   public void tick(long nowNanos) {
-    OptionalLong due = dueNanos;
+    OptionalLong due = nextRunNanos;
     boolean isDue = due.isEmpty() || nowNanos - due.getAsLong() >= 0;
     if (isDue && isRunning.compareAndSet(false, true)) {
       executor.execute(() -> run(nowNanos));
@@ -86,7 +86,7 @@ public final class BackupScheduler {
       delay = interval.compareTo(MAX_RETRY_DELAY) < 0 ? interval : MAX_RETRY_DELAY;
       log.atError().setCause(e).addKeyValue("next-attempt-in", delay).log("failed to write backup");
     }
-    dueNanos = OptionalLong.of(startNanos + delay.toNanos());
+    nextRunNanos = OptionalLong.of(startNanos + delay.toNanos());
     isRunning.set(false);
   }
 
@@ -120,7 +120,7 @@ public final class BackupScheduler {
     try {
       source.writeTo(tempFile);
     } catch (BackupDiskFullException diskFull) {
-      List<BackupDirectory.Backup> deleted = files.freeSpace(diskFull.missingBytes(), now);
+      List<BackupDirectory.Backup> deleted = files.freeSpace(diskFull.shortfallBytes(), now);
       if (deleted.isEmpty()) {
         throw diskFull;
       }

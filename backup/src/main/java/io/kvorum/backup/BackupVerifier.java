@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 /// backup's size.
 public final class BackupVerifier {
   private final BackupFile file;
-  private final long compacted;
+  private final long compactedRevision;
   private final RevisionSequenceValidator validator;
   private final CRC32C hash = new CRC32C();
   private long revision;
@@ -17,22 +17,22 @@ public final class BackupVerifier {
 
   BackupVerifier(BackupFile file) throws CorruptBackupException {
     this.file = file;
-    this.compacted = file.compactedRevision();
-    this.validator = new RevisionSequenceValidator(compacted);
+    this.compactedRevision = file.compactedRevision();
+    this.validator = new RevisionSequenceValidator(compactedRevision);
   }
 
   /// Verifies a file's digest, page tree and revision order, and returns a summary of its contents.
   ///
   /// @throws CorruptBackupException if the file is corrupt; the message gives the location
-  public static BackupSummary verify(Path path, DigestPolicy rule) throws IOException {
-    try (BackupFile file = BackupFile.open(path, rule)) {
+  public static BackupSummary verify(Path path, DigestPolicy policy) throws IOException {
+    try (BackupFile file = BackupFile.open(path, policy)) {
       file.awaitDigestCheck();
       return new BackupVerifier(file).summarize();
     }
   }
 
   BackupSummary summarize() throws CorruptBackupException {
-    String keyBucket = BackupFile.nameOf(Bucket.KEY);
+    String keyBucket = BackupFile.bucketName(Bucket.KEY);
     for (String bucket : file.buckets()) {
       hash.update(bucket.getBytes(StandardCharsets.ISO_8859_1));
       BoltCursor rows = file.rows(bucket);
@@ -51,7 +51,7 @@ public final class BackupVerifier {
   /// Counts live keys without storing them. Up to the compacted revision, there is one row per key.
   private void count(StoredChange change) {
     revision = change.revision().main();
-    boolean isCompacted = revision <= compacted;
+    boolean isCompacted = revision <= compactedRevision;
     if (change.isDelete()) {
       keyCount -= isCompacted ? 0 : 1;
     } else if (isCompacted || change.kv().version() == 1) {

@@ -77,7 +77,7 @@ final class BackupWriter {
 
   private void putVersion(Version version) throws IOException {
     boolean isDelete = version.kind() == Change.Kind.DELETE;
-    KeyValue kv = isDelete ? KeyValue.deleted(version.keyValue().key(), 0) : version.keyValue();
+    KeyValue kv = isDelete ? KeyValue.tombstone(version.keyValue().key(), 0) : version.keyValue();
     writer.put(
         revisionKey(version.revision(), isDelete), RangeConverter.toProto(kv).toByteString());
   }
@@ -151,8 +151,8 @@ final class BackupWriter {
     rows.put(utf8("consistent_index"), bigEndian(metadata.appliedIndex()));
     rows.put(utf8("term"), bigEndian(metadata.appliedTerm()));
     rows.put(utf8("confState"), utf8(confStateJson()));
-    if (metadata.compacted() >= 0) {
-      ByteString compacted = revisionKey(new Revision(metadata.compacted(), 0), false);
+    if (metadata.compactedRevision() >= 0) {
+      ByteString compacted = revisionKey(new Revision(metadata.compactedRevision(), 0), false);
       rows.put(utf8("scheduledCompactRev"), compacted);
       rows.put(utf8("finishedCompactRev"), compacted);
     }
@@ -163,12 +163,14 @@ final class BackupWriter {
 
   /// Returns the voters and learners as Raft's `ConfState` in JSON.
   private String confStateJson() {
-    String learners = ids(true);
+    String learners = joinMemberIds(true);
     return "{\"voters\":[%s],%s\"auto_leave\":false}"
-        .formatted(ids(false), learners.isEmpty() ? "" : "\"learners\":[%s],".formatted(learners));
+        .formatted(
+            joinMemberIds(false),
+            learners.isEmpty() ? "" : "\"learners\":[%s],".formatted(learners));
   }
 
-  private String ids(boolean learners) {
+  private String joinMemberIds(boolean learners) {
     List<Member> members = cluster.membership().getMembersList();
     return members.stream()
         .filter(member -> member.getLearner() == learners)

@@ -42,7 +42,7 @@ final class BoltCursor {
   }
 
   /// Returns a cursor over the root bucket, which maps bucket names to bucket headers.
-  static BoltCursor ofRoot(BoltFile file) throws CorruptBackupException {
+  static BoltCursor forRoot(BoltFile file) throws CorruptBackupException {
     BoltCursor rows = new BoltCursor(file, 1);
     rows.descend(file.root());
     return rows;
@@ -51,7 +51,8 @@ final class BoltCursor {
   /// Returns a cursor over a bucket. An inline bucket stores its single page in the value.
   ///
   /// @param step 1 to visit all rows, or `n` to visit only every `n`th page
-  static BoltCursor of(BoltFile file, byte[] bucket, int step) throws CorruptBackupException {
+  static BoltCursor forBucket(BoltFile file, byte[] bucket, int step)
+      throws CorruptBackupException {
     BoltCursor rows = new BoltCursor(file, step);
     if (bucket.length < BoltFormat.BUCKET_HEADER_BYTES) {
       throw new CorruptBackupException("truncated bucket header: " + bucket.length + " bytes");
@@ -90,7 +91,7 @@ final class BoltCursor {
       Frame frame = stack.getLast();
       if (frame.next == frame.page.count()) {
         stack.removeLast();
-        skipAfter(frame.page);
+        skipSiblings(frame.page);
       } else if (frame.page.isLeaf()) {
         loadRow(frame.page, frame.next++);
         return true;
@@ -101,7 +102,7 @@ final class BoltCursor {
     return false;
   }
 
-  private void skipAfter(BoltPage page) {
+  private void skipSiblings(BoltPage page) {
     if (page.isLeaf() && !stack.isEmpty()) {
       Frame parent = stack.getLast();
       parent.next = Math.min(parent.next + step - 1, parent.page.count());

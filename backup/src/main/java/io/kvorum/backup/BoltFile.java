@@ -26,7 +26,7 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
 
   /// @throws CorruptBackupException if there is no valid meta page or the file is truncated
   static BoltFile open(FileChannel channel, long size) throws CorruptBackupException {
-    Meta latest = latestMeta(channel, size);
+    Meta latest = findLatestMeta(channel, size);
     if (latest == null) {
       throw new CorruptBackupException("the file is not a backup, or its header is corrupt");
     }
@@ -41,11 +41,11 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
 
   /// Finds the valid meta page with the higher transaction ID. The page size is only known from a
   /// valid meta page, so the second one is probed at every possible offset.
-  private static @Nullable Meta latestMeta(FileChannel channel, long size)
+  private static @Nullable Meta findLatestMeta(FileChannel channel, long size)
       throws CorruptBackupException {
-    Meta latest = meta(channel, size, 0);
+    Meta latest = readMeta(channel, size, 0);
     for (int offset = MIN_PAGE_BYTES; offset <= MAX_PAGE_BYTES; offset *= 2) {
-      Meta second = meta(channel, size, offset);
+      Meta second = readMeta(channel, size, offset);
       if (second != null
           && second.pageBytes() == offset
           && (latest == null || (latest.pageBytes() == offset && latest.txid() < second.txid()))) {
@@ -55,7 +55,7 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
     return latest;
   }
 
-  private static @Nullable Meta meta(FileChannel channel, long size, long offset)
+  private static @Nullable Meta readMeta(FileChannel channel, long size, long offset)
       throws CorruptBackupException {
     if (offset + META_BYTES > size) {
       return null;

@@ -65,23 +65,24 @@ final class BoltPage {
 
   /// Returns the child page ID of a branch element.
   long child(int element) throws CorruptBackupException {
-    return u32(elementOffset(element) + 8) | (u32(elementOffset(element) + 12) << Integer.SIZE);
+    return readUint32(elementOffset(element) + 8)
+        | (readUint32(elementOffset(element) + 12) << Integer.SIZE);
   }
 
   boolean isBucket(int element) throws CorruptBackupException {
-    return u32(elementOffset(element)) == BoltFormat.BUCKET;
+    return readUint32(elementOffset(element)) == BoltFormat.BUCKET;
   }
 
   /// Returns the key of a leaf element.
   byte[] key(int element) throws CorruptBackupException {
     long offset = elementOffset(element);
-    return copy(offset + u32(offset + 4), u32(offset + 8));
+    return copy(offset + readUint32(offset + 4), readUint32(offset + 8));
   }
 
   /// Returns the value of a leaf element, which is stored after its key.
   byte[] value(int element) throws CorruptBackupException {
     long offset = elementOffset(element);
-    return copy(offset + u32(offset + 4) + u32(offset + 8), u32(offset + 12));
+    return copy(offset + readUint32(offset + 4) + readUint32(offset + 8), readUint32(offset + 12));
   }
 
   private byte[] copy(long from, long length) throws CorruptBackupException {
@@ -99,7 +100,7 @@ final class BoltPage {
     return copy;
   }
 
-  private long u32(long offset) throws CorruptBackupException {
+  private long readUint32(long offset) throws CorruptBackupException {
     return Integer.toUnsignedLong(
         offset + Integer.BYTES <= buffered.limit()
             ? buffered.getInt((int) offset)

@@ -43,14 +43,14 @@ public final class EtcdImporter {
   private static final String WAL = "wal";
 
   private final Path dataDirectory;
-  private final Path member;
-  private final Path source;
+  private final Path memberDirectory;
+  private final Path stagingDirectory;
   private final Optional<Path> logDirectory;
 
   private EtcdImporter(Path dataDirectory, Optional<Path> logDirectory) {
     this.dataDirectory = dataDirectory;
-    this.member = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
-    this.source = member.resolve(STAGING_DIR);
+    this.memberDirectory = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
+    this.stagingDirectory = memberDirectory.resolve(STAGING_DIR);
     this.logDirectory = logDirectory;
   }
 
@@ -64,7 +64,7 @@ public final class EtcdImporter {
     try {
       new EtcdImporter(dataDirectory, logDirectory).run(logOptions);
     } catch (IOException e) {
-      throw DataDirectory.unusable(dataDirectory, e);
+      throw DataDirectory.wrapIoException(dataDirectory, e);
     } catch (StoreOpenException | StorageException e) {
       throw new DataDirectoryException(e);
     }
@@ -83,7 +83,8 @@ public final class EtcdImporter {
       Optional<BootstrapInfo> bootstrap = directory.bootstrap();
       if (bootstrap.isPresent()) {
         log.atInfo().log("importing data directory restored by etcdutl");
-        try (BackupFile backup = BackupFile.open(source.resolve(DATABASE), DigestPolicy.IGNORED)) {
+        try (BackupFile backup =
+            BackupFile.open(stagingDirectory.resolve(DATABASE), DigestPolicy.IGNORED)) {
           BackupRestore.restoreStore(directory, bootstrap.get(), backup, 0, ignored -> {});
         }
         BackupRestore.createLog(directory, bootstrap.get(), logOptions);
@@ -93,24 +94,24 @@ public final class EtcdImporter {
   }
 
   private boolean isInProgress() {
-    return Files.isDirectory(source.resolve(SNAP));
+    return Files.isDirectory(stagingDirectory.resolve(SNAP));
   }
 
   /// etcd files are ignored if Kvorum's are also present, because accidentally starting etcd on a
   /// Kvorum directory leaves an empty `snap/db` behind (decision 41).
   private boolean isEtcdDirectory() throws IOException {
-    if (Files.exists(member.resolve(StoreIdentity.FILE_NAME))
-        || Files.exists(member.resolve("db"))
+    if (Files.exists(memberDirectory.resolve(StoreIdentity.FILE_NAME))
+        || Files.exists(memberDirectory.resolve("db"))
         || isInProgress()) {
       return false;
     }
-    return Files.exists(member.resolve(DATABASE))
-        || !listWalFiles(member.resolve(WAL)).isEmpty()
+    return Files.exists(memberDirectory.resolve(DATABASE))
+        || !listWalFiles(memberDirectory.resolve(WAL)).isEmpty()
         || !listWalFiles(wal()).isEmpty();
   }
 
   private Path wal() {
-    return logDirectory.orElse(member.resolve(WAL));
+    return logDirectory.orElse(memberDirectory.resolve(WAL));
   }
 
   private static List<Path> listWalFiles(Path directory) throws IOException {
@@ -131,8 +132,8 @@ public final class EtcdImporter {
     if (logs.isEmpty()) {
       throw importError("no WAL found in " + wal() + " (check --wal-dir)");
     }
-    if (!Files.exists(member.resolve(DATABASE))) {
-      throw importError(member.resolve(DATABASE) + " is missing");
+    if (!Files.exists(memberDirectory.resolve(DATABASE))) {
+      throw importError(memberDirectory.resolve(DATABASE) + " is missing");
     }
     try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
       DataDirectory.lockShared(channel, logs.getFirst()); // a running etcd holds a lock on its WAL
@@ -142,19 +143,22 @@ public final class EtcdImporter {
         throw importError(
             "it has been used by etcd, so its WAL may contain writes that are not in the database");
       }
-      BackupVerifier.verify(member.resolve(DATABASE), DigestPolicy.IGNORED);
-      PrivateFiles.createDirectories(source);
-      DataDirectory.syncDirectory(member);
-      Files.move(member.resolve(SNAP), source.resolve(SNAP), StandardCopyOption.ATOMIC_MOVE);
-      DataDirectory.syncDirectory(source);
-      DataDirectory.syncDirectory(member);
+      BackupVerifier.verify(memberDirectory.resolve(DATABASE), DigestPolicy.IGNORED);
+      PrivateFiles.createDirectories(stagingDirectory);
+      DataDirectory.syncDirectory(memberDirectory);
+      Files.move(
+          memberDirectory.resolve(SNAP),
+          stagingDirectory.resolve(SNAP),
+          StandardCopyOption.ATOMIC_MOVE);
+      DataDirectory.syncDirectory(stagingDirectory);
+      DataDirectory.syncDirectory(memberDirectory);
     }
   }
 
   /// Returns whether there is an etcd WAL in the default location even though `--wal-dir` points
   /// elsewhere.
   private boolean hasWalInDefaultLocation() throws IOException {
-    Path defaultWal = member.resolve(WAL);
+    Path defaultWal = memberDirectory.resolve(WAL);
     return !listWalFiles(defaultWal).isEmpty() && !Files.isSameFile(defaultWal, wal());
   }
 
@@ -175,7 +179,7 @@ public final class EtcdImporter {
     if (!Files.exists(file)) {
       return;
     }
-    Path target = source.resolve(WAL);
+    Path target = stagingDirectory.resolve(WAL);
     PrivateFiles.createDirectories(target);
     Path copy =
         Files.copy(
@@ -184,7 +188,7 @@ public final class EtcdImporter {
       channel.force(true);
     }
     DataDirectory.syncDirectory(target);
-    DataDirectory.syncDirectory(source);
+    DataDirectory.syncDirectory(stagingDirectory);
     for (String preallocated : List.of("0.tmp", "1.tmp")) {
       Files.deleteIfExists(directory.resolve(preallocated));
     }
@@ -193,21 +197,21 @@ public final class EtcdImporter {
   }
 
   private BootstrapInfo readBootstrap() throws DataDirectoryException {
-    Path file = source.resolve(WAL).resolve(EtcdWalReader.FILE_NAME);
+    Path file = stagingDirectory.resolve(WAL).resolve(EtcdWalReader.FILE_NAME);
     try (InputStream in = Files.newInputStream(file)) {
       return EtcdWalReader.read(in).orElseThrow(() -> importError(file + " has changed"));
     } catch (IOException e) {
-      throw DataDirectory.unusable(dataDirectory, e);
+      throw DataDirectory.wrapIoException(dataDirectory, e);
     }
   }
 
   private void archiveOriginal() throws IOException {
-    Path original = member.resolve(ARCHIVE_DIR);
+    Path original = memberDirectory.resolve(ARCHIVE_DIR);
     for (int number = 2; Files.exists(original); number++) {
-      original = member.resolve(ARCHIVE_DIR + "." + number);
+      original = memberDirectory.resolve(ARCHIVE_DIR + "." + number);
     }
-    Files.move(source, original, StandardCopyOption.ATOMIC_MOVE);
-    DataDirectory.syncDirectory(member);
+    Files.move(stagingDirectory, original, StandardCopyOption.ATOMIC_MOVE);
+    DataDirectory.syncDirectory(memberDirectory);
     log.atInfo()
         .addKeyValue("original", original)
         .log("imported etcd's data directory; the original is no longer needed");

@@ -54,7 +54,7 @@ final class EtcdWalReader {
   static Optional<BootstrapInfo> read(InputStream file) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(file.readNBytes(MAX_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
     try {
-      return toBootstrap(records(bytes));
+      return toBootstrap(parseRecords(bytes));
     } catch (InvalidProtocolBufferException e) {
       return Optional.empty();
     }
@@ -62,7 +62,8 @@ final class EtcdWalReader {
 
   /// Returns all records, or an empty list if one is corrupt or they are followed by anything but
   /// zeros.
-  private static List<WalRecord> records(ByteBuffer bytes) throws InvalidProtocolBufferException {
+  private static List<WalRecord> parseRecords(ByteBuffer bytes)
+      throws InvalidProtocolBufferException {
     List<WalRecord> records = new ArrayList<>();
     CRC32C crc = new CRC32C();
     while (bytes.remaining() >= Long.BYTES) {
@@ -116,13 +117,16 @@ final class EtcdWalReader {
       }
     }
     UnknownFieldSet metadata = UnknownFieldSet.parseFrom(records.get(1).data());
-    long self = varintField(metadata, 1);
-    if (members.stream().noneMatch(member -> member.getId() == self)) {
+    long localMemberId = varintField(metadata, 1);
+    if (members.stream().noneMatch(member -> member.getId() == localMemberId)) {
       return Optional.empty();
     }
     return Optional.of(
         new BootstrapInfo(
-            varintField(metadata, 2), new MemberId(self), members, BootstrapInfo.Kind.NEW_CLUSTER));
+            varintField(metadata, 2),
+            new MemberId(localMemberId),
+            members,
+            BootstrapInfo.Kind.NEW_CLUSTER));
   }
 
   private static long varintField(UnknownFieldSet fields, int field) {

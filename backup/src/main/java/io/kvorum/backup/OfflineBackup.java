@@ -12,7 +12,7 @@ import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.SnapshotFiles;
-import io.kvorum.replica.data.StateAndLog;
+import io.kvorum.replica.data.StoreAndLog;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.limits.MemoryDefaults;
 import java.io.IOException;
@@ -47,33 +47,33 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
   ///
   /// @throws DataDirectoryException if the member is running or its files are unusable
   public void saveTo(Path file, LogOptions logOptions) throws IOException, DataDirectoryException {
-    Path member = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
-    if (StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME))
+    Path memberDirectory = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
+    if (StoreIdentity.read(memberDirectory.resolve(StoreIdentity.FILE_NAME))
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER)
         .isEmpty()) {
       throw new DataDirectoryException(
           dataDirectory + " is not the data directory of a Kvorum member");
     }
     Path parent = Objects.requireNonNull(file.toAbsolutePath().getParent()).toRealPath();
-    Path wal = logDirectory.orElse(member.resolve("wal"));
+    Path wal = logDirectory.orElse(memberDirectory.resolve("wal"));
     if (!DataDirectory.hasEntries(wal)) {
       throw new DataDirectoryException("no WAL found in " + wal + "; pass the member's --wal-dir");
     }
-    if (parent.startsWith(member.toRealPath()) || parent.startsWith(wal.toRealPath())) {
+    if (parent.startsWith(memberDirectory.toRealPath()) || parent.startsWith(wal.toRealPath())) {
       throw new DataDirectoryException(
           "cannot save a backup inside the member's data or WAL directory: " + parent);
     }
     Path scratch = Files.createTempDirectory(parent, "kvorum-save-");
     try {
-      Path lock = member.resolve("LOCK");
+      Path lock = memberDirectory.resolve("LOCK");
       try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ)) {
         DataDirectory.lockShared(channel, lock);
-        copy(member, scratch.resolve(DataDirectory.MEMBER_DIRECTORY));
+        copy(memberDirectory, scratch.resolve(DataDirectory.MEMBER_DIRECTORY));
         copy(wal, scratch.resolve(DataDirectory.MEMBER_DIRECTORY).resolve("wal"));
       }
-      Path partial = scratch.resolve("backup");
-      replayAndSave(scratch, partial, logOptions);
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      Path tempFile = scratch.resolve("backup");
+      replayAndSave(scratch, tempFile, logOptions);
+      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
       DataDirectory.syncDirectory(parent);
     } catch (StoreOpenException | StorageException | IncompatibleVersionException e) {
       throw new DataDirectoryException(e);
@@ -92,20 +92,20 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
                   throw new DataDirectoryException(
                       dataDirectory + " changed while it was being read");
                 });
-        StateAndLog opened =
-            StateAndLog.open(
+        StoreAndLog storage =
+            StoreAndLog.open(
                 directory,
                 SnapshotFiles.open(directory),
                 StoreOptions.defaults()
                     .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
                     .withNativeLibraryDirectory(directory.tempDirectory()),
                 logOptions)) {
-      MvccStore store = opened.store();
-      long lastIndex = opened.openedLog().recovered().lastIndex();
+      MvccStore store = storage.store();
+      long lastIndex = storage.openedLog().recoveredLog().lastIndex();
       LogReplayer replayer = new LogReplayer(store);
       while (store.appliedIndex() < lastIndex) {
         replayer.apply(
-            opened
+            storage
                 .openedLog()
                 .log()
                 .read(store.appliedIndex() + 1, lastIndex + 1, READ_BATCH_BYTES));

@@ -75,7 +75,7 @@ public final class OnlineBackupSource implements BackupSource {
         digest.writeTo(out);
         out.flush();
         channel.force(true);
-        DirectoryFiles.at(directory).forceDirectory();
+        DirectoryFiles.openDirectory(directory).forceDirectory();
       } catch (Throwable failure) {
         Files.delete(file);
         throw failure;
@@ -84,13 +84,13 @@ public final class OnlineBackupSource implements BackupSource {
   }
 
   private record TargetDisk(Path directory, FileStore disk) {
-    void checkUsableSpace(long neededBytes) throws IOException {
+    void checkUsableSpace(long requiredBytes) throws IOException {
       long usable = disk.getUsableSpace();
-      if (usable < neededBytes) {
+      if (usable < requiredBytes) {
         throw new BackupDiskFullException(
             "%s has %d bytes available, but a backup requires %d"
-                .formatted(directory, usable, neededBytes),
-            neededBytes - usable);
+                .formatted(directory, usable, requiredBytes),
+            requiredBytes - usable);
       }
     }
   }
@@ -184,7 +184,7 @@ public final class OnlineBackupSource implements BackupSource {
   private OutputStream chunkedStream(
       Target target, CheckpointReader.IoConsumer<ByteBuffer> ioConsumer) throws IOException {
     FileStore disk = Files.getFileStore(tempDirectory);
-    OutputStream checked =
+    OutputStream checkedStream =
         new OutputStream() {
           @Override
           public void write(int b) throws IOException {
@@ -202,7 +202,7 @@ public final class OnlineBackupSource implements BackupSource {
             ioConsumer.accept(ByteBuffer.wrap(bytes, from, length));
           }
         };
-    return new BufferedOutputStream(checked, CHUNK_BYTES);
+    return new BufferedOutputStream(checkedStream, CHUNK_BYTES);
   }
 
   private static MessageDigest sha256() {
@@ -221,12 +221,12 @@ public final class OnlineBackupSource implements BackupSource {
 
   /// Checks the disk that holds the store. A failure here cannot be resolved by deleting old
   /// backups.
-  private static void requireFreeSpace(FileStore disk, long neededBytes) throws IOException {
+  private static void requireFreeSpace(FileStore disk, long requiredBytes) throws IOException {
     long usable = disk.getUsableSpace();
-    if (usable < neededBytes) {
+    if (usable < requiredBytes) {
       throw new IOException(
           "the data disk has %d bytes available, but a backup requires %d"
-              .formatted(usable, neededBytes));
+              .formatted(usable, requiredBytes));
     }
   }
 }

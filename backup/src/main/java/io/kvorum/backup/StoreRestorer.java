@@ -48,8 +48,8 @@ public final class StoreRestorer {
 
   /// Creates and opens the store in `directory`, with an applied index of 0.
   ///
-  /// @param compacted the store's compacted revision: either the file's, or a revision beyond the
-  ///   file's latest one, at which the store then starts
+  /// @param compactedRevision the store's compacted revision: either the file's, or a revision
+  ///   beyond the file's latest one, at which the store then starts
   /// @param grantIndex the log index to record as the grant index of all leases
   /// @param progress periodically receives the number of bytes restored
   /// @throws CorruptBackupException if the file is inconsistent, in which case the directory is
@@ -58,13 +58,14 @@ public final class StoreRestorer {
       Path directory,
       StoreOptions options,
       BackupFile file,
-      long compacted,
+      long compactedRevision,
       long grantIndex,
       LongConsumer progress)
       throws CorruptBackupException {
     MvccStore store;
-    try (BulkLoader loader = new BulkLoader(directory, options, compacted, sampleKeys(file))) {
-      restoreKeys(file, loader, compacted, progress);
+    try (BulkLoader loader =
+        new BulkLoader(directory, options, compactedRevision, sampleKeys(file))) {
+      restoreKeys(file, loader, compactedRevision, progress);
       store = loader.finish();
     }
     try {
@@ -85,7 +86,7 @@ public final class StoreRestorer {
     NavigableSet<byte[]> candidates = new TreeSet<>(Arrays::compareUnsigned);
     BoltCursor rows = file.sampleChanges(PAGE_SAMPLE_INTERVAL);
     while (rows.next()) {
-      candidates.add(StoredChange.of(rows.key(), rows.value()).kv().key().toByteArray());
+      candidates.add(StoredChange.decode(rows.key(), rows.value()).kv().key().toByteArray());
     }
     NavigableSet<byte[]> samples = new TreeSet<>(Arrays::compareUnsigned);
     int position = 0;
@@ -98,13 +99,13 @@ public final class StoreRestorer {
   }
 
   private static void restoreKeys(
-      BackupFile file, BulkLoader loader, long compacted, LongConsumer progress)
+      BackupFile file, BulkLoader loader, long compactedRevision, LongConsumer progress)
       throws CorruptBackupException {
     long bytes = 0;
     try (ChangeStream changes = new ChangeStream(file)) {
-      for (List<StoredChange> next = changes.next(); !next.isEmpty(); next = changes.next()) {
-        for (StoredChange change : next) {
-          if (change.revision().main() > compacted) {
+      for (List<StoredChange> chunk = changes.next(); !chunk.isEmpty(); chunk = changes.next()) {
+        for (StoredChange change : chunk) {
+          if (change.revision().main() > compactedRevision) {
             replay(change, loader);
           } else if (change.isDelete()) {
             loader.restoreDelete(change.kv().key(), change.revision().main());
@@ -143,7 +144,7 @@ public final class StoreRestorer {
   }
 
   private void commitIfLarge() {
-    if (batch.isLarge()) {
+    if (batch.isFull()) {
       commit();
       batch = store.newBatch();
     }

@@ -17,8 +17,8 @@ record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
   private static final long MAX_REVISION = 1L << 61; // more than any store can reach
 
   /// Decodes and validates a row.
-  static StoredChange of(byte[] row, byte[] value) throws CorruptBackupException {
-    Revision revision = revisionOf(row);
+  static StoredChange decode(byte[] row, byte[] value) throws CorruptBackupException {
+    Revision revision = decodeRevision(row);
     boolean isDelete = row.length > REVISION_BYTES;
     var stored = BackupFile.parse(value, io.kvorum.proto.mvcc.KeyValue.parser());
     KeyValue kv =
@@ -38,23 +38,26 @@ record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
     return change;
   }
 
-  private static boolean hasValidRevisions(KeyValue kv, long main) {
-    return kv.modRevision() == main
+  private static boolean hasValidRevisions(KeyValue kv, long mainRevision) {
+    return kv.modRevision() == mainRevision
         && kv.createRevision() > 0
-        && kv.createRevision() <= main
+        && kv.createRevision() <= mainRevision
         && kv.version() > 0;
   }
 
   /// Decodes the revision at the start of a row.
-  static Revision revisionOf(byte[] row) throws CorruptBackupException {
+  static Revision decodeRevision(byte[] row) throws CorruptBackupException {
     boolean hasValidLength =
         row.length == REVISION_BYTES
             || (row.length == REVISION_BYTES + 1 && row[REVISION_BYTES] == 't');
     if (hasValidLength && row[Long.BYTES] == '_') {
-      long main = ByteBuffer.wrap(row).getLong();
-      long sub = ByteBuffer.wrap(row).getLong(Long.BYTES + 1);
-      if (main >= 0 && main < MAX_REVISION && sub >= 0 && sub < Integer.MAX_VALUE) {
-        return new Revision(main, (int) sub);
+      long mainRevision = ByteBuffer.wrap(row).getLong();
+      long subRevision = ByteBuffer.wrap(row).getLong(Long.BYTES + 1);
+      if (mainRevision >= 0
+          && mainRevision < MAX_REVISION
+          && subRevision >= 0
+          && subRevision < Integer.MAX_VALUE) {
+        return new Revision(mainRevision, (int) subRevision);
       }
     }
     throw new CorruptBackupException("the key bucket contains a row with an invalid revision");

@@ -88,7 +88,7 @@ class OnlineBackupSourceTest {
   private void write(Consumer<WriteTxn> command) {
     apply(
         batch -> {
-          WriteTxn txn = batch.write();
+          WriteTxn txn = batch.beginWrite();
           command.accept(txn);
           txn.end();
         });

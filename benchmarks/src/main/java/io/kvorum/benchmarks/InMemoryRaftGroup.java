@@ -35,7 +35,7 @@ final class InMemoryRaftGroup {
     Configuration configuration = Configuration.ofVoters(ids);
     cores = new RaftCore[members];
     for (int i = 0; i < members; i++) {
-      InitialState start =
+      InitialState initialState =
           new InitialState(
               new HardState(new TermAndVote(1, Optional.empty()), 1),
               BASE,
@@ -46,7 +46,7 @@ final class InMemoryRaftGroup {
               configuration);
       RaftOptions options =
           RaftOptions.defaults().withRetention(new RaftOptions.Retention(100, 1 << 20));
-      cores[i] = new RaftCore(ids.get(i), options, start, new SplittableRandom(i));
+      cores[i] = new RaftCore(ids.get(i), options, initialState, new SplittableRandom(i));
     }
     for (int i = 0; i < 40 && cores[0].currentRole().leader().isEmpty(); i++) {
       step(0, new Input.Tick());
@@ -91,18 +91,18 @@ final class InMemoryRaftGroup {
   }
 
   private void runUntilIdle() {
-    boolean progressed;
+    boolean madeProgress;
     do {
-      progressed = false;
+      madeProgress = false;
       for (int i = 0; i < cores.length; i++) {
-        progressed |= drain(i);
+        madeProgress |= drain(i);
       }
       while (!network.isEmpty()) {
         Envelope envelope = network.removeFirst();
         step((int) envelope.to().value() - 1, new Input.Received(envelope));
-        progressed = true;
+        madeProgress = true;
       }
-    } while (progressed);
+    } while (madeProgress);
   }
 
   private boolean drain(int member) {

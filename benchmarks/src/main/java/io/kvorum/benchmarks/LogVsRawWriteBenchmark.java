@@ -6,7 +6,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogIdentity;
@@ -46,33 +46,35 @@ public final class LogVsRawWriteBenchmark {
     System.out.println(
         "| batch | log, median us | log, p99 us | raw, median us | raw, p99 us | log entries/s | raw/log |");
     System.out.println("|---|---|---|---|---|---|---|");
-    for (int batch : BATCH_SIZES) {
-      compare(batch, Files.createDirectory(directory.resolve("batch-" + batch)));
+    for (int batchSize : BATCH_SIZES) {
+      compare(batchSize, Files.createDirectory(directory.resolve("batch-" + batchSize)));
     }
   }
 
-  private static void compare(int batch, Path directory) throws IOException {
+  private static void compare(int batchSize, Path directory) throws IOException {
     MemberId self = new MemberId(1);
     LogIdentity identity = new LogIdentity(1, self, new UUID(1, 2));
     LogOptions options = LogOptions.defaults(System::nanoTime);
     Configuration configuration = Configuration.ofVoters(List.of(self));
     Path logDirectory = Files.createDirectory(directory.resolve("log"));
     SegmentedLog.create(
-        DirectoryFiles.at(logDirectory),
+        DirectoryFiles.openDirectory(logDirectory),
         identity,
         options,
-        new SnapshotMarker(new EntryId(1, 1), configuration));
+        new SnapshotMetadata(new EntryId(1, 1), configuration));
     long[] logNanos = new long[ROUNDS];
     long[] rawNanos = new long[ROUNDS];
     try (SegmentedLog log =
-            SegmentedLog.open(DirectoryFiles.at(logDirectory), identity, options, () -> 1).log();
-        FileChannel raw = preallocated(directory.resolve("raw"))) {
+            SegmentedLog.open(
+                    DirectoryFiles.openDirectory(logDirectory), identity, options, () -> 1)
+                .log();
+        FileChannel raw = openPreallocated(directory.resolve("raw"))) {
       long next = 2;
       long position = 0;
       for (int round = -WARMUP_ROUNDS; round < ROUNDS; round++) {
-        Persist command = command(next, batch);
-        next += batch;
-        ByteBuffer bytes = ByteBuffer.allocateDirect(batch * (PAYLOAD_BYTES + 24) + 64);
+        Persist command = newPersist(next, batchSize);
+        next += batchSize;
+        ByteBuffer bytes = ByteBuffer.allocateDirect(batchSize * (PAYLOAD_BYTES + 24) + 64);
         if (position + bytes.remaining() > RAW_BYTES) {
           position = 0;
         }
@@ -89,12 +91,12 @@ public final class LogVsRawWriteBenchmark {
         }
       }
     }
-    report(batch, logNanos, rawNanos);
+    report(batchSize, logNanos, rawNanos);
   }
 
-  private static Persist command(long first, int batch) {
+  private static Persist newPersist(long first, int batchSize) {
     List<Entry> entries = new ArrayList<>();
-    for (long index = first; index < first + batch; index++) {
+    for (long index = first; index < first + batchSize; index++) {
       byte[] payload = new byte[PAYLOAD_BYTES];
       payload[0] = (byte) index;
       entries.add(new Entry(new EntryId(1, index), EntryKind.NORMAL, ByteString.copyFrom(payload)));
@@ -103,7 +105,7 @@ public final class LogVsRawWriteBenchmark {
     return new Persist(first, Optional.of(state), entries, Optional.empty());
   }
 
-  private static FileChannel preallocated(Path file) throws IOException {
+  private static FileChannel openPreallocated(Path file) throws IOException {
     FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     ByteBuffer zeros = ByteBuffer.allocateDirect(1 << 20);
@@ -122,19 +124,19 @@ public final class LogVsRawWriteBenchmark {
     }
   }
 
-  private static void report(int batch, long[] logNanos, long[] rawNanos) {
+  private static void report(int batchSize, long[] logNanos, long[] rawNanos) {
     Arrays.sort(logNanos);
     Arrays.sort(rawNanos);
     double logMedian = logNanos[ROUNDS / 2] / 1e3;
     double rawMedian = rawNanos[ROUNDS / 2] / 1e3;
     System.out.printf(
         "| %d | %.0f | %.0f | %.0f | %.0f | %.0f | %.2f |%n",
-        batch,
+        batchSize,
         logMedian,
         logNanos[ROUNDS * 99 / 100] / 1e3,
         rawMedian,
         rawNanos[ROUNDS * 99 / 100] / 1e3,
-        batch * 1e6 / logMedian,
+        batchSize * 1e6 / logMedian,
         rawMedian / logMedian);
   }
 }

@@ -17,12 +17,12 @@ public final class RunInfo {
   }
 
   private static String commit() throws IOException {
-    String output = firstLineOf("git", "-C", root().toString(), "rev-parse", "--short", "HEAD");
+    String output = readFirstLine("git", "-C", root().toString(), "rev-parse", "--short", "HEAD");
     return output.matches("[0-9a-f]+") ? output : "unknown commit";
   }
 
   /// Runs a command and returns the first line of its output.
-  public static String firstLineOf(String... command) throws IOException {
+  public static String readFirstLine(String... command) throws IOException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     return output.lines().findFirst().orElse("");

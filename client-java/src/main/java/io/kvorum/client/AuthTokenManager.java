@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// user name and password. All calls share one [TokenCredentials] until the servers reject its
 /// token. Thread-safe.
 final class AuthTokenManager {
-  private static final Metadata.Key<String> TOKEN =
+  private static final Metadata.Key<String> TOKEN_HEADER =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Timeout for the Authenticate RPC. Shorter than most call timeouts, so that a call can still
@@ -116,7 +116,7 @@ final class AuthTokenManager {
 
     private void setToken(String token) {
       Metadata metadata = new Metadata();
-      metadata.put(TOKEN, token);
+      metadata.put(TOKEN_HEADER, token);
       headers.complete(metadata);
     }
 

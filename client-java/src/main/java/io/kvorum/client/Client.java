@@ -235,8 +235,8 @@ public final class Client implements AutoCloseable {
     /// Sets the executor for future callbacks and listeners. They may block, provided that the
     /// executor has enough threads. By default, the client creates threads on demand. The executor
     /// must not reject tasks while the client is open.
-    public Builder executor(Executor threads) {
-      executor = threads;
+    public Builder executor(Executor callbackExecutor) {
+      executor = callbackExecutor;
       return this;
     }
 

@@ -21,23 +21,23 @@ import org.jspecify.annotations.Nullable;
 /// gRPC calls it in the channel's synchronization context. Lookups run on the offload executor.
 final class EndpointResolver extends NameResolver {
   private final String authority;
-  private final InetSocketAddress unresolved;
+  private final InetSocketAddress unresolvedAddress;
   private final Args args;
   private @Nullable Listener2 listener; // null unless started
   private boolean isResolving;
 
-  private EndpointResolver(String authority, InetSocketAddress unresolved, Args args) {
+  private EndpointResolver(String authority, InetSocketAddress unresolvedAddress, Args args) {
     this.authority = authority;
-    this.unresolved = unresolved;
+    this.unresolvedAddress = unresolvedAddress;
     this.args = args;
   }
 
-  /// Returns a factory that resolves `unresolved` regardless of the channel's target.
-  static NameResolver.Factory factory(String authority, InetSocketAddress unresolved) {
+  /// Returns a factory that resolves `unresolvedAddress` regardless of the channel's target.
+  static NameResolver.Factory factory(String authority, InetSocketAddress unresolvedAddress) {
     return new NameResolver.Factory() {
       @Override
       public NameResolver newNameResolver(URI target, Args args) {
-        return new EndpointResolver(authority, unresolved, args);
+        return new EndpointResolver(authority, unresolvedAddress, args);
       }
 
       @Override
@@ -73,20 +73,21 @@ final class EndpointResolver extends NameResolver {
 
   private StatusOr<List<EquivalentAddressGroup>> resolve() {
     try {
-      ProxiedSocketAddress proxied = args.getProxyDetector().proxyFor(unresolved);
+      ProxiedSocketAddress proxied = args.getProxyDetector().proxyFor(unresolvedAddress);
       if (proxied != null) {
         return StatusOr.fromValue(List.of(new EquivalentAddressGroup(proxied)));
       }
       List<EquivalentAddressGroup> addresses = new ArrayList<>();
-      for (InetAddress address : InetAddress.getAllByName(unresolved.getHostString())) {
+      for (InetAddress address : InetAddress.getAllByName(unresolvedAddress.getHostString())) {
         addresses.add(
-            new EquivalentAddressGroup(new InetSocketAddress(address, unresolved.getPort())));
+            new EquivalentAddressGroup(
+                new InetSocketAddress(address, unresolvedAddress.getPort())));
       }
       return StatusOr.fromValue(addresses);
     } catch (IOException | RuntimeException e) {
       return StatusOr.fromStatus(
           Status.UNAVAILABLE
-              .withDescription("Unable to resolve host " + unresolved.getHostString())
+              .withDescription("Unable to resolve host " + unresolvedAddress.getHostString())
               .withCause(e));
     }
   }

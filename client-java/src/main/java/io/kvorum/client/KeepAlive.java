@@ -117,9 +117,9 @@ public final class KeepAlive implements AutoCloseable {
   }
 
   private void cancelTimer() {
-    ScheduledHandle running = timer;
-    if (running != null) {
-      running.cancel();
+    ScheduledHandle currentTimer = timer;
+    if (currentTimer != null) {
+      currentTimer.cancel();
     }
   }
 

@@ -65,11 +65,12 @@ final class ReconnectingStream<ReqT, R> {
     if (activeAttempt != null || reconnectScheduled || closed || !listener.needsStream()) {
       return;
     }
-    StreamAttempt opened =
+    StreamAttempt attempt =
         new StreamAttempt(clientContext.endpointPool().current(), clientContext.callOptions());
-    activeAttempt = opened;
+    activeAttempt = attempt;
     ClientCalls.asyncBidiStreamingCall(
-        ClientContext.withRequireLeader(opened.endpoint).newCall(method, opened.options), opened);
+        ClientContext.withRequireLeader(attempt.endpoint).newCall(method, attempt.options),
+        attempt);
     listener.onOpen();
   }
 
@@ -124,15 +125,15 @@ final class ReconnectingStream<ReqT, R> {
     }
   }
 
-  private void handleResponse(StreamAttempt from, R response) {
-    if (activeAttempt != from) {
+  private void handleResponse(StreamAttempt attempt, R response) {
+    if (activeAttempt != attempt) {
       return;
     }
     failures = 0;
     clientContext.endpointPool().recordSuccess();
     listener.onMessage(response);
-    if (activeAttempt == from) {
-      from.requests().request(1);
+    if (activeAttempt == attempt) {
+      attempt.requests().request(1);
     }
   }
 

@@ -68,7 +68,7 @@ public record SrvRecord(String host, int port) implements Comparable<SrvRecord> 
 
   @Override
   public int compareTo(SrvRecord other) {
-    int hosts = host.compareTo(other.host);
-    return hosts != 0 ? hosts : Integer.compare(port, other.port);
+    int hostComparison = host.compareTo(other.host);
+    return hostComparison != 0 ? hostComparison : Integer.compare(port, other.port);
   }
 }

@@ -31,7 +31,7 @@ public final class Watch {
   /// order.
   private final Deque<Watcher> pendingCreates = new ArrayDeque<>();
 
-  private final Map<Long, Watcher> byId = new HashMap<>();
+  private final Map<Long, Watcher> watchersById = new HashMap<>();
 
   Watch(ClientContext clientContext, SynchronizationContext syncContext) {
     this.clientContext = clientContext;
@@ -90,7 +90,7 @@ public final class Watch {
 
   /// Cancels the watcher on the server. Responses still in flight are ignored.
   void pause(Watcher watcher) {
-    if (byId.values().remove(watcher)) {
+    if (watchersById.values().remove(watcher)) {
       cancel(watcher.id());
     }
   }
@@ -113,7 +113,7 @@ public final class Watch {
 
   private void resetStreamState() {
     pendingCreates.clear();
-    byId.clear();
+    watchersById.clear();
   }
 
   private final class WatchResponseListener implements ReconnectingStream.Listener<WatchResponse> {
@@ -136,9 +136,10 @@ public final class Watch {
       if (response.getCreated()) {
         handleCreated(response);
       } else if (response.getWatchId() == -1) {
-        List.copyOf(byId.values()).forEach(watcher -> watcher.onProgress(response.getHeader()));
+        List.copyOf(watchersById.values())
+            .forEach(watcher -> watcher.onProgress(response.getHeader()));
       } else {
-        Watcher watcher = byId.get(response.getWatchId());
+        Watcher watcher = watchersById.get(response.getWatchId());
         if (watcher == null) {
           return; // paused or closed while this response was in flight
         }
@@ -162,7 +163,7 @@ public final class Watch {
       } else if (!watchers.contains(watcher)) {
         cancel(response.getWatchId());
       } else {
-        byId.put(response.getWatchId(), watcher);
+        watchersById.put(response.getWatchId(), watcher);
         watcher.created(response.getWatchId(), response.getHeader().getRevision());
       }
     }

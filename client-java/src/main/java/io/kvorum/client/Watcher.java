@@ -36,7 +36,7 @@ public final class Watcher implements AutoCloseable {
   private long id;
 
   /// Events of a revision that might continue in the next fragment.
-  private final List<Event> partialRevision = new ArrayList<>();
+  private final List<Event> partialRevisionEvents = new ArrayList<>();
 
   private List<Delivery> pending = new ArrayList<>();
   private long bufferedBytes;
@@ -103,34 +103,34 @@ public final class Watcher implements AutoCloseable {
   /// Buffers the events of a response. If more fragments follow, holds back the events of the last
   /// revision, which might be incomplete.
   void onResponse(WatchResponse response) {
-    List<Event> events = new ArrayList<>(partialRevision);
+    List<Event> events = new ArrayList<>(partialRevisionEvents);
     events.addAll(response.getEventsList());
-    partialRevision.clear();
+    partialRevisionEvents.clear();
     int completeCount = response.getFragment() ? countCompleteEvents(events) : events.size();
-    partialRevision.addAll(events.subList(completeCount, events.size()));
+    partialRevisionEvents.addAll(events.subList(completeCount, events.size()));
     if (completeCount > 0) {
       List<Event> ready = List.copyOf(events.subList(0, completeCount));
-      nextRevision = revisionOf(ready, completeCount - 1) + 1;
+      nextRevision = revisionAt(ready, completeCount - 1) + 1;
       ResponseHeader header = response.getHeader();
-      enqueue(() -> listener.onEvents(header, ready), bytes(ready));
+      enqueue(() -> listener.onEvents(header, ready), serializedSize(ready));
     }
   }
 
   /// Returns the number of events that precede the last revision.
   private static int countCompleteEvents(List<Event> events) {
     int completeCount = events.size();
-    long last = revisionOf(events, completeCount - 1);
-    while (completeCount > 0 && revisionOf(events, completeCount - 1) == last) {
+    long last = revisionAt(events, completeCount - 1);
+    while (completeCount > 0 && revisionAt(events, completeCount - 1) == last) {
       completeCount--;
     }
     return completeCount;
   }
 
-  private static long revisionOf(List<Event> events, int index) {
+  private static long revisionAt(List<Event> events, int index) {
     return events.get(index).getKv().getModRevision();
   }
 
-  private static long bytes(List<Event> events) {
+  private static long serializedSize(List<Event> events) {
     return events.stream().mapToLong(Event::getSerializedSize).sum();
   }
 
@@ -141,7 +141,7 @@ public final class Watcher implements AutoCloseable {
 
   void onDisconnect() {
     reconnecting = true;
-    partialRevision.clear();
+    partialRevisionEvents.clear();
   }
 
   /// Fails the watch. The listener receives the buffered events, then the error.
@@ -168,7 +168,7 @@ public final class Watcher implements AutoCloseable {
     bufferedBytes += bytes;
     if (bufferedBytes >= MAX_BUFFER_BYTES && !paused) {
       paused = true;
-      partialRevision.clear();
+      partialRevisionEvents.clear();
       watch.pause(this);
     }
     deliver();

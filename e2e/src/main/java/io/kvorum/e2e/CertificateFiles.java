@@ -48,13 +48,13 @@ public final class CertificateFiles {
       throws IOException {
     this.directory = Files.createDirectories(directory);
     this.rotationMode = rotationMode;
-    contents.putAll(contentsOf(identity));
+    contents.putAll(toPemFiles(identity));
     contents.put(TRUSTED_CAS, trusted.certificate().getBytes(US_ASCII));
     contents.put(CRL, trusted.revoke());
     replace(Map.copyOf(contents));
   }
 
-  private static Map<String, byte[]> contentsOf(X509Bundle identity) {
+  private static Map<String, byte[]> toPemFiles(X509Bundle identity) {
     return Map.of(
         CERTIFICATE,
         identity.getCertificatePathPEM().getBytes(US_ASCII),
@@ -64,16 +64,16 @@ public final class CertificateFiles {
 
   /// Replaces the certificate and its key.
   public void setCertificate(X509Bundle identity) throws IOException {
-    replace(contentsOf(identity));
+    replace(toPemFiles(identity));
   }
 
   /// Replaces the set of trusted CAs.
   public void trust(TestCertificateAuthority... trusted) throws IOException {
-    String all =
+    String caBundle =
         Stream.of(trusted)
             .map(TestCertificateAuthority::certificate)
             .collect(Collectors.joining("\n"));
-    replace(Map.of(TRUSTED_CAS, all.getBytes(US_ASCII)));
+    replace(Map.of(TRUSTED_CAS, caBundle.getBytes(US_ASCII)));
   }
 
   /// Replaces the CRL.
@@ -88,8 +88,8 @@ public final class CertificateFiles {
     switch (rotationMode) {
       case PER_FILE -> {
         for (Map.Entry<String, byte[]> file : changed.entrySet()) {
-          Path written = Files.write(directory.resolve("new"), file.getValue());
-          moveTo(file.getKey(), written);
+          Path tempFile = Files.write(directory.resolve("new"), file.getValue());
+          moveTo(file.getKey(), tempFile);
         }
       }
       case ATOMIC -> swapDirectory();

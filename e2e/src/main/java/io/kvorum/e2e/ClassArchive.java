@@ -16,7 +16,7 @@ final class ClassArchive {
 
   /// Returns the archive for the given JVM options and jar, creating it if it is missing or older
   /// than the jar. Concurrent callers, in this or other processes, block until it is ready.
-  static Path of(List<String> java, String jar) throws IOException {
+  static Path getOrCreate(List<String> java, String jar) throws IOException {
     Path target = Path.of(System.getProperty("kvorum.root", "."), "target").toAbsolutePath();
     Path archive = target.resolve("server-classes.jsa");
     Files.createDirectories(target);
@@ -45,8 +45,8 @@ final class ClassArchive {
 
   private static void create(Path archive, List<String> java, String jar) throws IOException {
     Path data = Files.createTempDirectory("training");
-    List<String> training = new ArrayList<>(java);
-    training.addAll(
+    List<String> trainingCommand = new ArrayList<>(java);
+    trainingCommand.addAll(
         List.of(
             "-XX:ArchiveClassesAtExit=" + archive,
             "-cp",
@@ -54,13 +54,13 @@ final class ClassArchive {
             "io.kvorum.cli.server.StartupTraining",
             data.toString()));
     Process process =
-        new ProcessBuilder(training)
+        new ProcessBuilder(trainingCommand)
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     try {
       if (process.waitFor() != 0 || !Files.exists(archive)) {
-        throw new IOException("failed to create " + archive + " with command " + training);
+        throw new IOException("failed to create " + archive + " with command " + trainingCommand);
       }
     } catch (InterruptedException e) {
       process.destroyForcibly();

@@ -26,11 +26,11 @@ public final class Directories {
     if (!Files.exists(directory)) {
       return;
     }
-    List<Path> contentsFirst;
+    List<Path> deletionOrder;
     try (Stream<Path> files = Files.walk(directory)) {
-      contentsFirst = files.sorted(Comparator.reverseOrder()).toList();
+      deletionOrder = files.sorted(Comparator.reverseOrder()).toList();
     }
-    for (Path file : contentsFirst) {
+    for (Path file : deletionOrder) {
       Files.delete(file);
     }
   }

@@ -58,7 +58,7 @@ public final class PowerFailure {
   }
 
   /// Discards a random subset of the unsynced data, and returns how much was lost.
-  public Loss simulate(RandomGenerator random) throws IOException {
+  public DataLoss simulate(RandomGenerator random) throws IOException {
     Map<String, FileState> files = replayJournal();
     long sectors = 0;
     long truncated = 0;
@@ -66,22 +66,22 @@ public final class PowerFailure {
       for (Path path : paths.filter(Files::isRegularFile).sorted().toList()) {
         FileState file = files.get(fileId(path));
         if (file != null) {
-          Loss loss = simulate(path, file, random);
-          sectors += loss.sectors();
-          truncated += loss.truncatedBytes();
+          DataLoss dataLoss = simulate(path, file, random);
+          sectors += dataLoss.sectors();
+          truncated += dataLoss.truncatedBytes();
         }
       }
     }
-    return new Loss(sectors, truncated);
+    return new DataLoss(sectors, truncated);
   }
 
   /// The data lost in a power failure.
   ///
   /// @param sectors the number of overwritten sectors that were lost
   /// @param truncatedBytes the total number of bytes truncated from files
-  public record Loss(long sectors, long truncatedBytes) {}
+  public record DataLoss(long sectors, long truncatedBytes) {}
 
-  private static Loss simulate(Path path, FileState file, RandomGenerator random)
+  private static DataLoss simulate(Path path, FileState file, RandomGenerator random)
       throws IOException {
     long sectors = 0;
     long truncated = 0;
@@ -108,7 +108,7 @@ public final class PowerFailure {
         }
       }
     }
-    return new Loss(sectors, truncated);
+    return new DataLoss(sectors, truncated);
   }
 
   private static final class FileState {

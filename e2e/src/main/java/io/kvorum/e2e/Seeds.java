@@ -8,7 +8,7 @@ public final class Seeds {
 
   /// Returns `-Dkvorum.seed`, or a fixed default. The `soak` profile sets a new seed for each
   /// build.
-  public static long forThisRun() {
+  public static long current() {
     return Long.getLong("kvorum.seed", DEFAULT_SEED);
   }
 }

@@ -57,7 +57,7 @@ public enum ServerKind {
     }
     String jar = libDirectory().resolve("kvorum.jar").toString();
     List<String> command = javaWithNativeLibraries();
-    command.add("-XX:SharedArchiveFile=" + ClassArchive.of(List.copyOf(command), jar));
+    command.add("-XX:SharedArchiveFile=" + ClassArchive.getOrCreate(List.copyOf(command), jar));
     return serverCommand(command, jar);
   }
 

@@ -36,8 +36,7 @@ public final class OwnerThread {
               + " is owned by thread "
               + existing.getName()
               + " but was accessed by "
-              + current.getName()
-              + "");
+              + current.getName());
     }
   }
 }

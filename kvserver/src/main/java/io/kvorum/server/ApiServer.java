@@ -138,9 +138,9 @@ final class ApiServer implements AutoCloseable {
       return Optional.empty();
     }
     try {
-      Tls started = Tls.start(Tls.EndpointType.CLIENT, config.tls().clients());
-      metrics.register(started);
-      return Optional.of(started);
+      Tls clientTls = Tls.start(Tls.EndpointType.CLIENT, config.tls().clients());
+      metrics.register(clientTls);
+      return Optional.of(clientTls);
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -176,11 +176,11 @@ final class ApiServer implements AutoCloseable {
   /// Returns the defragmentation task. The member keeps serving while it runs, but steers clients
   /// to other members if etcd's `StopGRPCServiceOnDefrag` feature gate is enabled.
   private Runnable defragmentTask() {
-    Runnable task = metrics.timedDefragmentation(replica.storage().store()::defragment);
-    return config.gates().isEnabled("StopGRPCServiceOnDefrag") ? whileNotServing(task) : task;
+    Runnable task = metrics.instrumentDefragmentation(replica.storage().store()::defragment);
+    return config.gates().isEnabled("StopGRPCServiceOnDefrag") ? withServingPaused(task) : task;
   }
 
-  private Runnable whileNotServing(Runnable task) {
+  private Runnable withServingPaused(Runnable task) {
     return () -> {
       setServing(false);
       try {

@@ -10,13 +10,13 @@ import java.time.Duration;
 ///
 /// @param directory where the backups are written (`--snapshot-dir`)
 /// @param interval the time between backups; positive (`--snapshot-interval`)
-/// @param keep how many backups are retained; positive (`--snapshot-keep`)
-public record BackupOptions(Path directory, Duration interval, int keep) {
+/// @param retainCount how many backups are retained; positive (`--snapshot-keep`)
+public record BackupOptions(Path directory, Duration interval, int retainCount) {
   /// @throws ConfigException if a value is out of range
   public BackupOptions {
     requireNonNull(directory);
     checkPositive("snapshot-interval", interval);
-    checkPositive("snapshot-keep", keep);
+    checkPositive("snapshot-keep", retainCount);
   }
 
   /// Writes a backup to `directory` every hour, and retains the last 24.
@@ -26,11 +26,11 @@ public record BackupOptions(Path directory, Duration interval, int keep) {
 
   /// Returns a copy with the given time between backups.
   public BackupOptions withInterval(Duration interval) {
-    return new BackupOptions(directory, interval, keep);
+    return new BackupOptions(directory, interval, retainCount);
   }
 
   /// Returns a copy that retains the given number of backups.
-  public BackupOptions withKeep(int keep) {
-    return new BackupOptions(directory, interval, keep);
+  public BackupOptions withRetainCount(int retainCount) {
+    return new BackupOptions(directory, interval, retainCount);
   }
 }

@@ -70,7 +70,7 @@ final class CipherSuites {
 
   /// Filters validated names down to the supported suites, and logs a warning about the insecure
   /// ones.
-  static List<String> supported(List<String> names) {
+  static List<String> filterSupported(List<String> names) {
     List<String> insecure = names.stream().filter(INSECURE::contains).toList();
     if (!insecure.isEmpty()) {
       log.atWarn()

@@ -90,8 +90,10 @@ final class ClientApi {
     TokenProvider tokens = tokenProvider();
     ServiceContext context = createContext(tokens, tracing);
 
-    var kv = new KvService(context, requests.sizes(), requests.maxTxnOperations(), metrics.reads());
-    var watch = WatchService.create(context, watches, requests, threads.clock());
+    var kv =
+        new KvService(
+            context, requests.sizes(), requests.maxTxnOperations(), metrics.readRecorder());
+    var watch = WatchService.create(context, watches, requests, threads.scheduler());
     var leases =
         new LeaseService(
             context,
@@ -101,15 +103,15 @@ final class ClientApi {
             config.consensus().requestTimeout());
     var members =
         new ClusterService(
-            context, cluster.reconfiguration(), () -> Instant.now().getEpochSecond());
+            context, cluster.reconfigurationValidator(), () -> Instant.now().getEpochSecond());
     var maintenance =
         new MaintenanceService(
             context,
             config.reportedVersion(),
-            cluster.leadershipTransfers(),
+            cluster.leadershipTransferManager(),
             cluster.hasher(),
             backups,
-            metrics.backups(),
+            metrics.backupRecorder(),
             defragmentation);
     var auth = new AuthService(context, tokens, requests.auth().bcryptCost());
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
@@ -118,11 +120,11 @@ final class ClientApi {
     var calls =
         new ClientServices(context, requests.sizes(), replica.reads()::whenReady, metrics.calls());
 
-    threads.scheduleEvery(TICK_MILLIS, nowNanos -> context.readBudget().tick());
-    threads.scheduleEvery(TICK_MILLIS, nowNanos -> watch.tick());
-    threads.scheduleEvery(TICK_MILLIS, leases::tick);
-    threads.scheduleEvery(SLOW_TICK_MILLIS, nowNanos -> maintenance.tick());
-    threads.scheduleEvery(
+    threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> context.readBudget().tick());
+    threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> watch.tick());
+    threads.scheduleAtFixedRate(TICK_MILLIS, leases::tick);
+    threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, nowNanos -> maintenance.tick());
+    threads.scheduleAtFixedRate(
         config.consensus().electionTimeout().toMillis(), nowNanos -> calls.onElectionTimeout());
     return calls.bind(services, tracing, metrics.trafficTracerFactory());
   }
@@ -199,7 +201,7 @@ final class ClientApi {
                       store::currentRevision,
                       () -> replica.raft().status().role() == RoleKind.LEADER,
                       replica.proposals());
-              threads.scheduleEvery(TICK_MILLIS, compactor::tick);
+              threads.scheduleAtFixedRate(TICK_MILLIS, compactor::tick);
             });
   }
 
@@ -214,7 +216,7 @@ final class ClientApi {
             threads.pools().backups(),
             InstantSource.system());
     metrics.register(schedule);
-    threads.scheduleEvery(TICK_MILLIS, schedule::tick);
+    threads.scheduleAtFixedRate(TICK_MILLIS, schedule::tick);
   }
 
   private Optional<CompactionPolicy> compactionPolicy() {
@@ -224,7 +226,7 @@ final class ClientApi {
       case MemberConfig.AutoCompaction.Periodic(var retention) ->
           Optional.of(new CompactionPolicy.Periodic(retention, nowNanos));
       case MemberConfig.AutoCompaction.Revisions(var revisions) ->
-          Optional.of(new CompactionPolicy.ByRevision(revisions, nowNanos));
+          Optional.of(new CompactionPolicy.RevisionBased(revisions, nowNanos));
     };
   }
 }

@@ -25,8 +25,8 @@ final class ClusterServices implements AutoCloseable {
   private final KeyspaceHasher hasher;
   private final PeerHandler peerHandler;
   private final ForwardingLessor lessor;
-  private final ReconfigurationValidator reconfiguration;
-  private final LeadershipTransferManager leadershipTransfers;
+  private final ReconfigurationValidator reconfigurationValidator;
+  private final LeadershipTransferManager leadershipTransferManager;
   private final PeerHashFetcher peerHashFetcher;
   private final CorruptionChecker corruptionChecker;
   private final ClusterVersionMonitor versionMonitor;
@@ -57,14 +57,14 @@ final class ClusterServices implements AutoCloseable {
             replica.raft()::status,
             ForwardingLessor.Limits.of(consensus.requestTimeout()),
             nanoClock);
-    this.reconfiguration =
+    this.reconfigurationValidator =
         new ReconfigurationValidator(
             replica.self(),
             consensus.reconfigurationChecks(),
             consensus.maxLearners(),
             replica::clusterState,
             replica.peers().connections());
-    this.leadershipTransfers =
+    this.leadershipTransferManager =
         new LeadershipTransferManager(
             replica.self(),
             replica.raft(),
@@ -103,12 +103,12 @@ final class ClusterServices implements AutoCloseable {
     return lessor;
   }
 
-  ReconfigurationValidator reconfiguration() {
-    return reconfiguration;
+  ReconfigurationValidator reconfigurationValidator() {
+    return reconfigurationValidator;
   }
 
-  LeadershipTransferManager leadershipTransfers() {
-    return leadershipTransfers;
+  LeadershipTransferManager leadershipTransferManager() {
+    return leadershipTransferManager;
   }
 
   /// Returns the source of this member's KV hashes, which serves both peers and clients.

@@ -35,7 +35,7 @@ public final class ConfigException extends IllegalArgumentException {
   }
 
   @CanIgnoreReturnValue
-  static Duration checkNotNegative(String flag, Duration value) {
+  static Duration checkNonNegative(String flag, Duration value) {
     check(!value.isNegative(), "--%s must not be negative (set to %s)", flag, format(value));
     return value;
   }

@@ -107,7 +107,7 @@ final class ConfigResolver {
         "cipher suites cannot be configured when only TLS1.3 is enabled");
     var protocols =
         new TlsConfig.Protocols(
-            settings.tlsVersions, CipherSuites.supported(settings.cipherSuites));
+            settings.tlsVersions, CipherSuites.filterSupported(settings.cipherSuites));
     Path fixtures = dataDir.resolve("fixtures");
     return new MemberConfig.TlsSettings(
         settings
@@ -217,7 +217,8 @@ final class ConfigResolver {
         settings.unsafeNoFsync ? MemberConfig.Durability.NO_FSYNC : MemberConfig.Durability.FSYNC,
         compaction(),
         settings.storageMemoryBytes,
-        settings.backups.map(b -> new MemberConfig.Backups(b.directory(), b.interval(), b.keep())));
+        settings.backups.map(
+            b -> new MemberConfig.Backups(b.directory(), b.interval(), b.retainCount())));
   }
 
   private OptionalLong quota() {

@@ -1,7 +1,7 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.ConfigException.check;
-import static io.kvorum.server.ConfigException.checkNotNegative;
+import static io.kvorum.server.ConfigException.checkNonNegative;
 import static io.kvorum.server.ConfigException.checkPositive;
 import static java.util.Objects.requireNonNull;
 
@@ -258,7 +258,7 @@ public final class KvorumServerBuilder {
   /// often are disconnected. Default: 5 seconds.
   @CanIgnoreReturnValue
   public KvorumServerBuilder grpcKeepAliveMinTime(Duration interval) {
-    grpcKeepAliveMinTime = checkNotNegative("grpc-keepalive-min-time", interval);
+    grpcKeepAliveMinTime = checkNonNegative("grpc-keepalive-min-time", interval);
     return this;
   }
 
@@ -266,7 +266,7 @@ public final class KvorumServerBuilder {
   /// pings. Default: 2 hours.
   @CanIgnoreReturnValue
   public KvorumServerBuilder grpcKeepAliveInterval(Duration interval) {
-    grpcKeepAliveInterval = checkNotNegative("grpc-keepalive-interval", interval);
+    grpcKeepAliveInterval = checkNonNegative("grpc-keepalive-interval", interval);
     return this;
   }
 
@@ -274,7 +274,7 @@ public final class KvorumServerBuilder {
   /// Zero disables pings. Default: 20 seconds.
   @CanIgnoreReturnValue
   public KvorumServerBuilder grpcKeepAliveTimeout(Duration timeout) {
-    grpcKeepAliveTimeout = checkNotNegative("grpc-keepalive-timeout", timeout);
+    grpcKeepAliveTimeout = checkNonNegative("grpc-keepalive-timeout", timeout);
     return this;
   }
 
@@ -495,7 +495,7 @@ public final class KvorumServerBuilder {
   /// rounded up. Zero, the default, disables automatic compaction. Replaces [#revisionCompaction].
   @CanIgnoreReturnValue
   public KvorumServerBuilder periodicCompaction(Duration retention) {
-    checkNotNegative("auto-compaction-retention", retention);
+    checkNonNegative("auto-compaction-retention", retention);
     autoCompaction =
         retention.isZero() ? new AutoCompaction.Off() : new AutoCompaction.Periodic(retention);
     return this;
@@ -523,7 +523,7 @@ public final class KvorumServerBuilder {
   /// the default, disables the check.
   @CanIgnoreReturnValue
   public KvorumServerBuilder corruptCheckTime(Duration interval) {
-    corruptCheckTime = checkNotNegative("corrupt-check-time", interval);
+    corruptCheckTime = checkNonNegative("corrupt-check-time", interval);
     return this;
   }
 
@@ -628,14 +628,14 @@ public final class KvorumServerBuilder {
   /// Sets the latency above which a unary call is logged as slow. Default: 300 milliseconds.
   @CanIgnoreReturnValue
   public KvorumServerBuilder warningUnaryRequestDuration(Duration threshold) {
-    warningUnaryRequestDuration = checkNotNegative("warning-unary-request-duration", threshold);
+    warningUnaryRequestDuration = checkNonNegative("warning-unary-request-duration", threshold);
     return this;
   }
 
   /// Sets the apply latency above which a command is logged as slow. Default: 100 milliseconds.
   @CanIgnoreReturnValue
   public KvorumServerBuilder warningApplyDuration(Duration threshold) {
-    warningApplyDuration = checkNotNegative("warning-apply-duration", threshold);
+    warningApplyDuration = checkNonNegative("warning-apply-duration", threshold);
     return this;
   }
 
@@ -655,11 +655,11 @@ public final class KvorumServerBuilder {
     for (String gate : gates.keySet()) {
       check(defaults.states().containsKey(gate), "unrecognized feature gate: %s", gate);
     }
-    FeatureGates changed = defaults.with(gates);
+    FeatureGates updated = defaults.with(gates);
     check(
-        changed.isEnabled("LeaseCheckpoint") || !changed.isEnabled("LeaseCheckpointPersist"),
+        updated.isEnabled("LeaseCheckpoint") || !updated.isEnabled("LeaseCheckpointPersist"),
         "setting LeaseCheckpointPersist requires LeaseCheckpoint to be on");
-    featureGates = changed;
+    featureGates = updated;
     return this;
   }
 

@@ -20,9 +20,9 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private final Consumer<Throwable> failureHandler;
   private final Runnable removalHandler;
   private final Deque<AutoCloseable> components = new ArrayDeque<>();
-  private final AtomicBoolean isFailed = new AtomicBoolean();
+  private final AtomicBoolean failed = new AtomicBoolean();
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
-  private volatile Runnable halt = () -> {};
+  private volatile Runnable haltAction = () -> {};
 
   /// @param failureHandler called once, on any thread, with the fatal error
   /// @param removalHandler called once when the member has been removed from the cluster and can
@@ -44,17 +44,17 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   /// Sets the action that keeps the member from sending or acknowledging anything after a failure.
   /// It must not block.
   void setHaltAction(Runnable action) {
-    halt = action;
+    haltAction = action;
   }
 
   /// Stops the member after a fatal error. Only the first failure is reported; later ones are side
   /// effects of it.
   void fail(Throwable cause) {
-    if (!isFailed.compareAndSet(false, true)) {
+    if (!failed.compareAndSet(false, true)) {
       return;
     }
     try {
-      halt.run();
+      haltAction.run();
     } finally {
       failureHandler.accept(cause); // runs first, so that it can exit with its own status
       failure.completeExceptionally(cause);
@@ -62,7 +62,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   }
 
   boolean hasFailed() {
-    return isFailed.get();
+    return failed.get();
   }
 
   @Override
@@ -74,7 +74,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   /// Completes `result` exceptionally if the member fails, so that startup does not hang.
   ///
   /// @return `result`
-  <T> CompletableFuture<T> orFailure(CompletableFuture<T> result) {
+  <T> CompletableFuture<T> propagateFailureTo(CompletableFuture<T> result) {
     var unused =
         failure.whenComplete(
             (value, cause) -> {
@@ -86,7 +86,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   /// Checks that the member has not failed during startup.
   ///
   /// @throws StartupException if it has, with the failure as the cause
-  void requireNoFailure() throws StartupException {
+  void checkNotFailed() throws StartupException {
     if (failure.isCompletedExceptionally()) {
       throw new StartupException("the member failed during startup", failure.exceptionNow());
     }

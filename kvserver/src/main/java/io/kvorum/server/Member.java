@@ -6,7 +6,7 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.server.bootstrap.Bootstrapper;
-import io.kvorum.server.bootstrap.StartupWait;
+import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.metrics.ServerMetrics;
@@ -104,7 +104,7 @@ final class Member implements AutoCloseable {
     this.lifecycle = lifecycle;
     this.metrics = new ServerMetrics(config.observability(), CLOCK);
     this.storage = lifecycle.add(openStorage());
-    storage.store().onFailure(lifecycle::fail);
+    storage.store().addFailureListener(lifecycle::fail);
     this.threads = new MemberThreads(lifecycle, CLOCK);
     this.watches =
         lifecycle.add(
@@ -120,7 +120,8 @@ final class Member implements AutoCloseable {
   }
 
   private MemberStorage openStorage() throws StartupException {
-    StartupWait wait = StartupWait.begin("the data directory to be opened or bootstrapped");
+    StartupProgressLogger wait =
+        StartupProgressLogger.begin("the data directory to be opened or bootstrapped");
     try (wait) {
       return Bootstrapper.open(config, logOptions());
     } catch (DataDirectoryException e) {
@@ -139,18 +140,18 @@ final class Member implements AutoCloseable {
 
   /// Replays the log, then connects to the peers.
   private void startReplica() throws StartupException {
-    lifecycle.add(threads::stopClock);
+    lifecycle.add(threads::stopScheduler);
     replica.start(
-        new RaftEventDispatcher(replica, cluster.leadershipTransfers(), metrics, lifecycle));
+        new RaftEventDispatcher(replica, cluster.leadershipTransferManager(), metrics, lifecycle));
     lifecycle.add(cluster);
     lifecycle.add(apiServer);
     lifecycle.add(this::beginShutdown);
-    StartupWait wait = StartupWait.begin("the log to be replayed");
+    StartupProgressLogger wait = StartupProgressLogger.begin("the log to be replayed");
     try (wait) {
       replica.awaitCommitted();
     }
     replica.open(cluster.peerHandler());
-    threads.scheduleEvery(TICK_INTERVAL_MILLIS, this::tick);
+    threads.scheduleAtFixedRate(TICK_INTERVAL_MILLIS, this::tick);
   }
 
   /// The first step of shutdown: transfers leadership to another member. A failed member is no
@@ -161,7 +162,7 @@ final class Member implements AutoCloseable {
       replica.rejectRequests();
     } else {
       cluster
-          .leadershipTransfers()
+          .leadershipTransferManager()
           .transferBeforeShutdown(
               config.consensus().electionTimeout(), config.consensus().heartbeatInterval());
     }
@@ -182,11 +183,13 @@ final class Member implements AutoCloseable {
             replica.proposals(),
             replica::clusterState,
             (task, delay) -> {
-              var unused = threads.clock().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+              var unused =
+                  threads.scheduler().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
             });
-    StartupWait wait = StartupWait.begin("a leader, and for this member to catch up with it");
+    StartupProgressLogger wait =
+        StartupProgressLogger.begin("a leader, and for this member to catch up with it");
     try (wait) {
-      awaitJoined(lifecycle.orFailure(attributePublisher.publish()));
+      awaitJoined(lifecycle.propagateFailureTo(attributePublisher.publish()));
     } catch (ExecutionException e) {
       throw new StartupException(e);
     } catch (InterruptedException e) {

@@ -23,32 +23,33 @@ final class MemberThreads {
 
   private final NettyEventLoops loops;
   private final Pools pools;
-  private final ScheduledExecutorService clock;
+  private final ScheduledExecutorService scheduler;
   private final Lifecycle lifecycle;
   private final LongSupplier nanoClock;
 
   /// Creates the pools. `lifecycle` shuts down all of them except the scheduler, which is stopped
-  /// by [#stopClock].
+  /// by [#stopScheduler].
   MemberThreads(Lifecycle lifecycle, LongSupplier nanoClock) {
     int cores = Runtime.getRuntime().availableProcessors();
     this.lifecycle = lifecycle;
     this.nanoClock = nanoClock;
     this.loops = lifecycle.add(NettyEventLoops.start(NettyEventLoops.loopCountFor(cores)));
-    Executor background = cachedPool("background"); // created first, so that it is shut down last
+    Executor background =
+        newCachedPool("background"); // created first, so that it is shut down last
     this.pools =
         new Pools(
-            fairPool("small-read", Math.max(MIN_SMALL_READ_THREADS, cores)),
-            fairPool("bulk-read", Math.max(2, cores - 1)),
-            fairPool("streamed-read", ReadBudget.MAX_STREAMED),
-            fairPool("lease-check", 2),
-            fairPool("inflate", Math.max(2, cores / 2)),
-            fairPool("password", Math.max(2, cores / 2)),
-            cachedPool("backups"),
+            newFairPool("small-read", Math.max(MIN_SMALL_READ_THREADS, cores)),
+            newFairPool("bulk-read", Math.max(2, cores - 1)),
+            newFairPool("streamed-read", ReadBudget.MAX_STREAMED),
+            newFairPool("lease-check", 2),
+            newFairPool("inflate", Math.max(2, cores / 2)),
+            newFairPool("password", Math.max(2, cores / 2)),
+            newCachedPool("backups"),
             background);
-    this.clock = Executors.newSingleThreadScheduledExecutor(threadFactory("clock"));
+    this.scheduler = Executors.newSingleThreadScheduledExecutor(threadFactory("clock"));
   }
 
-  private Executor cachedPool(String name) {
+  private Executor newCachedPool(String name) {
     ExecutorService threads = Executors.newCachedThreadPool(threadFactory(name));
     lifecycle.add(() -> shutdown(threads));
     return threads;
@@ -56,7 +57,7 @@ final class MemberThreads {
 
   /// Returns a pool that is shared fairly among clients. Threads start on demand. Every pool has at
   /// least two, so that one long task cannot block all others.
-  private Executor fairPool(String name, int count) {
+  private Executor newFairPool(String name, int count) {
     ExecutorService threads = Executors.newFixedThreadPool(count, threadFactory(name));
     lifecycle.add(() -> shutdown(threads));
     return new FairExecutor(threads, nanoClock);
@@ -80,8 +81,8 @@ final class MemberThreads {
   }
 
   /// The single-threaded scheduler, whose thread is named "clock". Tasks must be short.
-  ScheduledExecutorService clock() {
-    return clock;
+  ScheduledExecutorService scheduler() {
+    return scheduler;
   }
 
   LongSupplier nanoClock() {
@@ -90,7 +91,7 @@ final class MemberThreads {
 
   /// Calls `task` periodically on the scheduler thread, passing the current time. An uncaught
   /// exception is fatal to the member.
-  void scheduleEvery(long millis, LongConsumer task) {
+  void scheduleAtFixedRate(long periodMillis, LongConsumer task) {
     Runnable guarded =
         () -> {
           try {
@@ -99,11 +100,12 @@ final class MemberThreads {
             lifecycle.fail(e);
           }
         };
-    var unused = clock.scheduleAtFixedRate(guarded, millis, millis, TimeUnit.MILLISECONDS);
+    var unused =
+        scheduler.scheduleAtFixedRate(guarded, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
   }
 
-  void stopClock() {
-    shutdown(clock);
+  void stopScheduler() {
+    shutdown(scheduler);
   }
 
   /// Interrupts running tasks and waits a few seconds for them to finish. Defragmentation can take

@@ -36,8 +36,8 @@ final class PortReservations implements AutoCloseable {
       if (!SUPPORTS_RESERVATION) {
         socket.close();
       }
-      String text = url.value().replaceFirst(":0+$", ":" + port);
-      return new ListenUrl(url.scheme(), url.host(), port, text);
+      String value = url.value().replaceFirst(":0+$", ":" + port);
+      return new ListenUrl(url.scheme(), url.host(), port, value);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot listen on " + url, e);
     }

@@ -4,7 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.node.RaftListener;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.membership.LeadershipTransferManager;
@@ -42,7 +42,7 @@ final class RaftEventDispatcher implements RaftListener {
   }
 
   @Override
-  public void onInstallSnapshot(SnapshotMarker marker) {
+  public void onInstallSnapshot(SnapshotMetadata marker) {
     replica.applier().install(marker);
   }
 

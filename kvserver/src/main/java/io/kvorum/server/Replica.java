@@ -7,7 +7,7 @@ import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.RaftRecoveryException;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftNode;
@@ -75,7 +75,7 @@ final class Replica implements ServingState {
   private final FlushScheduler flushScheduler;
   private final DiskMonitor disk;
   private final MemberRemovalHandler removalHandler;
-  private final Consumer<Set<MemberId>> knownPeers;
+  private final Consumer<Set<MemberId>> knownPeersListener;
   private final PeerService peers;
   private final MemberChangeProposer memberChangeProposer;
   private final ChangeRouter changes;
@@ -102,7 +102,7 @@ final class Replica implements ServingState {
     this.config = config;
     this.storage = storage;
     this.lifecycle = lifecycle;
-    this.raft = raftNode(nanoClock);
+    this.raft = createRaftNode(nanoClock);
     this.watches = watches;
     this.proposalTracker =
         new ProposalTracker(
@@ -117,7 +117,7 @@ final class Replica implements ServingState {
                 storage.store(),
                 proposalTracker,
                 new ApplyEventDispatcher(),
-                metrics.applied(),
+                metrics.applyMetrics(),
                 applyLimits(),
                 nanoClock));
     this.appliedIndex = applier.appliedIndex();
@@ -142,7 +142,7 @@ final class Replica implements ServingState {
             storage.store()::pendingWrite,
             consensus.heartbeatInterval().multipliedBy(electionTimeoutTicks()));
     this.removalHandler = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
-    this.knownPeers = metrics.knownPeers(self());
+    this.knownPeersListener = metrics.membershipListener(self());
     PeerTls peerTls = lifecycle.add(startPeerTls(metrics));
     this.peers =
         lifecycle.add(
@@ -180,13 +180,13 @@ final class Replica implements ServingState {
         : limits;
   }
 
-  private RaftNode raftNode(LongSupplier nanoClock) throws StartupException {
+  private RaftNode createRaftNode(LongSupplier nanoClock) throws StartupException {
     try {
       return new RaftNode(
           raftOptions(),
           storage.openedLog().log(),
-          storage.openedLog().recovered(),
-          storage.applied(),
+          storage.openedLog().recoveredLog(),
+          storage.appliedState(),
           nanoClock,
           new Random(self().value() ^ storage.identity().bootEpoch()));
     } catch (RaftRecoveryException e) {
@@ -287,7 +287,7 @@ final class Replica implements ServingState {
     lifecycle.add(peers.rpc());
     storage
         .store()
-        .onDurable(
+        .addDurableIndexListener(
             index -> {
               flushScheduler.onStateDurable(index);
               snapshots.onStateDurable(index);
@@ -300,8 +300,9 @@ final class Replica implements ServingState {
   /// and their messages would conflict with what this member has committed.
   void awaitCommitted() throws StartupException {
     try {
-      while (appliedIndex.get() < storage.openedLog().recovered().committedConfigurationIndex()) {
-        lifecycle.requireNoFailure();
+      while (appliedIndex.get()
+          < storage.openedLog().recoveredLog().committedConfigurationIndex()) {
+        lifecycle.checkNotFailed();
         Thread.sleep(APPLIED_POLL_MILLIS);
       }
     } catch (InterruptedException e) {
@@ -337,7 +338,7 @@ final class Replica implements ServingState {
       state = clusterState();
       reads.setClusterSize(state.membership().getMembersCount());
       peers.updatePeers(state);
-      knownPeers.accept(
+      knownPeersListener.accept(
           state.membership().getMembersList().stream()
               .map(member -> new MemberId(member.getId()))
               .collect(Collectors.toSet()));
@@ -427,7 +428,7 @@ final class Replica implements ServingState {
     }
 
     @Override
-    public void install(SnapshotMarker snapshot) {
+    public void install(SnapshotMetadata snapshot) {
       storage.snapshots().install(snapshot);
       peers.updateBackupFingerprint(storage.identity().backupFingerprint());
     }

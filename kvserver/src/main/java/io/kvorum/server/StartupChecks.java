@@ -3,7 +3,7 @@ package io.kvorum.server;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.PeerHashFetcher;
 import io.kvorum.server.bootstrap.Bootstrapper;
-import io.kvorum.server.bootstrap.StartupWait;
+import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import java.util.List;
 import java.util.Optional;
@@ -66,13 +66,14 @@ final class StartupChecks {
         || replica.storage().isFirstBoot()) {
       return;
     }
-    StartupWait wait = StartupWait.begin("the peers' hashes for the initial corruption check");
+    StartupProgressLogger wait =
+        StartupProgressLogger.begin("the peers' hashes for the initial corruption check");
     try (wait) {
       awaitConnections();
       log.atInfo()
           .addKeyValue("local-member-id", replica.self())
           .log("starting initial corruption check");
-      if (lifecycle.orFailure(hashFetcher.detectMismatch()).get()) {
+      if (lifecycle.propagateFailureTo(hashFetcher.detectMismatch()).get()) {
         throw new StartupException(replica.self() + " found data inconsistency with peers");
       }
     } catch (ExecutionException e) {
@@ -85,14 +86,16 @@ final class StartupChecks {
 
   /// Waits up to [#MAX_ELECTION_TIMEOUTS] election timeouts for all peers to connect.
   private void awaitConnections() throws InterruptedException {
-    long stepMillis = config.consensus().heartbeatInterval().toMillis();
+    long pollMillis = config.consensus().heartbeatInterval().toMillis();
     long timeoutMillis = MAX_ELECTION_TIMEOUTS * config.consensus().electionTimeout().toMillis();
-    for (long waited = 0; waited < timeoutMillis && !areAllPeersConnected(); waited += stepMillis) {
-      Thread.sleep(stepMillis);
+    for (long waitedMillis = 0;
+        waitedMillis < timeoutMillis && !allPeersConnected();
+        waitedMillis += pollMillis) {
+      Thread.sleep(pollMillis);
     }
   }
 
-  private boolean areAllPeersConnected() {
+  private boolean allPeersConnected() {
     return replica.clusterState().membership().getMembersList().stream()
         .map(member -> new MemberId(member.getId()))
         .allMatch(

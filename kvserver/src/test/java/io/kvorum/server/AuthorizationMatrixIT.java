@@ -216,7 +216,7 @@ class AuthorizationMatrixIT {
     boolean isServedAs(ApiProtocol protocol) {
       return switch (protocol) {
         case GRPC -> true;
-        case JSON -> !Gateway.pathsOf(method.getFullMethodName()).isEmpty();
+        case JSON -> !Gateway.pathsForMethod(method.getFullMethodName()).isEmpty();
       };
     }
 

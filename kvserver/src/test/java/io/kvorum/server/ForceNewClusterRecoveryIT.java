@@ -166,7 +166,7 @@ class ForceNewClusterRecoveryIT {
     open(
         forceNewClusterConfig(),
         files -> {
-          RecoveredLog recovered = files.openedLog().recovered();
+          RecoveredLog recovered = files.openedLog().recoveredLog();
           TermAndVote ownTerm = new TermAndVote(3, Optional.of(files.self()));
           assertThat(recovered.last()).isEqualTo(new EntryId(3, 4));
           assertThat(recovered.hardState()).isEqualTo(new HardState(ownTerm, 4));
@@ -228,6 +228,6 @@ class ForceNewClusterRecoveryIT {
   void newDirectory_forceNewCluster_bootstrapsNormally() throws Exception {
     open(
         forceNewClusterConfig(),
-        files -> assertThat(files.openedLog().recovered().last()).isEqualTo(new EntryId(1, 1)));
+        files -> assertThat(files.openedLog().recoveredLog().last()).isEqualTo(new EntryId(1, 1)));
   }
 }

@@ -73,7 +73,10 @@ final class JsonChannel extends Channel implements AutoCloseable {
       this.method = method;
       this.executor = executor;
       this.target =
-          schemeSuffix + "://" + address + Gateway.pathsOf(method.getFullMethodName()).getFirst();
+          schemeSuffix
+              + "://"
+              + address
+              + Gateway.pathsForMethod(method.getFullMethodName()).getFirst();
     }
 
     @Override

@@ -25,7 +25,7 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
   }
 
   /// Returns a new lease with its full TTL.
-  public static Lease granted(LeaseId id, long ttlSeconds, LeaseGeneration generation) {
+  public static Lease create(LeaseId id, long ttlSeconds, LeaseGeneration generation) {
     return new Lease(id, ttlSeconds, generation, ttlMillis(ttlSeconds));
   }
 
@@ -35,14 +35,14 @@ public record Lease(LeaseId id, long ttlSeconds, LeaseGeneration generation, lon
   }
 
   /// Returns a copy with the given remaining TTL, clamped between 1 ms and the full TTL.
-  Lease withRemaining(long millis) {
+  Lease withRemainingMillis(long millis) {
     long clamped = Math.clamp(millis, 1, ttlMillis(ttlSeconds));
     return new Lease(id, ttlSeconds, generation, clamped);
   }
 
   /// Returns a copy with the full TTL.
   Lease withFullTtl() {
-    return granted(id, ttlSeconds, generation);
+    return create(id, ttlSeconds, generation);
   }
 
   private static long ttlMillis(long ttlSeconds) {

@@ -34,7 +34,7 @@ public final class LeaseDeadlines {
           .thenComparing(ActiveLease::id);
 
   private final LeaseLimits limits;
-  private final Map<LeaseId, ActiveLease> active = new HashMap<>(); // only list() iterates
+  private final Map<LeaseId, ActiveLease> activeLeases = new HashMap<>(); // only list() iterates
   private final LeaseTimerQueue expiries = new LeaseTimerQueue();
   private final LeaseTimerQueue checkpoints = new LeaseTimerQueue();
 
@@ -48,7 +48,7 @@ public final class LeaseDeadlines {
   public static LeaseDeadlines onPromotion(
       LeaseRegistry leaseRegistry, LeaseLimits limits, long nowNanos) {
     LeaseDeadlines deadlines = new LeaseDeadlines(limits);
-    long base = saturatedAdd(nowNanos, limits.promotionGrace().toNanos());
+    long base = saturatedAdd(nowNanos, limits.promotionGracePeriod().toNanos());
     List<ActiveLease> sorted = new ArrayList<>(leaseRegistry.size());
     for (Lease lease : leaseRegistry.all()) {
       sorted.add(
@@ -84,7 +84,7 @@ public final class LeaseDeadlines {
 
   /// Stops tracking a revoked lease.
   public void onRevoked(LeaseId id) {
-    ActiveLease lease = active.remove(id);
+    ActiveLease lease = activeLeases.remove(id);
     if (lease != null) {
       expiries.cancel(lease.expiryTimer);
       checkpoints.cancel(lease.checkpointTimer);
@@ -94,7 +94,7 @@ public final class LeaseDeadlines {
   /// Renews a lease for its full TTL, unless it has expired. The result indicates what must happen
   /// before the renewal is acknowledged.
   public RenewalResult renew(LeaseId id, long nowNanos) {
-    ActiveLease lease = active.get(id);
+    ActiveLease lease = activeLeases.get(id);
     if (lease == null) {
       return new RenewalResult.NotFound();
     }
@@ -117,7 +117,7 @@ public final class LeaseDeadlines {
 
   /// Returns up to `max` expired leases, earliest first. A lease that is not revoked within the
   /// retry interval is returned again.
-  public List<Lease> takeExpired(long nowNanos, int max) {
+  public List<Lease> pollExpired(long nowNanos, int max) {
     List<Lease> expired = new ArrayList<>();
     for (ActiveLease lease : expiries.pollDue(nowNanos, max)) {
       expiries.schedule(
@@ -129,7 +129,7 @@ public final class LeaseDeadlines {
 
   /// Returns up to `max` checkpoints to propose. Any later renewal of these leases must clear the
   /// checkpoint first, even if the proposal fails.
-  public List<RemainingTtl> takeCheckpoints(long nowNanos, int max) {
+  public List<RemainingTtl> pollCheckpoints(long nowNanos, int max) {
     List<RemainingTtl> due = new ArrayList<>();
     for (ActiveLease lease : checkpoints.pollDue(nowNanos, max)) {
       checkpoints.schedule(
@@ -145,10 +145,10 @@ public final class LeaseDeadlines {
   }
 
   /// Updates a lease whose checkpoint has changed.
-  public void onCheckpointChanged(Lease changed) {
-    ActiveLease lease = active.get(changed.id());
+  public void onCheckpointChanged(Lease updatedLease) {
+    ActiveLease lease = activeLeases.get(updatedLease.id());
     if (lease != null) {
-      lease.lease = changed;
+      lease.lease = updatedLease;
     }
   }
 
@@ -167,7 +167,7 @@ public final class LeaseDeadlines {
 
   /// Returns a lease's remaining TTL in seconds, rounded down, or 0 if it has expired.
   public OptionalLong remainingSeconds(LeaseId id, long nowNanos) {
-    ActiveLease lease = active.get(id);
+    ActiveLease lease = activeLeases.get(id);
     return lease == null
         ? OptionalLong.empty()
         : OptionalLong.of(lease.remainingNanos(nowNanos) / NANOS_PER_SECOND);
@@ -175,27 +175,27 @@ public final class LeaseDeadlines {
 
   /// Returns a lease's granted TTL.
   public OptionalLong grantedSeconds(LeaseId id) {
-    ActiveLease lease = active.get(id);
+    ActiveLease lease = activeLeases.get(id);
     return lease == null ? OptionalLong.empty() : OptionalLong.of(lease.lease.ttlSeconds());
   }
 
   /// Returns all leases, unordered. Sorting is far more expensive than this copy, so the caller
   /// does it on another thread.
   public List<ListedLease> list() {
-    return active.values().stream()
+    return activeLeases.values().stream()
         .map(lease -> new ListedLease(lease.id(), lease.deadlineNanos))
         .toList();
   }
 
   private void add(ActiveLease lease) {
-    active.put(lease.id(), lease);
+    activeLeases.put(lease.id(), lease);
     expiries.schedule(lease.expiryTimer, lease.deadlineNanos);
   }
 
-  private void finishClear(LeaseId id, ActiveLease.CheckpointState next) {
-    ActiveLease lease = active.get(id);
+  private void finishClear(LeaseId id, ActiveLease.CheckpointState nextState) {
+    ActiveLease lease = activeLeases.get(id);
     if (lease != null && lease.checkpointState == ActiveLease.CheckpointState.CLEARING) {
-      lease.checkpointState = next;
+      lease.checkpointState = nextState;
     }
   }
 

@@ -4,8 +4,8 @@ import java.time.Duration;
 
 /// Timing and rate limits for the leader's lease management.
 ///
-/// @param promotionGrace the extra time that every lease gets when a new leader is elected: one
-///   election timeout, because clients could not renew during the election
+/// @param promotionGracePeriod the extra time that every lease gets when a new leader is elected:
+///   one election timeout, because clients could not renew during the election
 /// @param expiriesPerSecond the maximum expiry rate after a promotion; excess expiries are delayed
 ///   so that their revocations do not flood the log
 /// @param expiryRetryInterval how long the leader waits before proposing an expired lease's
@@ -14,7 +14,7 @@ import java.time.Duration;
 /// @param maxCheckpointInterval the maximum interval between checkpoints while the lease is not
 ///   renewed
 public record LeaseLimits(
-    Duration promotionGrace,
+    Duration promotionGracePeriod,
     int expiriesPerSecond,
     Duration expiryRetryInterval,
     Duration minCheckpointInterval,
@@ -43,7 +43,8 @@ public record LeaseLimits(
 
   /// Returns the checkpoint interval for a lease.
   long checkpointIntervalNanos(Lease lease) {
-    long tenth = lease.ttlSeconds() * (1_000_000_000L / 10);
-    return Math.clamp(tenth, minCheckpointInterval.toNanos(), maxCheckpointInterval.toNanos());
+    long intervalNanos = lease.ttlSeconds() * (1_000_000_000L / 10);
+    return Math.clamp(
+        intervalNanos, minCheckpointInterval.toNanos(), maxCheckpointInterval.toNanos());
   }
 }

@@ -41,7 +41,7 @@ public final class LeaseRegistry {
   public Optional<Lease> setRemainingTtl(
       LeaseId id, LeaseGeneration generation, long remainingMillis) {
     return findWithGeneration(id, generation)
-        .flatMap(lease -> replace(lease.withRemaining(remainingMillis)));
+        .flatMap(lease -> replace(lease.withRemainingMillis(remainingMillis)));
   }
 
   /// Resets a lease to its full TTL. See [#setRemainingTtl] for the return value.

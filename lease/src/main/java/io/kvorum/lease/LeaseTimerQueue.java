@@ -92,7 +92,7 @@ final class LeaseTimerQueue {
   }
 
   /// Returns the number of heap entries, including stale ones.
-  int heapEntries() {
+  int heapSize() {
     return heap.size();
   }
 
@@ -103,9 +103,9 @@ final class LeaseTimerQueue {
 
   private void purgeStale() {
     if (heap.size() > 2 * scheduledSlots + PURGE_THRESHOLD_ENTRIES) {
-      Collection<Entry> current = heap.stream().filter(Entry::isCurrent).toList();
+      Collection<Entry> liveEntries = heap.stream().filter(Entry::isCurrent).toList();
       heap.clear();
-      heap.addAll(current);
+      heap.addAll(liveEntries);
     }
   }
 }

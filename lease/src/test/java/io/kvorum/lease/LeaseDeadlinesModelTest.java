@@ -60,7 +60,7 @@ class LeaseDeadlinesModelTest {
         return;
       }
       long ttlSeconds = random.nextLong(1, 21);
-      Lease lease = Lease.granted(id, ttlSeconds, new LeaseGeneration(nextGeneration++));
+      Lease lease = Lease.create(id, ttlSeconds, new LeaseGeneration(nextGeneration++));
       leaseRegistry.grant(lease);
       deadlines.onGranted(lease, nowNanos);
       model.put(id, nowNanos + ttlSeconds * NANOS_PER_SECOND);
@@ -94,7 +94,7 @@ class LeaseDeadlinesModelTest {
               expected.add(id);
             }
           });
-      List<LeaseId> expired = deadlines.takeExpired(nowNanos, IDS).stream().map(Lease::id).toList();
+      List<LeaseId> expired = deadlines.pollExpired(nowNanos, IDS).stream().map(Lease::id).toList();
       assertThat(expired).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(expected);
       expected.forEach(this::revoke);
     }

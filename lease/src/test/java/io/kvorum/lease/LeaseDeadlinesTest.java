@@ -30,18 +30,18 @@ class LeaseDeadlinesTest {
 
     assertThat(deadlines.renew(LEASE_7, atSecond(9))).isEqualTo(new RenewalResult.Renewed(lease));
 
-    assertThat(deadlines.takeExpired(atSecond(18), 500)).isEmpty();
-    assertThat(deadlines.takeExpired(atSecond(19), 500)).containsExactly(lease);
+    assertThat(deadlines.pollExpired(atSecond(18), 500)).isEmpty();
+    assertThat(deadlines.pollExpired(atSecond(19), 500)).containsExactly(lease);
   }
 
   @Test
   void grantedLease_expiresAtDeadlineAndNotBefore() {
     Lease lease = grant(LEASE_7, 10, atSecond(3));
 
-    List<Lease> justBefore = deadlines.takeExpired(atSecond(13) - 1, 500);
+    List<Lease> justBefore = deadlines.pollExpired(atSecond(13) - 1, 500);
 
     assertThat(justBefore).isEmpty();
-    assertThat(deadlines.takeExpired(atSecond(13), 500)).containsExactly(lease);
+    assertThat(deadlines.pollExpired(atSecond(13), 500)).containsExactly(lease);
   }
 
   @Test
@@ -49,17 +49,17 @@ class LeaseDeadlinesTest {
     grant(LEASE_7, 10, atSecond(0));
 
     assertThat(deadlines.renew(LEASE_7, atSecond(10))).isEqualTo(new RenewalResult.Expired());
-    assertThat(deadlines.takeExpired(atSecond(10), 500)).hasSize(1);
+    assertThat(deadlines.pollExpired(atSecond(10), 500)).hasSize(1);
     assertThat(deadlines.renew(LEASE_7, atSecond(11))).isEqualTo(new RenewalResult.Expired());
   }
 
   @Test
   void expiredLease_notRevokedWithinRetryInterval_isReturnedAgain() {
     Lease lease = grant(LEASE_7, 10, atSecond(0));
-    deadlines.takeExpired(atSecond(10), 500);
+    deadlines.pollExpired(atSecond(10), 500);
 
-    assertThat(deadlines.takeExpired(atSecond(16), 500)).isEmpty();
-    assertThat(deadlines.takeExpired(atSecond(17), 500)).containsExactly(lease);
+    assertThat(deadlines.pollExpired(atSecond(16), 500)).isEmpty();
+    assertThat(deadlines.pollExpired(atSecond(17), 500)).containsExactly(lease);
   }
 
   @Test
@@ -69,8 +69,8 @@ class LeaseDeadlinesTest {
     deadlines.onRevoked(LEASE_7);
     grant(LEASE_7, 20, atSecond(5));
 
-    assertThat(deadlines.takeExpired(atSecond(24), 500)).isEmpty();
-    assertThat(deadlines.takeExpired(atSecond(25), 500)).hasSize(1);
+    assertThat(deadlines.pollExpired(atSecond(24), 500)).isEmpty();
+    assertThat(deadlines.pollExpired(atSecond(25), 500)).hasSize(1);
   }
 
   @Test
@@ -78,10 +78,10 @@ class LeaseDeadlinesTest {
     grant(LEASE_7, 10, atSecond(0));
     grant(LEASE_9, 5, atSecond(0));
 
-    List<Lease> first = deadlines.takeExpired(atSecond(30), 1);
+    List<Lease> first = deadlines.pollExpired(atSecond(30), 1);
 
     assertThat(first).extracting(Lease::id).containsExactly(LEASE_9);
-    assertThat(deadlines.takeExpired(atSecond(30), 1))
+    assertThat(deadlines.pollExpired(atSecond(30), 1))
         .extracting(Lease::id)
         .containsExactly(LEASE_7);
   }
@@ -99,7 +99,7 @@ class LeaseDeadlinesTest {
   void maxTtl_granted_doesNotOverflow() {
     grant(LEASE_7, Lease.MAX_TTL_SECONDS, Long.MAX_VALUE / 2);
 
-    assertThat(deadlines.takeExpired(Long.MAX_VALUE - 1, 500)).isEmpty();
+    assertThat(deadlines.pollExpired(Long.MAX_VALUE - 1, 500)).isEmpty();
     assertThat(deadlines.renew(LEASE_9, 1)).isEqualTo(new RenewalResult.NotFound());
   }
 
@@ -117,11 +117,11 @@ class LeaseDeadlinesTest {
   void leaseNeverRenewed_everyTenthOfItsTtl_remainingTtlIsProposed() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
 
-    assertThat(deadlines.takeCheckpoints(atSecond(9), 500)).isEmpty();
-    assertThat(deadlines.takeCheckpoints(atSecond(10), 500))
+    assertThat(deadlines.pollCheckpoints(atSecond(9), 500)).isEmpty();
+    assertThat(deadlines.pollCheckpoints(atSecond(10), 500))
         .containsExactly(new RemainingTtl(LEASE_7, lease.generation(), 90_000));
-    assertThat(deadlines.takeCheckpoints(atSecond(19), 500)).isEmpty();
-    assertThat(deadlines.takeCheckpoints(atSecond(20), 500))
+    assertThat(deadlines.pollCheckpoints(atSecond(19), 500)).isEmpty();
+    assertThat(deadlines.pollCheckpoints(atSecond(20), 500))
         .containsExactly(new RemainingTtl(LEASE_7, lease.generation(), 80_000));
   }
 
@@ -130,8 +130,8 @@ class LeaseDeadlinesTest {
     grant(LEASE_7, 100, atSecond(0));
     deadlines.renew(LEASE_7, atSecond(5));
 
-    assertThat(deadlines.takeCheckpoints(atSecond(54), 500)).isEmpty();
-    assertThat(deadlines.takeCheckpoints(atSecond(55), 500))
+    assertThat(deadlines.pollCheckpoints(atSecond(54), 500)).isEmpty();
+    assertThat(deadlines.pollCheckpoints(atSecond(55), 500))
         .extracting(RemainingTtl::remainingMillis)
         .containsExactly(50_000L);
   }
@@ -139,7 +139,7 @@ class LeaseDeadlinesTest {
   @Test
   void remainingTtlProposed_renewal_mustClearItFirst() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
-    deadlines.takeCheckpoints(atSecond(10), 500);
+    deadlines.pollCheckpoints(atSecond(10), 500);
 
     assertThat(deadlines.renew(LEASE_7, atSecond(11)))
         .isEqualTo(new RenewalResult.ClearRequired(lease));
@@ -152,10 +152,10 @@ class LeaseDeadlinesTest {
   @Test
   void indeterminateClear_appliedAfterNextRemainingTtl_isIgnored() {
     Lease lease = grant(LEASE_7, 100, atSecond(0));
-    deadlines.takeCheckpoints(atSecond(10), 500);
+    deadlines.pollCheckpoints(atSecond(10), 500);
     deadlines.renew(LEASE_7, atSecond(11));
     deadlines.onClearFailed(LEASE_7);
-    deadlines.takeCheckpoints(atSecond(61), 500);
+    deadlines.pollCheckpoints(atSecond(61), 500);
 
     deadlines.onCheckpointCleared(LEASE_7);
 
@@ -166,10 +166,10 @@ class LeaseDeadlinesTest {
   @Test
   void renewalWaitsForItsClear_remainingTtlDue_isNotProposed() {
     grant(LEASE_7, 100, atSecond(0));
-    deadlines.takeCheckpoints(atSecond(10), 500);
+    deadlines.pollCheckpoints(atSecond(10), 500);
     deadlines.renew(LEASE_7, atSecond(11));
 
-    assertThat(deadlines.takeCheckpoints(atSecond(80), 500)).isEmpty();
+    assertThat(deadlines.pollCheckpoints(atSecond(80), 500)).isEmpty();
   }
 
   @Test
@@ -197,7 +197,7 @@ class LeaseDeadlinesTest {
 
     List<Integer> expiredPerSecond = new ArrayList<>();
     for (int second = 10; second <= 14; second++) {
-      expiredPerSecond.add(next.takeExpired(atSecond(second), 500).size());
+      expiredPerSecond.add(next.pollExpired(atSecond(second), 500).size());
     }
     assertThat(expiredPerSecond).containsExactly(0, 3, 3, 3, 1);
   }
@@ -214,7 +214,7 @@ class LeaseDeadlinesTest {
   }
 
   private Lease grant(LeaseId id, long ttlSeconds, long nowNanos) {
-    Lease lease = Lease.granted(id, ttlSeconds, new LeaseGeneration(100 + id.value()));
+    Lease lease = Lease.create(id, ttlSeconds, new LeaseGeneration(100 + id.value()));
     leaseRegistry.grant(lease);
     deadlines.onGranted(lease, nowNanos);
     return lease;

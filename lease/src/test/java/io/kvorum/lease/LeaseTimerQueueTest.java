@@ -15,7 +15,7 @@ class LeaseTimerQueueTest {
       queue.schedule(slot, at);
     }
 
-    assertThat(queue.heapEntries()).isEqualTo(1);
+    assertThat(queue.heapSize()).isEqualTo(1);
     assertThat(queue.pollDue(5_098, 10)).isEmpty();
     assertThat(queue.pollDue(5_099, 10)).containsExactly(slot.lease);
   }
@@ -51,11 +51,11 @@ class LeaseTimerQueueTest {
       queue.cancel(slot);
     }
 
-    assertThat(queue.heapEntries()).isLessThanOrEqualTo(65);
+    assertThat(queue.heapSize()).isLessThanOrEqualTo(65);
   }
 
   private static LeaseTimerQueue.Slot slot(long id) {
-    Lease lease = Lease.granted(new LeaseId(id), 60, new LeaseGeneration(17));
+    Lease lease = Lease.create(new LeaseId(id), 60, new LeaseGeneration(17));
     return new ActiveLease(lease, 0).expiryTimer;
   }
 }

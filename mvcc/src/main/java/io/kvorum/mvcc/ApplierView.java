@@ -11,10 +11,10 @@ final class ApplierView implements AutoCloseable {
   final StateDb db;
   final StateBatch rows;
   final BlockCountTracker blocks;
-  final LatestRecordLookup latest;
+  final LatestRecordLookup latestRecords;
   private final RecordCache cache;
   final StoreCounters counters;
-  final KeyWriter keys;
+  final KeyWriter keyWriter;
 
   ApplierView(StateDb db, StoreOptions options, StateRecord state) {
     this.db = db;
@@ -22,9 +22,9 @@ final class ApplierView implements AutoCloseable {
     this.rows = new StateBatch(db, options.minRangeDeleteKeys());
     this.blocks = new BlockCountTracker(rows, options.targetBlockKeys());
     this.cache = new RecordCache(options.recordCacheBytes());
-    this.latest = new LatestRecordLookup(rows, hasher, cache);
+    this.latestRecords = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);
-    this.keys = new KeyWriter(rows, blocks, latest, hasher, counters);
+    this.keyWriter = new KeyWriter(rows, blocks, latestRecords, hasher, counters);
   }
 
   CurrentKeySpace currentKeys() {
@@ -38,16 +38,16 @@ final class ApplierView implements AutoCloseable {
   }
 
   /// Pins the last written state for publication.
-  PinnedState pin(StateRecord written, DecodedAuth auth) {
-    return new PinnedState(written, db.newSnapshotView(), blocks.publish(), cache, auth);
+  PinnedState pin(StateRecord committedState, DecodedAuth auth) {
+    return new PinnedState(committedState, db.newSnapshotView(), blocks.publish(), cache, auth);
   }
 
   /// Discards all changes since the last write.
-  void revert(StateRecord written) {
+  void revert(StateRecord committedState) {
     rows.rollback();
     blocks.revert();
-    latest.clear();
-    counters.reset(written);
+    latestRecords.clear();
+    counters.reset(committedState);
   }
 
   @Override

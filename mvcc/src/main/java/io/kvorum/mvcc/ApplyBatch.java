@@ -45,7 +45,7 @@ public final class ApplyBatch {
 
   /// Returns the logical compacted revision, including this batch's compactions.
   public long compactedRevision() {
-    return view.counters.compacted;
+    return view.counters.compactedRevision;
   }
 
   /// Returns the main revision of the latest delete, or 0 if there is none.
@@ -54,9 +54,9 @@ public final class ApplyBatch {
   }
 
   /// Begins the write transaction for one command.
-  public WriteTxn write() {
+  public WriteTxn beginWrite() {
     checkNoOpenTxn();
-    WriteTxn txn = new WriteTxn(this, view.keys, view.counters.currentRevision + 1);
+    WriteTxn txn = new WriteTxn(this, view.keyWriter, view.counters.currentRevision + 1);
     openTxn = txn;
     return txn;
   }
@@ -87,7 +87,7 @@ public final class ApplyBatch {
 
   /// Returns whether the batch is too large to accept another command. A small command can produce
   /// a large number of changes.
-  public boolean isLarge() {
+  public boolean isFull() {
     return view.rows.changedBytes() > store.options().spillThresholdBytes();
   }
 
@@ -104,19 +104,19 @@ public final class ApplyBatch {
   /// scan; files and tombstones are deleted later (spec/mvcc.md §4, §11).
   public CompactResult compact(long revision) {
     checkNoOpenTxn();
-    if (revision <= view.counters.compacted) {
-      return new CompactResult.Compacted(view.counters.compacted);
+    if (revision <= view.counters.compactedRevision) {
+      return new CompactResult.Compacted(view.counters.compactedRevision);
     }
     if (revision > view.counters.currentRevision) {
       return new CompactResult.FutureRevision(view.counters.currentRevision);
     }
-    view.counters.compacted = revision;
+    view.counters.compactedRevision = revision;
     if (revision >= FIRST_HISTORY_REVISION) {
       HistoryEntry last = view.rows.lastHistoryEntry(revision);
       if (last == null) {
         throw StorageException.corruption("revision %d has no history", revision);
       }
-      view.counters.compactedHistoryBytes = last.cumulativeCost();
+      view.counters.compactedHistoryBytes = last.cumulativeSize();
     }
     return new CompactResult.Success();
   }
@@ -125,7 +125,7 @@ public final class ApplyBatch {
   public void putLease(LeaseRecord lease) {
     checkOpen();
     if (LeaseTable.get(view.rows, lease.id()) == null) {
-      view.counters.leases++;
+      view.counters.leaseCount++;
     }
     LeaseTable.put(
         view.rows,
@@ -137,7 +137,7 @@ public final class ApplyBatch {
   public void removeLease(long id) {
     checkOpen();
     if (LeaseTable.get(view.rows, id) != null) {
-      view.counters.leases--;
+      view.counters.leaseCount--;
       LeaseTable.remove(view.rows, id);
     }
   }
@@ -157,23 +157,23 @@ public final class ApplyBatch {
   /// Returns whether all keys attached to the lease match `condition`. Yields between chunks.
   public boolean allAttachedKeysMatch(long leaseId, Predicate<ByteString> condition) {
     checkNoOpenTxn();
-    byte[] after = null;
+    byte[] startAfter = null;
     do {
       yieldNow();
       KeyChunk chunk = new KeyChunk(condition);
-      LeaseTable.allAttachedKeysMatch(view.rows, leaseId, after, chunk);
+      LeaseTable.allAttachedKeysMatch(view.rows, leaseId, startAfter, chunk);
       if (chunk.hasMismatch) {
         return false;
       }
-      after = chunk.resumeAfter;
-    } while (after != null);
+      startAfter = chunk.resumeAfter;
+    } while (startAfter != null);
     return true;
   }
 
   /// Tests keys until one fails or the chunk is full. Does not buffer the keys, which can be large.
   private static final class KeyChunk implements Predicate<byte[]> {
     private final Predicate<ByteString> condition;
-    private int keys;
+    private int keyCount;
     private boolean hasMismatch;
     private byte @Nullable [] resumeAfter;
 
@@ -184,7 +184,7 @@ public final class ApplyBatch {
     @Override
     public boolean test(byte[] key) {
       hasMismatch = !condition.test(UnsafeByteOperations.unsafeWrap(key));
-      if (++keys == CHUNK_KEYS) {
+      if (++keyCount == CHUNK_KEYS) {
         resumeAfter = key;
       }
       return !hasMismatch && resumeAfter == null;
@@ -198,10 +198,10 @@ public final class ApplyBatch {
     return view.blocks.current().mightContainAtLeast(range.startBytes(), range.endBytes(), keys);
   }
 
-  /// Returns up to `limit` keys attached to the lease, in ascending order, starting after `after`,
-  /// or from the beginning if it is `null`.
-  List<byte[]> attachedKeys(long leaseId, byte @Nullable [] after, int limit) {
-    return LeaseTable.attachedKeys(view.rows, leaseId, after, limit);
+  /// Returns up to `limit` keys attached to the lease, in ascending order, starting after
+  /// `startAfter`, or from the beginning if it is `null`.
+  List<byte[]> attachedKeys(long leaseId, byte @Nullable [] startAfter, int limit) {
+    return LeaseTable.attachedKeys(view.rows, leaseId, startAfter, limit);
   }
 
   /// Stores a small replicated metadata value under its owner's name. The value is included in the
@@ -252,10 +252,10 @@ public final class ApplyBatch {
 
   void checkReadable(long revision) {
     if (revision > view.counters.currentRevision) {
-      throw RevisionOutOfRangeException.future(revision, view.counters.compacted);
+      throw RevisionOutOfRangeException.future(revision, view.counters.compactedRevision);
     }
-    if (revision < view.counters.compacted) {
-      throw RevisionOutOfRangeException.compacted(revision, view.counters.compacted);
+    if (revision < view.counters.compactedRevision) {
+      throw RevisionOutOfRangeException.compacted(revision, view.counters.compactedRevision);
     }
   }
 
@@ -264,8 +264,8 @@ public final class ApplyBatch {
   <T> T read(Supplier<T> body) {
     try {
       return body.get();
-    } catch (HistoryGapException gap) {
-      throw StorageException.corruption("%s", String.valueOf(gap.getMessage()));
+    } catch (HistoryGapException e) {
+      throw StorageException.corruption("%s", String.valueOf(e.getMessage()));
     }
   }
 

@@ -27,19 +27,22 @@ public final class BulkLoader implements AutoCloseable {
   private final FixedBlockCounter blocks;
   private final BulkRowWriter rows;
   private final StoreCounters counters = new StoreCounters(StateRecord.EMPTY);
-  private final KeyWriter keys;
+  private final KeyWriter keyWriter;
   private boolean isFinished;
 
   /// @param directory must not contain a store
-  /// @param compacted the initial compacted revision, or −1 for none
+  /// @param compactedRevision the initial compacted revision, or −1 for none
   /// @param sampleKeys a sample of about one in 500 keys, used as the boundaries of the key count
   ///   blocks
   public BulkLoader(
-      Path directory, StoreOptions options, long compacted, NavigableSet<byte[]> sampleKeys) {
+      Path directory,
+      StoreOptions options,
+      long compactedRevision,
+      NavigableSet<byte[]> sampleKeys) {
     this(
         directory,
         options,
-        compacted,
+        compactedRevision,
         sampleKeys,
         Math.max(MIN_BUFFER_BYTES, (Runtime.getRuntime().maxMemory() - RESERVED_HEAP_BYTES) / 2));
   }
@@ -47,7 +50,7 @@ public final class BulkLoader implements AutoCloseable {
   BulkLoader(
       Path directory,
       StoreOptions options,
-      long compacted,
+      long compactedRevision,
       NavigableSet<byte[]> sampleKeys,
       long memoryBytes) {
     this.options = options;
@@ -55,19 +58,19 @@ public final class BulkLoader implements AutoCloseable {
     this.rows = new BulkRowWriter(db, memoryBytes);
     this.blocks = new FixedBlockCounter(sampleKeys);
     RecordHasher hasher = new RecordHasher();
-    this.keys =
+    this.keyWriter =
         new KeyWriter(
             rows,
             blocks,
             new LatestRecordLookup(rows, hasher, new RecordCache(0)), // `rows` already caches them
             hasher,
             counters);
-    counters.compacted = compacted;
-    counters.currentRevision = Math.max(counters.currentRevision, compacted);
-    if (compacted >= FIRST_HISTORY_REVISION) {
+    counters.compactedRevision = compactedRevision;
+    counters.currentRevision = Math.max(counters.currentRevision, compactedRevision);
+    if (compactedRevision >= FIRST_HISTORY_REVISION) {
       // History must not start with a gap, and this revision's events may be gone. Use the empty
       // key, which cannot be watched, as a placeholder.
-      keys.restoreDelete(ByteString.EMPTY, compacted);
+      keyWriter.restoreDelete(ByteString.EMPTY, compactedRevision);
     }
   }
 
@@ -75,20 +78,20 @@ public final class BulkLoader implements AutoCloseable {
   /// version. A later call for the same key overwrites it.
   public void restore(KeyValue kv) {
     checkRestorable(kv.modRevision());
-    keys.restore(kv);
+    keyWriter.restore(kv);
   }
 
   /// Removes a key that was deleted at `revision`, retaining the event if that is the compacted
   /// revision.
   public void restoreDelete(ByteString key, long revision) {
     checkRestorable(revision);
-    keys.restoreDelete(key, revision);
+    keyWriter.restoreDelete(key, revision);
   }
 
   private void checkRestorable(long revision) {
     Invariant.check(
-        revision <= counters.compacted
-            && counters.currentRevision == Math.max(1, counters.compacted),
+        revision <= counters.compactedRevision
+            && counters.currentRevision == Math.max(1, counters.compactedRevision),
         "revision %d cannot be restored after revision %d",
         revision,
         counters.currentRevision);
@@ -96,22 +99,23 @@ public final class BulkLoader implements AutoCloseable {
 
   /// Replays a put and returns the new key-value.
   ///
-  /// @param at the revision of the put, which must immediately follow that of the previous change
-  public KeyValue put(Revision at, ByteString key, ByteString value, long lease) {
-    counters.currentRevision = at.main();
-    return KeyValue.of(key, keys.put(key.toByteArray(), value, lease, at).next());
+  /// @param revision the revision of the put, which must immediately follow that of the previous
+  ///   change
+  public KeyValue put(Revision revision, ByteString key, ByteString value, long lease) {
+    counters.currentRevision = revision.main();
+    return KeyValue.of(key, keyWriter.put(key.toByteArray(), value, lease, revision).newRecord());
   }
 
   /// Replays a delete and returns whether the key was live.
   ///
-  /// @param at see [#put]
-  public boolean delete(Revision at, ByteString key) {
-    counters.currentRevision = at.main();
-    StoredRecord live = keys.getLive(key);
-    if (live != null) {
-      keys.delete(key.toByteArray(), live, at);
+  /// @param revision see [#put]
+  public boolean delete(Revision revision, ByteString key) {
+    counters.currentRevision = revision.main();
+    StoredRecord liveRecord = keyWriter.getLive(key);
+    if (liveRecord != null) {
+      keyWriter.delete(key.toByteArray(), liveRecord, revision);
     }
-    return live != null;
+    return liveRecord != null;
   }
 
   /// Makes the store durable and opens it, with no log entries applied.

@@ -14,7 +14,7 @@ final class ChangeCollector {
   private static final long CHANGE_OVERHEAD_BYTES = 250;
 
   private final List<ChangeSet> changeSets = new ArrayList<>();
-  private List<Change> current = new ArrayList<>();
+  private List<Change> currentChanges = new ArrayList<>();
   private long retainedBytes;
   private long currentBytes;
 
@@ -22,19 +22,19 @@ final class ChangeCollector {
   void add(Change change) {
     currentBytes += sizeOf(change);
     if (fits()) {
-      current.add(change);
+      currentChanges.add(change);
     } else {
-      current = new ArrayList<>();
+      currentChanges = new ArrayList<>();
     }
   }
 
   /// Completes the current revision.
   void endRevision(long revision) {
     if (fits()) {
-      changeSets.add(new ChangeSet(revision, current));
+      changeSets.add(new ChangeSet(revision, currentChanges));
       retainedBytes += currentBytes;
     }
-    current = new ArrayList<>();
+    currentChanges = new ArrayList<>();
     currentBytes = 0;
   }
 

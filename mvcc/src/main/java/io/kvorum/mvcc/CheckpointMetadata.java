@@ -14,13 +14,13 @@ import java.util.TreeMap;
 /// Describes the state captured by a checkpoint.
 ///
 /// @param appliedIndex the index of the last log entry included
-/// @param compacted the compacted revision; −1 before the first compaction
+/// @param compactedRevision the compacted revision; −1 before the first compaction
 /// @param meta the replicated metadata, keyed by owner name
 public record CheckpointMetadata(
     long appliedIndex,
     long appliedTerm,
     long currentRevision,
-    long compacted,
+    long compactedRevision,
     SortedMap<String, ByteString> meta) {
   public CheckpointMetadata {
     meta = Collections.unmodifiableSortedMap(new TreeMap<>(meta));
@@ -55,7 +55,7 @@ public record CheckpointMetadata(
         state.appliedIndex(),
         state.appliedTerm(),
         state.currentRevision(),
-        state.compacted(),
+        state.compactedRevision(),
         meta);
   }
 

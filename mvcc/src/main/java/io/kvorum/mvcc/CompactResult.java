@@ -6,7 +6,7 @@ public sealed interface CompactResult {
   record Success() implements CompactResult {}
 
   /// Rejected: the revision is at or below the compacted revision.
-  record Compacted(long compacted) implements CompactResult {}
+  record Compacted(long compactedRevision) implements CompactResult {}
 
   /// Rejected: the revision is in the future.
   record FutureRevision(long currentRevision) implements CompactResult {}

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 /// Iterates over the live keys at a view's current revision. The `latest` column family holds
 /// exactly one row per live key.
 final class CurrentKeyIterator implements LiveKeyIterator {
-  private static final byte[] NONE = {};
+  private static final byte[] EMPTY_KEY = {};
 
   private final RowCursor rows;
   private boolean started;
-  private byte[] key = NONE;
+  private byte[] key = EMPTY_KEY;
   private @Nullable StoredRecord record;
 
   CurrentKeyIterator(StateView view, KeyRange range) {

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.kvorum.mvcc.PurgeQueue.Slice;
+import io.kvorum.mvcc.PurgeQueue.Task;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryEntry;
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// remain valid, because the new one is durable and further along the same log.
 final class DbMaintenance implements AutoCloseable {
   private static final long ERROR_POLL_SECONDS = 1;
-  private static final int MAX_SLICE_ROWS = 1000;
-  private static final long MAX_SLICE_BYTES = 4L << 20;
+  private static final int MAX_BATCH_ROWS = 1000;
+  private static final long MAX_BATCH_BYTES = 4L << 20;
 
   /// The maximum size of the previous values that one revision's events can retain across a file
   /// rewrite.
@@ -43,28 +43,28 @@ final class DbMaintenance implements AutoCloseable {
   private static final byte[] MIN_KEY = {};
 
   private final Supplier<PinnedState> latestState;
-  private final PurgeQueue purges;
-  private final FailureLatch failures;
+  private final PurgeQueue purgeQueue;
+  private final FailureLatch failureLatch;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("state-files").daemon(true).factory());
   private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
   private volatile long durableIndex;
-  private long purgedBelow;
+  private long purgedRevision;
   // Serializes purges. Never completes exceptionally.
   private CompletableFuture<Void> lastPurge = CompletableFuture.completedFuture(null);
 
   /// @param latestState returns the published state, retained on behalf of the caller
   /// @param durableIndex the store's applied index when it was opened
   DbMaintenance(
-      PurgeQueue purges,
+      PurgeQueue purgeQueue,
       Supplier<PinnedState> latestState,
-      FailureLatch failures,
+      FailureLatch failureLatch,
       long durableIndex) {
-    this.purges = purges;
+    this.purgeQueue = purgeQueue;
     this.latestState = latestState;
-    this.failures = failures;
+    this.failureLatch = failureLatch;
     this.durableIndex = durableIndex;
     var unused =
         executor.scheduleWithFixedDelay(
@@ -78,7 +78,7 @@ final class DbMaintenance implements AutoCloseable {
         new CompletableFuture<>());
   }
 
-  void onDurable(LongConsumer listener) {
+  void addDurableIndexListener(LongConsumer listener) {
     durableListeners.add(listener);
   }
 
@@ -126,10 +126,10 @@ final class DbMaintenance implements AutoCloseable {
         () ->
             withCurrentDb(
                 (db, state) -> {
-                  StateRecord durable = flush(db, state);
-                  db.removeHistoryBelow(durable.compacted());
-                  if (hasLargePrevValues(durable)) {
-                    stripPrevValues(0, durable, future);
+                  StateRecord durableState = flush(db, state);
+                  db.removeHistoryBelow(durableState.compactedRevision());
+                  if (hasLargePrevValues(durableState)) {
+                    stripPrevValues(0, durableState, future);
                   } else {
                     rewriteAfterCommit(future);
                   }
@@ -139,38 +139,44 @@ final class DbMaintenance implements AutoCloseable {
 
   /// Returns whether the previous values in the events at the compacted revision exceed the size
   /// limit. These events are retained for watchers that start at that revision.
-  private boolean hasLargePrevValues(StateRecord durable) {
-    List<HistoryEntry> first = readEvents(durable.compacted(), 0, 1);
+  private boolean hasLargePrevValues(StateRecord durableState) {
+    List<HistoryEntry> first = readEvents(durableState.compactedRevision(), 0, 1);
     return !first.isEmpty()
-        && durable.compactedHistoryBytes() - first.getFirst().cumulativeCost()
+        && durableState.compactedHistoryBytes() - first.getFirst().cumulativeSize()
             > MAX_PREV_VALUE_BYTES;
   }
 
   /// Strips the previous values from the events at the compacted revision, starting at sub revision
-  /// `sub`, then rewrites all files.
-  private void stripPrevValues(int sub, StateRecord durable, CompletableFuture<Void> future) {
-    List<HistoryEntry> events = readEvents(durable.compacted(), sub, MAX_SLICE_ROWS);
+  /// `subRevision`, then rewrites all files.
+  private void stripPrevValues(
+      int subRevision, StateRecord durableState, CompletableFuture<Void> future) {
+    List<HistoryEntry> events =
+        readEvents(durableState.compactedRevision(), subRevision, MAX_BATCH_ROWS);
     if (events.isEmpty()) {
       rewriteAfterCommit(future);
       return;
     }
     List<byte[]> rows = events.stream().map(HistoryEntry::encodeWithoutOldRecord).toList();
-    Slice slice =
-        new Slice(
+    Task task =
+        new Task(
             view -> {
               for (int i = 0; i < rows.size(); i++) {
-                byte[] key = KeyLayout.historyKey(durable.compacted(), sub + i);
+                byte[] key =
+                    KeyLayout.historyKey(durableState.compactedRevision(), subRevision + i);
                 view.rows.put(ColumnFamily.HISTORY, key, rows.get(i));
               }
             });
-    runAfter(slice.completion(), future, () -> stripPrevValues(sub + rows.size(), durable, future));
-    purges.offer(slice);
+    runAfter(
+        task.completion(),
+        future,
+        () -> stripPrevValues(subRevision + rows.size(), durableState, future));
+    purgeQueue.offer(task);
   }
 
   /// Rewrites all files after the next commit. RocksDB retains everything visible to the published
   /// snapshot, so rows deleted earlier can only be dropped after that commit.
   private void rewriteAfterCommit(CompletableFuture<Void> future) {
-    Slice noop = new Slice(ignored -> {});
+    Task noop = new Task(ignored -> {});
     runAfter(
         noop.completion(),
         future,
@@ -178,10 +184,10 @@ final class DbMaintenance implements AutoCloseable {
           withCurrentDb((db, ignored) -> db.compactAll());
           future.complete(null);
         });
-    purges.offer(noop);
+    purgeQueue.offer(noop);
   }
 
-  private List<HistoryEntry> readEvents(long main, int sub, int limit) {
+  private List<HistoryEntry> readEvents(long revision, int subRevision, int limit) {
     List<HistoryEntry> events = new ArrayList<>();
     long bytes = 0;
     PinnedState pinnedState = latestState.get();
@@ -190,9 +196,9 @@ final class DbMaintenance implements AutoCloseable {
             .view()
             .scan(
                 ColumnFamily.HISTORY,
-                KeyLayout.historyKey(main, sub),
-                KeyLayout.historyKey(main + 1, 0))) {
-      while (events.size() < limit && bytes < MAX_SLICE_BYTES && rows.isValid()) {
+                KeyLayout.historyKey(revision, subRevision),
+                KeyLayout.historyKey(revision + 1, 0))) {
+      while (events.size() < limit && bytes < MAX_BATCH_BYTES && rows.isValid()) {
         HistoryEntry event = HistoryEntry.parse(rows.key(), rows.value());
         events.add(event);
         bytes += event.newRecord().encodedSize();
@@ -209,22 +215,22 @@ final class DbMaintenance implements AutoCloseable {
   void onInstalled() {
     executor.execute(
         () -> {
-          purgedBelow = 0;
+          purgedRevision = 0;
           CompletableFuture<Void> future = new CompletableFuture<>();
           runGuarded(() -> compactNow(future), future);
         });
   }
 
   /// Closes a replaced database once its last reference is released.
-  CompletableFuture<Void> retire(StateDb replaced) {
-    return replaced.closeAsync(executor);
+  CompletableFuture<Void> retire(StateDb oldDb) {
+    return oldDb.closeAsync(executor);
   }
 
   private void runGuarded(Runnable task, CompletableFuture<Void> future) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      failures.report(e);
+      failureLatch.report(e);
       future.completeExceptionally(e);
     }
   }
@@ -262,39 +268,39 @@ final class DbMaintenance implements AutoCloseable {
     withCurrentDb((db, state) -> compactNow(db, flush(db, state), future));
   }
 
-  private void compactNow(StateDb db, StateRecord durable, CompletableFuture<Void> future) {
-    if (durable.compacted() <= 0) {
+  private void compactNow(StateDb db, StateRecord durableState, CompletableFuture<Void> future) {
+    if (durableState.compactedRevision() <= 0) {
       future.complete(null);
       return;
     }
-    db.dropHistoryFilesBelow(durable.compacted());
+    db.dropHistoryFilesBelow(durableState.compactedRevision());
     lastPurge
-        .thenRunAsync(() -> runGuarded(() -> startPurge(durable, future), future), executor)
+        .thenRunAsync(() -> runGuarded(() -> startPurge(durableState, future), future), executor)
         .exceptionally(cause -> fail(future, cause));
     lastPurge = future.handle((result, failure) -> null);
   }
 
-  private void startPurge(StateRecord durable, CompletableFuture<Void> future) {
-    if (durable.lastDeleteRevision() < purgedBelow) {
+  private void startPurge(StateRecord durableState, CompletableFuture<Void> future) {
+    if (durableState.lastDeleteRevision() < purgedRevision) {
       future.complete(null);
     } else {
-      purgeFrom(MIN_KEY, durable.compacted(), future);
+      purgeFrom(MIN_KEY, durableState.compactedRevision(), future);
     }
   }
 
   /// Submits the next batch of tombstones at or after `from` to the applier, and continues once
   /// they have been purged.
-  private void purgeFrom(byte[] from, long compacted, CompletableFuture<Void> future) {
-    List<byte[]> purgeable = findPurgeableKeys(from, compacted);
-    if (purgeable.isEmpty()) {
-      purgedBelow = Math.max(purgedBelow, compacted);
+  private void purgeFrom(byte[] from, long compactedRevision, CompletableFuture<Void> future) {
+    List<byte[]> purgeableKeys = findPurgeableKeys(from, compactedRevision);
+    if (purgeableKeys.isEmpty()) {
+      purgedRevision = Math.max(purgedRevision, compactedRevision);
       future.complete(null);
       return;
     }
-    Slice slice = Slice.ofTombstones(purgeable);
-    byte[] next = KeyLayout.successor(purgeable.getLast());
-    runAfter(slice.completion(), future, () -> purgeFrom(next, compacted, future));
-    purges.offer(slice);
+    Task task = Task.forTombstones(purgeableKeys);
+    byte[] next = KeyLayout.successor(purgeableKeys.getLast());
+    runAfter(task.completion(), future, () -> purgeFrom(next, compactedRevision, future));
+    purgeQueue.offer(task);
   }
 
   /// Runs `next` on the maintenance thread once `prerequisite` completes. If `prerequisite` fails,
@@ -320,20 +326,20 @@ final class DbMaintenance implements AutoCloseable {
     return null;
   }
 
-  private List<byte[]> findPurgeableKeys(byte[] from, long compacted) {
-    List<byte[]> purgeable = new ArrayList<>();
+  private List<byte[]> findPurgeableKeys(byte[] from, long compactedRevision) {
+    List<byte[]> purgeableKeys = new ArrayList<>();
     PinnedState pinnedState = latestState.get();
     try (RowCursor rows = pinnedState.view().scan(ColumnFamily.DELETED, from, null)) {
-      while (purgeable.size() < MAX_SLICE_ROWS && rows.isValid()) {
-        if (StoredRecord.parse(rows.value()).modMain() < compacted) {
-          purgeable.add(rows.key());
+      while (purgeableKeys.size() < MAX_BATCH_ROWS && rows.isValid()) {
+        if (StoredRecord.parse(rows.value()).modRevision() < compactedRevision) {
+          purgeableKeys.add(rows.key());
         }
         rows.next();
       }
     } finally {
       pinnedState.release();
     }
-    return purgeable;
+    return purgeableKeys;
   }
 
   /// Stops accepting tasks and waits for the running task to finish.

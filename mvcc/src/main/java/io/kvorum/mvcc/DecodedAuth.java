@@ -47,7 +47,7 @@ final class DecodedAuth {
 
   static NavigableMap<ByteString, ByteString> readRecords(StateView view) {
     NavigableMap<ByteString, ByteString> records = new TreeMap<>(KEY_ORDER);
-    try (RowCursor rows = AuthTable.all(view)) {
+    try (RowCursor rows = AuthTable.scan(view)) {
       while (rows.isValid()) {
         records.put(
             UnsafeByteOperations.unsafeWrap(rows.key()),

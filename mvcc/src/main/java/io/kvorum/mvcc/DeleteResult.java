@@ -4,9 +4,9 @@ import java.util.List;
 
 /// The result of a range delete.
 ///
-/// @param previous the deleted key-values in key order; empty unless requested
-public record DeleteResult(long count, List<KeyValue> previous) {
+/// @param prevKvs the deleted key-values in key order; empty unless requested
+public record DeleteResult(long count, List<KeyValue> prevKvs) {
   public DeleteResult {
-    previous = List.copyOf(previous);
+    prevKvs = List.copyOf(prevKvs);
   }
 }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /// A key present in both is live: its tombstone was spilled for a revision that is not part of this
 /// view (decision 19).
 final class HistoricalKeyIterator implements LiveKeyIterator {
-  private static final byte[] NONE = {};
+  private static final byte[] EMPTY_KEY = {};
 
-  private final RowCursor latest;
+  private final RowCursor latestCursor;
   // Null if nothing has been deleted since the read revision, in which case no deleted key was live
   // at that revision.
-  private final @Nullable RowCursor deleted;
+  private final @Nullable RowCursor deletedCursor;
   private final VersionResolver versionResolver;
   private final Revision end;
   private final Revision historyEnd;
@@ -28,7 +28,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   // once.
   private byte @Nullable [] latestKey;
   private byte @Nullable [] deletedKey;
-  private byte[] key = NONE;
+  private byte[] key = EMPTY_KEY;
   private @Nullable StoredRecord record;
 
   HistoricalKeyIterator(HistoricalKeySpace keys, VersionResolver versionResolver, KeyRange range) {
@@ -38,11 +38,11 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     this.versionResolver = versionResolver;
     this.end = keys.end();
     this.historyEnd = keys.historyEnd();
-    this.latest = view.scan(ColumnFamily.LATEST, from, to);
-    this.latestKey = keyOrNull(latest);
-    this.deleted =
+    this.latestCursor = view.scan(ColumnFamily.LATEST, from, to);
+    this.latestKey = keyOrNull(latestCursor);
+    this.deletedCursor =
         end.main() > keys.lastDeleteRevision() ? null : view.scan(ColumnFamily.DELETED, from, to);
-    this.deletedKey = keyOrNull(deleted);
+    this.deletedKey = keyOrNull(deletedCursor);
   }
 
   private static byte @Nullable [] keyOrNull(@Nullable RowCursor rows) {
@@ -80,41 +80,45 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   /// Advances to the next key in either column family and returns its latest record, or `null` at
   /// the end.
   private @Nullable StoredRecord nextRecord() {
-    byte[] live = latestKey;
+    byte[] liveKey = latestKey;
     byte[] tombstoneKey = deletedKey;
-    if (live == null && tombstoneKey == null) {
+    if (liveKey == null && tombstoneKey == null) {
       return null;
     }
     int order =
-        live == null ? 1 : tombstoneKey == null ? -1 : Arrays.compareUnsigned(live, tombstoneKey);
+        liveKey == null
+            ? 1
+            : tombstoneKey == null ? -1 : Arrays.compareUnsigned(liveKey, tombstoneKey);
     if (order == 0) {
       skipSpilledTombstone();
     }
-    if (live != null && order <= 0) {
-      key = live;
-      StoredRecord latestRecord = StoredRecord.parse(latest.value());
-      latest.next();
-      latestKey = keyOrNull(latest);
+    if (liveKey != null && order <= 0) {
+      key = liveKey;
+      StoredRecord latestRecord = StoredRecord.parse(latestCursor.value());
+      latestCursor.next();
+      latestKey = keyOrNull(latestCursor);
       return latestRecord;
     }
     return nextDeleted();
   }
 
   private void skipSpilledTombstone() {
-    StoredRecord spilled = nextDeleted();
+    StoredRecord spilledTombstone = nextDeleted();
     Invariant.check(
-        spilled != null && historyEnd.isAtOrBefore(spilled.modMain(), spilled.modSub()),
+        spilledTombstone != null
+            && historyEnd.isAtOrBefore(
+                spilledTombstone.modRevision(), spilledTombstone.modSubRevision()),
         "key is both live and deleted");
   }
 
   private @Nullable StoredRecord nextDeleted() {
-    if (deleted == null || deletedKey == null) {
+    if (deletedCursor == null || deletedKey == null) {
       return null;
     }
     key = deletedKey;
-    StoredRecord latestRecord = StoredRecord.parse(deleted.value());
-    deleted.next();
-    deletedKey = keyOrNull(deleted);
+    StoredRecord latestRecord = StoredRecord.parse(deletedCursor.value());
+    deletedCursor.next();
+    deletedKey = keyOrNull(deletedCursor);
     return latestRecord;
   }
 
@@ -133,9 +137,9 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
 
   @Override
   public void close() {
-    latest.close();
-    if (deleted != null) {
-      deleted.close();
+    latestCursor.close();
+    if (deletedCursor != null) {
+      deletedCursor.close();
     }
   }
 }

@@ -25,7 +25,7 @@ record HistoricalKeySpace(
     if (latest == null) {
       return Optional.empty();
     }
-    return Optional.ofNullable(versions().resolve(key, latest, end));
+    return Optional.ofNullable(newVersionResolver().resolve(key, latest, end));
   }
 
   private @Nullable StoredRecord latestRecord(byte[] key) {
@@ -40,13 +40,13 @@ record HistoricalKeySpace(
     return new HistoryTable(current.view());
   }
 
-  private VersionResolver versions() {
+  private VersionResolver newVersionResolver() {
     return new VersionResolver(history());
   }
 
   @Override
   public LiveKeyIterator iterator(KeyRange range) {
-    return new HistoricalKeyIterator(this, versions(), range);
+    return new HistoricalKeyIterator(this, newVersionResolver(), range);
   }
 
   /// Either subtracts the keys created since the read revision from the current count, or checks
@@ -55,28 +55,28 @@ record HistoricalKeySpace(
   public long count(KeyRange range) {
     long currentCount = current.count(range);
     if (historyEnd.main() - end.main() < currentCount) {
-      return currentCount - netCreatesSince(range);
+      return currentCount - countNetCreations(range);
     }
     try (LiveKeyIterator rows = iterator(range)) {
       return rows.countRemaining();
     }
   }
 
-  private long netCreatesSince(KeyRange range) {
+  private long countNetCreations(KeyRange range) {
     byte[] from = range.startBytes();
     byte[] to = range.endBytes();
-    long creates = 0;
-    try (HistoryIterator scan =
+    long netCreations = 0;
+    try (HistoryIterator iterator =
         history().scanUpTo(end.main(), historyEnd.main(), historyEnd.sub())) {
-      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
-        if (end.isAtOrBefore(entry.main(), entry.sub())
+      for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
+        if (end.isAtOrBefore(entry.mainRevision(), entry.subRevision())
             && KeyRange.contains(from, to, entry.key())) {
-          StoredRecord old = entry.oldRecord();
-          creates += entry.newRecord().isLive() ? 1 : 0;
-          creates -= old != null && old.isLive() ? 1 : 0;
+          StoredRecord oldRecord = entry.oldRecord();
+          netCreations += entry.newRecord().isLive() ? 1 : 0;
+          netCreations -= oldRecord != null && oldRecord.isLive() ? 1 : 0;
         }
       }
     }
-    return creates;
+    return netCreations;
   }
 }

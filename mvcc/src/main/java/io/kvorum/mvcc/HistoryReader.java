@@ -25,33 +25,33 @@ final class HistoryReader {
   /// available. Always stops before a revision larger than [HistorySlice#MAX_REVISION_BYTES].
   HistorySlice readSlice(long fromRevision, int maxRows, long maxBytes) {
     List<ChangeSet> changeSets = new ArrayList<>();
-    List<Change> current = new ArrayList<>();
+    List<Change> currentChanges = new ArrayList<>();
     long currentBytes = 0;
     long revision = fromRevision;
     long rows = 0;
     long bytes = 0;
-    try (HistoryIterator scan = history.scan(fromRevision, currentRevision)) {
-      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
-        if (entry.main() != revision) {
-          addChangeSet(changeSets, revision, current);
-          current = new ArrayList<>();
+    try (HistoryIterator iterator = history.scan(fromRevision, currentRevision)) {
+      for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
+        if (entry.mainRevision() != revision) {
+          addChangeSet(changeSets, revision, currentChanges);
+          currentChanges = new ArrayList<>();
           currentBytes = 0;
-          revision = entry.main();
+          revision = entry.mainRevision();
           if (!changeSets.isEmpty() && (rows >= maxRows || bytes >= maxBytes)) {
             return new HistorySlice(changeSets, revision);
           }
         }
-        long cost = HistoryEntry.cost(entry.key(), entry.newRecord(), entry.oldRecord());
+        long cost = HistoryEntry.logicalSize(entry.key(), entry.newRecord(), entry.oldRecord());
         currentBytes += cost;
         if (currentBytes > HistorySlice.MAX_REVISION_BYTES) {
           return new HistorySlice(changeSets, revision);
         }
-        current.add(toChange(history, entry));
+        currentChanges.add(toChange(history, entry));
         rows++;
         bytes += cost;
       }
     }
-    addChangeSet(changeSets, revision, current);
+    addChangeSet(changeSets, revision, currentChanges);
     return new HistorySlice(changeSets, Math.max(fromRevision, currentRevision + 1));
   }
 
@@ -77,6 +77,6 @@ final class HistoryReader {
   private static Change toChange(HistoryEntry entry, ByteString key, Optional<KeyValue> previous) {
     return entry.newRecord().isLive()
         ? new Change(Change.Kind.PUT, KeyValue.of(key, entry.newRecord()), previous)
-        : new Change(Change.Kind.DELETE, KeyValue.deleted(key, entry.main()), previous);
+        : new Change(Change.Kind.DELETE, KeyValue.tombstone(key, entry.mainRevision()), previous);
   }
 }

@@ -19,19 +19,24 @@ public record KeyValue(
     long lease) {
 
   /// Wraps a live record without copying its bytes.
-  public static KeyValue of(byte[] key, StoredRecord live) {
-    return of(UnsafeByteOperations.unsafeWrap(key), live);
+  public static KeyValue of(byte[] key, StoredRecord record) {
+    return of(UnsafeByteOperations.unsafeWrap(key), record);
   }
 
-  static KeyValue of(ByteString key, StoredRecord live) {
+  static KeyValue of(ByteString key, StoredRecord record) {
     ByteString value =
-        UnsafeByteOperations.unsafeWrap(live.bytes(), live.valueOffset(), live.valueSize());
+        UnsafeByteOperations.unsafeWrap(record.bytes(), record.valueOffset(), record.valueSize());
     return new KeyValue(
-        key, value, live.createMain(), live.modMain(), live.version(), live.lease());
+        key,
+        value,
+        record.createRevision(),
+        record.modRevision(),
+        record.version(),
+        record.lease());
   }
 
   /// Returns the key-value for a DELETE event.
-  public static KeyValue deleted(ByteString key, long revision) {
+  public static KeyValue tombstone(ByteString key, long revision) {
     return new KeyValue(key, ByteString.EMPTY, 0, revision, 0, 0);
   }
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the `apply` thread.
 final class KeyWriter {
   private final WritableView rows;
-  private final KeyCounter blocks;
-  private final LatestRecordLookup latest;
+  private final KeyCounter keyCounter;
+  private final LatestRecordLookup latestRecords;
   private final RecordHasher hasher;
   private final StoreCounters counters;
   private final HistoryTable history;
@@ -29,13 +29,13 @@ final class KeyWriter {
 
   KeyWriter(
       WritableView rows,
-      KeyCounter blocks,
-      LatestRecordLookup latest,
+      KeyCounter keyCounter,
+      LatestRecordLookup latestRecords,
       RecordHasher hasher,
       StoreCounters counters) {
     this.rows = rows;
-    this.blocks = blocks;
-    this.latest = latest;
+    this.keyCounter = keyCounter;
+    this.latestRecords = latestRecords;
     this.hasher = hasher;
     this.counters = counters;
     this.history = new HistoryTable(rows);
@@ -43,19 +43,20 @@ final class KeyWriter {
 
   /// The result of a put.
   ///
-  /// @param predecessor the record that `next` links to; if it is live, the put overwrote it
-  record PutResult(StoredRecord next, @Nullable StoredRecord predecessor) {}
+  /// @param predecessor the record that `newRecord` links to; if it is live, the put overwrote it
+  record PutResult(StoredRecord newRecord, @Nullable StoredRecord predecessor) {}
 
   /// Puts a key at the given revision.
-  PutResult put(byte[] key, ByteString value, long lease, Revision at) {
-    LatestRecord before = latest.get(key);
-    StoredRecord predecessor = predecessor(before.record());
-    StoredRecord next =
-        RecordEncoder.at(at.main(), at.sub(), counters.compacted).put(predecessor, value, lease);
+  PutResult put(byte[] key, ByteString value, long lease, Revision revision) {
+    LatestRecord previous = latestRecords.get(key);
+    StoredRecord predecessor = predecessor(previous.record());
+    StoredRecord newRecord =
+        RecordEncoder.forRevision(revision.main(), revision.sub(), counters.compactedRevision)
+            .encodePut(predecessor, value, lease);
 
-    appendHistory(key, next, predecessor);
-    setLive(key, next, before);
-    return new PutResult(next, predecessor);
+    appendHistory(key, newRecord, predecessor);
+    putLiveRecord(key, newRecord, previous);
+    return new PutResult(newRecord, predecessor);
   }
 
   /// Returns the watch event for a put.
@@ -63,90 +64,97 @@ final class KeyWriter {
     ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
     return new Change(
         Change.Kind.PUT,
-        KeyValue.of(sharedKey, putResult.next()),
-        PrevKvResolver.resolve(history, sharedKey, putResult.next(), putResult.predecessor()));
+        KeyValue.of(sharedKey, putResult.newRecord()),
+        PrevKvResolver.resolve(history, sharedKey, putResult.newRecord(), putResult.predecessor()));
   }
 
-  private void setLive(byte[] key, StoredRecord next, LatestRecord before) {
-    StoredRecord live = before.live();
-    rows.put(ColumnFamily.LATEST, key, next.bytes());
-    if (live == null) {
-      if (before.record() != null) {
+  private void putLiveRecord(byte[] key, StoredRecord newRecord, LatestRecord previous) {
+    StoredRecord liveRecord = previous.liveRecord();
+    rows.put(ColumnFamily.LATEST, key, newRecord.bytes());
+    if (liveRecord == null) {
+      if (previous.record() != null) {
         rows.remove(ColumnFamily.DELETED, key);
       }
-      counters.liveKeys++;
-      counters.liveBytes += liveCost(key, next);
-      blocks.onKeyCreated(key);
+      counters.liveKeyCount++;
+      counters.liveBytes += liveSize(key, newRecord);
+      keyCounter.onKeyCreated(key);
     } else {
-      counters.liveBytes += next.valueSize() - live.valueSize();
+      counters.liveBytes += newRecord.valueSize() - liveRecord.valueSize();
     }
-    moveAttachment(key, live == null ? 0 : live.lease(), next.lease());
-    updateLatest(key, next, before.hash());
+    updateLeaseAttachment(key, liveRecord == null ? 0 : liveRecord.lease(), newRecord.lease());
+    updateLatest(key, newRecord, previous.hash());
   }
 
   /// Returns the key's live record in the applier's view.
   @Nullable StoredRecord getLive(ByteString key) {
-    return latest.get(key.toByteArray()).live();
+    return latestRecords.get(key.toByteArray()).liveRecord();
   }
 
   /// Deletes a live key at the given revision, given its current record.
-  Change delete(byte[] key, StoredRecord live, Revision at) {
+  Change delete(byte[] key, StoredRecord liveRecord, Revision revision) {
     ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
-    long hashBefore = hasher.hash(key, live);
-    StoredRecord tombstone = RecordEncoder.at(at.main(), at.sub(), counters.compacted).delete(live);
+    long oldHash = hasher.hash(key, liveRecord);
+    StoredRecord tombstone =
+        RecordEncoder.forRevision(revision.main(), revision.sub(), counters.compactedRevision)
+            .encodeDelete(liveRecord);
 
-    appendHistory(key, tombstone, live);
+    appendHistory(key, tombstone, liveRecord);
     rows.putTombstone(key, tombstone.bytes());
-    counters.lastDeleteRevision = at.main();
-    onKeyRemoved(key, live);
-    updateLatest(key, tombstone, hashBefore);
+    counters.lastDeleteRevision = revision.main();
+    onKeyRemoved(key, liveRecord);
+    updateLatest(key, tombstone, oldHash);
     return new Change(
         Change.Kind.DELETE,
-        KeyValue.deleted(sharedKey, at.main()),
-        PrevKvResolver.resolve(history, sharedKey, tombstone, live));
+        KeyValue.tombstone(sharedKey, revision.main()),
+        PrevKvResolver.resolve(history, sharedKey, tombstone, liveRecord));
   }
 
   /// Updates the counters and lease attachment after a key is removed from the `latest` column
   /// family.
-  private void onKeyRemoved(byte[] key, StoredRecord live) {
-    counters.liveKeys--;
-    counters.liveBytes -= liveCost(key, live);
-    blocks.onKeyRemoved(key);
-    moveAttachment(key, live.lease(), 0);
+  private void onKeyRemoved(byte[] key, StoredRecord liveRecord) {
+    counters.liveKeyCount--;
+    counters.liveBytes -= liveSize(key, liveRecord);
+    keyCounter.onKeyRemoved(key);
+    updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
 
   /// Restores a key-value as it existed in the source store at the compacted revision (spec/mvcc.md
   /// §11.6).
   void restore(KeyValue kv) {
     byte[] key = kv.key().toByteArray();
-    long main = kv.modRevision();
-    int sub = main == counters.compacted ? restoredEvents++ : 0;
+    long modRevision = kv.modRevision();
+    int subRevision = modRevision == counters.compactedRevision ? restoredEvents++ : 0;
     Generation generation =
-        new Generation(kv.createRevision(), kv.createRevision() == main ? sub : 0, kv.version());
-    StoredRecord next =
-        RecordEncoder.at(main, sub, counters.compacted).restore(generation, kv.value(), kv.lease());
-    if (main == counters.compacted) {
-      appendCompacted(key, next);
+        new Generation(
+            kv.createRevision(),
+            kv.createRevision() == modRevision ? subRevision : 0,
+            kv.version());
+    StoredRecord newRecord =
+        RecordEncoder.forRevision(modRevision, subRevision, counters.compactedRevision)
+            .encodeRestoredPut(generation, kv.value(), kv.lease());
+    if (modRevision == counters.compactedRevision) {
+      appendCompactedEvent(key, newRecord);
     }
-    setLive(key, next, latest.get(key));
+    putLiveRecord(key, newRecord, latestRecords.get(key));
   }
 
   /// Restores a delete that the source store performed at `revision`, at or below the compacted
   /// revision. Older versions of the key may already have been restored.
   void restoreDelete(ByteString userKey, long revision) {
     byte[] key = userKey.toByteArray();
-    LatestRecord before = latest.get(key);
-    StoredRecord live = before.live();
-    if (live != null) {
+    LatestRecord previous = latestRecords.get(key);
+    StoredRecord liveRecord = previous.liveRecord();
+    if (liveRecord != null) {
       rows.remove(ColumnFamily.LATEST, key);
-      onKeyRemoved(key, live);
-      counters.liveHashSum -= before.hash();
-      latest.invalidate(key);
+      onKeyRemoved(key, liveRecord);
+      counters.liveHashSum -= previous.hash();
+      latestRecords.invalidate(key);
     }
-    if (revision == counters.compacted) {
+    if (revision == counters.compactedRevision) {
       StoredRecord tombstone =
-          RecordEncoder.at(revision, restoredEvents++, counters.compacted).delete(null);
-      appendCompacted(key, tombstone);
+          RecordEncoder.forRevision(revision, restoredEvents++, counters.compactedRevision)
+              .encodeDelete(null);
+      appendCompactedEvent(key, tombstone);
       rows.put(ColumnFamily.DELETED, key, tombstone.bytes());
       counters.lastDeleteRevision = revision;
       updateLatest(key, tombstone, 0);
@@ -154,8 +162,8 @@ final class KeyWriter {
   }
 
   /// Appends an event at the compacted revision. It does not count toward the history size.
-  private void appendCompacted(byte[] key, StoredRecord next) {
-    appendHistory(key, next, null);
+  private void appendCompactedEvent(byte[] key, StoredRecord newRecord) {
+    appendHistory(key, newRecord, null);
     counters.compactedHistoryBytes = counters.cumulativeHistoryBytes;
   }
 
@@ -163,55 +171,58 @@ final class KeyWriter {
   /// key may have been deleted again since the purge was scheduled (spec/mvcc.md §11.4).
   void purge(byte[] key) {
     byte[] row = rows.get(ColumnFamily.DELETED, key);
-    if (row != null && StoredRecord.parse(row).modMain() < counters.compacted) {
+    if (row != null && StoredRecord.parse(row).modRevision() < counters.compactedRevision) {
       rows.remove(ColumnFamily.DELETED, key);
-      latest.invalidate(key);
+      latestRecords.invalidate(key);
     }
   }
 
   /// Returns the record that the new one links to (mvcc-K1). Depends only on the logical compacted
   /// revision, so all members write the same bytes regardless of what they have purged.
-  private @Nullable StoredRecord predecessor(@Nullable StoredRecord before) {
-    if (before == null || before.isLive() || before.modMain() >= counters.compacted) {
-      return before;
+  private @Nullable StoredRecord predecessor(@Nullable StoredRecord previous) {
+    if (previous == null
+        || previous.isLive()
+        || previous.modRevision() >= counters.compactedRevision) {
+      return previous;
     }
     return null;
   }
 
-  private void appendHistory(byte[] key, StoredRecord next, @Nullable StoredRecord old) {
+  private void appendHistory(byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
     Invariant.check(
-        old == null
-            || old.modMain() < next.modMain()
-            || (old.modMain() == next.modMain() && old.modSub() < next.modSub()),
+        oldRecord == null
+            || oldRecord.modRevision() < newRecord.modRevision()
+            || (oldRecord.modRevision() == newRecord.modRevision()
+                && oldRecord.modSubRevision() < newRecord.modSubRevision()),
         "change %d.%d would overwrite a newer record",
-        next.modMain(),
-        next.modSub());
-    counters.cumulativeHistoryBytes += HistoryEntry.cost(key, next, old);
+        newRecord.modRevision(),
+        newRecord.modSubRevision());
+    counters.cumulativeHistoryBytes += HistoryEntry.logicalSize(key, newRecord, oldRecord);
     rows.put(
         ColumnFamily.HISTORY,
-        KeyLayout.historyKey(next.modMain(), next.modSub()),
-        HistoryEntry.encode(counters.cumulativeHistoryBytes, key, next, old));
+        KeyLayout.historyKey(newRecord.modRevision(), newRecord.modSubRevision()),
+        HistoryEntry.encode(counters.cumulativeHistoryBytes, key, newRecord, oldRecord));
   }
 
-  private static long liveCost(byte[] key, StoredRecord live) {
-    return HistoryEntry.cost(key, live, null);
+  private static long liveSize(byte[] key, StoredRecord liveRecord) {
+    return HistoryEntry.logicalSize(key, liveRecord, null);
   }
 
-  private void moveAttachment(byte[] key, long from, long to) {
-    if (from == to) {
+  private void updateLeaseAttachment(byte[] key, long oldLease, long newLease) {
+    if (oldLease == newLease) {
       return;
     }
-    if (from != 0) {
-      LeaseTable.detach(rows, from, key);
+    if (oldLease != 0) {
+      LeaseTable.detach(rows, oldLease, key);
     }
-    if (to != 0) {
-      LeaseTable.attach(rows, to, key);
+    if (newLease != 0) {
+      LeaseTable.attach(rows, newLease, key);
     }
   }
 
-  private void updateLatest(byte[] key, StoredRecord next, long hashBefore) {
-    long hashAfter = hasher.hash(key, next);
-    counters.liveHashSum += hashAfter - hashBefore;
-    latest.update(key, next, hashAfter);
+  private void updateLatest(byte[] key, StoredRecord newRecord, long oldHash) {
+    long newHash = hasher.hash(key, newRecord);
+    counters.liveHashSum += newHash - oldHash;
+    latestRecords.update(key, newRecord, newHash);
   }
 }

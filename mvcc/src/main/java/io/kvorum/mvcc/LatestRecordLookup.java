@@ -26,7 +26,7 @@ final class LatestRecordLookup {
     private static final LatestRecord NONE = new LatestRecord(null, 0);
 
     /// Returns the record if the key is live, otherwise `null`.
-    @Nullable StoredRecord live() {
+    @Nullable StoredRecord liveRecord() {
       return record != null && record.isLive() ? record : null;
     }
   }
@@ -54,8 +54,8 @@ final class LatestRecordLookup {
   }
 
   /// Caches a newly written record.
-  void update(byte[] key, StoredRecord record, long hashAfter) {
-    cache.add(key, record, hashAfter);
+  void update(byte[] key, StoredRecord record, long recordHash) {
+    cache.add(key, record, recordHash);
   }
 
   void invalidate(byte[] key) {

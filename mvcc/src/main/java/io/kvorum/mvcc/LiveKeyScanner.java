@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 /// Scans the live keys that a command deletes, in ascending order. Reads them in batches so that no
 /// cursor is open while rows are modified. Confined to the `apply` thread.
 final class LiveKeyScanner {
-  private static final int MAX_SLICE_KEYS = 512;
-  private static final long MAX_SLICE_BYTES = 4L << 20;
+  private static final int MAX_BATCH_KEYS = 512;
+  private static final long MAX_BATCH_BYTES = 4L << 20;
 
   private final Source source;
   private final StateView view;
-  private @Nullable Slice current;
+  private @Nullable Batch current;
 
   /// @param view the command's view, including its own writes
   LiveKeyScanner(Source source, StateView view) {
@@ -31,76 +31,76 @@ final class LiveKeyScanner {
 
   /// Supplies the keys to delete.
   interface Source {
-    /// Reads the batch following `last`, or the first batch if `last` is `null`.
-    Slice read(StateView view, byte @Nullable [] last);
+    /// Reads the batch following `startAfter`, or the first batch if `startAfter` is `null`.
+    Batch read(StateView view, byte @Nullable [] startAfter);
   }
 
   /// A live key and its record.
   @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
-  record LiveKey(byte[] key, StoredRecord live) {}
+  record LiveKey(byte[] key, StoredRecord record) {}
 
   /// A batch of keys.
   ///
   /// @param deletedRanges the row ranges that will be empty once these keys are deleted
   /// @param isLast whether this is the final batch
-  record Slice(List<LiveKey> keys, List<RowRange> deletedRanges, boolean isLast) {
-    private static final Slice NONE = new Slice(List.of(), List.of(), true);
+  record Batch(List<LiveKey> keys, List<RowRange> deletedRanges, boolean isLast) {
+    private static final Batch EMPTY = new Batch(List.of(), List.of(), true);
   }
 
   /// Returns a source of all live keys in a range.
-  static Source of(KeyRange range) {
+  static Source forRange(KeyRange range) {
     byte[] start = range.startBytes();
     byte[] end = range.endBytes();
-    return (view, last) -> {
-      byte[] from = last == null ? start : KeyLayout.successor(last);
-      SliceBuilder slice = new SliceBuilder();
+    return (view, startAfter) -> {
+      byte[] from = startAfter == null ? start : KeyLayout.successor(startAfter);
+      BatchBuilder builder = new BatchBuilder();
       try (RowCursor rows = view.scan(ColumnFamily.LATEST, from, end)) {
-        while (rows.isValid() && slice.hasCapacity()) {
-          slice.add(rows.key(), rows.value());
+        while (rows.isValid() && builder.hasCapacity()) {
+          builder.add(rows.key(), rows.value());
           rows.next();
         }
       }
-      return slice.isEmpty() ? Slice.NONE : slice.build(List.of(slice.rangeFrom(from)));
+      return builder.isEmpty() ? Batch.EMPTY : builder.build(List.of(builder.rangeFrom(from)));
     };
   }
 
   /// Returns a source of all keys attached to a lease.
-  static Source attachedTo(long lease) {
-    return (view, last) -> {
+  static Source forLease(long lease) {
+    return (view, startAfter) -> {
       List<byte[]> keys =
-          LeaseTable.attachedKeys(view, lease, last, MAX_SLICE_KEYS, MAX_SLICE_BYTES);
+          LeaseTable.attachedKeys(view, lease, startAfter, MAX_BATCH_KEYS, MAX_BATCH_BYTES);
       if (keys.isEmpty()) {
-        return Slice.NONE;
+        return Batch.EMPTY;
       }
-      byte[] from = last == null ? keys.getFirst() : KeyLayout.successor(last);
-      SliceBuilder slice = new SliceBuilder();
+      byte[] from = startAfter == null ? keys.getFirst() : KeyLayout.successor(startAfter);
+      BatchBuilder builder = new BatchBuilder();
       boolean hasUnattachedKeys = false;
       try (RowCursor rows = view.scan(ColumnFamily.LATEST, from, null)) {
-        for (int i = 0; i < keys.size() && slice.hasCapacity(); i++) {
+        for (int i = 0; i < keys.size() && builder.hasCapacity(); i++) {
           byte[] key = keys.get(i);
-          if (!isAt(rows, key)) {
+          if (!isPositionedAt(rows, key)) {
             hasUnattachedKeys = true;
             rows.seek(key);
           }
-          if (!isAt(rows, key)) {
+          if (!isPositionedAt(rows, key)) {
             throw StorageException.corruption(
                 "lease %d references a key that does not exist", lease);
           }
-          slice.add(key, rows.value());
+          builder.add(key, rows.value());
           rows.next();
         }
       }
-      RowRange attachments = LeaseTable.attachments(lease, last, slice.lastKey());
-      return slice.build(
-          hasUnattachedKeys ? List.of(attachments) : List.of(attachments, slice.rangeFrom(from)));
+      RowRange attachments = LeaseTable.attachmentRange(lease, startAfter, builder.lastKey());
+      return builder.build(
+          hasUnattachedKeys ? List.of(attachments) : List.of(attachments, builder.rangeFrom(from)));
     };
   }
 
-  private static boolean isAt(RowCursor rows, byte[] key) {
+  private static boolean isPositionedAt(RowCursor rows, byte[] key) {
     return rows.isValid() && Arrays.equals(rows.key(), key);
   }
 
-  private static final class SliceBuilder {
+  private static final class BatchBuilder {
     private final List<LiveKey> keys = new ArrayList<>();
     private long bytes;
 
@@ -110,7 +110,7 @@ final class LiveKeyScanner {
     }
 
     boolean hasCapacity() {
-      return keys.size() < MAX_SLICE_KEYS && bytes < MAX_SLICE_BYTES;
+      return keys.size() < MAX_BATCH_KEYS && bytes < MAX_BATCH_BYTES;
     }
 
     boolean isEmpty() {
@@ -125,20 +125,20 @@ final class LiveKeyScanner {
       return new RowRange(ColumnFamily.LATEST, from, KeyLayout.successor(lastKey()));
     }
 
-    Slice build(List<RowRange> deletedRanges) {
-      return new Slice(keys, deletedRanges, hasCapacity());
+    Batch build(List<RowRange> deletedRanges) {
+      return new Batch(keys, deletedRanges, hasCapacity());
     }
   }
 
   /// Returns the next batch, or an empty one if the scan is complete. The keys in the previous
   /// batch must already have been deleted.
-  Slice next() {
-    Slice previous = current;
-    Slice next;
+  Batch next() {
+    Batch previous = current;
+    Batch next;
     if (previous == null) {
       next = source.read(view, null);
     } else if (previous.isLast()) {
-      next = Slice.NONE;
+      next = Batch.EMPTY;
     } else {
       next = source.read(view, previous.keys().getLast().key());
     }

@@ -37,17 +37,18 @@ import org.jspecify.annotations.Nullable;
 /// [#appliedIndex()].
 public final class MvccStore implements AutoCloseable {
   private final StoreOptions options;
-  private final PurgeQueue purges = new PurgeQueue();
-  private final FailureLatch failures;
+  private final PurgeQueue purgeQueue = new PurgeQueue();
+  private final FailureLatch failureLatch;
   private final DbMaintenance maintenance;
   private final OwnerThread applyThread = new OwnerThread("MvccStore");
 
-  // Published in this order (mvcc-W2). Readers pin a state before reading `compacted`, so they
+  // Published in this order (mvcc-W2). Readers pin a state before reading `compactedRevision`, so
+  // they
   // detect when a later state has compacted the requested revision.
-  private volatile long compacted;
-  private volatile PinnedState published;
+  private volatile long compactedRevision;
+  private volatile PinnedState publishedState;
   private volatile boolean closed;
-  private final LongAdder openReads = new LongAdder();
+  private final LongAdder openReadCount = new LongAdder();
 
   private ApplierView view;
   private DecodedAuth auth = new DecodedAuth(); // for the next published state
@@ -60,11 +61,11 @@ public final class MvccStore implements AutoCloseable {
     this.options = options;
     StateRecord state = readState(db);
     this.view = new ApplierView(db, options, state);
-    this.compacted = state.compacted();
-    this.published = view.pin(state, auth);
-    this.failures = db.failures();
+    this.compactedRevision = state.compactedRevision();
+    this.publishedState = view.pin(state, auth);
+    this.failureLatch = db.failureLatch();
     this.maintenance =
-        new DbMaintenance(purges, this::retainPublished, failures, state.appliedIndex());
+        new DbMaintenance(purgeQueue, this::retainPublished, failureLatch, state.appliedIndex());
   }
 
   private static StateRecord readState(StateDb db) {
@@ -99,34 +100,34 @@ public final class MvccStore implements AutoCloseable {
     return view.db;
   }
 
-  PurgeQueue purges() {
-    return purges;
+  PurgeQueue purgeQueue() {
+    return purgeQueue;
   }
 
   /// Returns the latest published revision, which is 1 for an empty store.
   public long currentRevision() {
-    return published.state().currentRevision();
+    return publishedState.state().currentRevision();
   }
 
   /// Returns the ID of the in-flight RocksDB write, if any. Writes only touch memory, so one that
   /// remains in flight indicates a write stall caused by a flush or compaction. Thread-safe and
   /// non-blocking.
   public OptionalLong pendingWrite() {
-    return published.view().pendingWrite();
+    return publishedState.view().pendingWrite();
   }
 
   /// Returns the published compacted revision, or −1 before the first compaction.
   public long compactedRevision() {
-    return compacted;
+    return compactedRevision;
   }
 
   /// Returns the index of the last log entry whose effects are visible, or 0 for an empty store.
   public long appliedIndex() {
-    return published.state().appliedIndex();
+    return publishedState.state().appliedIndex();
   }
 
   public long appliedTerm() {
-    return published.state().appliedTerm();
+    return publishedState.state().appliedTerm();
   }
 
   /// Returns the highest applied index that is guaranteed to survive a crash.
@@ -137,9 +138,9 @@ public final class MvccStore implements AutoCloseable {
   /// Opens a read transaction on the latest published state. The caller must close it.
   public ReadTxn read() {
     while (!closed) {
-      PinnedState pinnedState = published;
-      if (pinnedState.retain()) {
-        openReads.increment();
+      PinnedState pinnedState = publishedState;
+      if (pinnedState.tryRetain()) {
+        openReadCount.increment();
         return new ReadTxn(this, pinnedState);
       }
     }
@@ -148,15 +149,15 @@ public final class MvccStore implements AutoCloseable {
 
   /// Opens a cursor over the changes in `revision`, which must not exceed the current revision. The
   /// caller must close it. Throws [RevisionOutOfRangeException] if the revision has been compacted.
-  public RevisionCursor changes(long revision, RevisionCursor.PrevKvMode prevKvMode) {
+  public RevisionCursor openRevisionCursor(long revision, RevisionCursor.PrevKvMode prevKvMode) {
     return RevisionCursor.open(read(), revision, prevKvMode);
   }
 
   /// Pins the published state for [DbMaintenance], which is closed before the last pin is released.
   private PinnedState retainPublished() {
-    PinnedState pinnedState = published;
-    while (!pinnedState.retain()) {
-      pinnedState = published;
+    PinnedState pinnedState = publishedState;
+    while (!pinnedState.tryRetain()) {
+      pinnedState = publishedState;
     }
     return pinnedState;
   }
@@ -165,7 +166,7 @@ public final class MvccStore implements AutoCloseable {
   /// It is identical on all members at the same applied index (decision 22) and cheap enough to
   /// check on every write.
   public long sizeBytes() {
-    return published.state().quotaUsageBytes();
+    return publishedState.state().quotaUsageBytes();
   }
 
   /// Returns the size of this member's SST files, at most about twice [#sizeBytes()].
@@ -174,22 +175,22 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Returns the number of live keys.
-  public long liveKeys() {
-    return published.state().liveKeys();
+  public long liveKeyCount() {
+    return publishedState.state().liveKeyCount();
   }
 
   /// Returns the number of leases in the published state.
   public long leaseCount() {
-    return published.state().leases();
+    return publishedState.state().leaseCount();
   }
 
   /// Returns the number of open read transactions.
-  public long openReads() {
-    return openReads.sum();
+  public long openReadCount() {
+    return openReadCount.sum();
   }
 
   void onReadClosed() {
-    openReads.decrement();
+    openReadCount.decrement();
   }
 
   /// Returns all leases in the published state.
@@ -215,7 +216,7 @@ public final class MvccStore implements AutoCloseable {
 
   /// Returns the auth records of the published state, decoded by `decoder`; see [ReadTxn#auth].
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
-    PinnedState latest = published;
+    PinnedState latest = publishedState;
     return latest.auth().isDecoded()
         ? latest.auth(decoder)
         : withPinnedState(pinnedState -> pinnedState.auth(decoder));
@@ -223,7 +224,7 @@ public final class MvccStore implements AutoCloseable {
 
   private <T> T withPinnedState(Function<PinnedState, T> body) {
     try (ReadTxn txn = read()) {
-      return txn.reportFailures(() -> body.apply(txn.pinnedState()));
+      return txn.runReportingFailures(() -> body.apply(txn.pinnedState()));
     }
   }
 
@@ -247,7 +248,7 @@ public final class MvccStore implements AutoCloseable {
   public ApplyBatch newBatch(Runnable yieldHook) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is already open");
-    Optional<Throwable> failure = failures.failure();
+    Optional<Throwable> failure = failureLatch.failure();
     if (failure.isPresent()) {
       throw new IllegalStateException("the store has already failed", failure.get());
     }
@@ -262,10 +263,10 @@ public final class MvccStore implements AutoCloseable {
   }
 
   void commit(StoreCounters counters, long appliedIndex, long appliedTerm) {
-    StateRecord before = published.state();
+    StateRecord previous = publishedState.state();
     StateRecord state = counters.toRecord(appliedIndex, appliedTerm);
-    checkMonotonic(before, state);
-    PurgeQueue.Slice purge = purges.peek();
+    checkMonotonic(previous, state);
+    PurgeQueue.Task purge = purgeQueue.peek();
     if (purge != null) {
       purge.applyTo(view);
     }
@@ -273,7 +274,7 @@ public final class MvccStore implements AutoCloseable {
     publish(state);
     openBatch = null;
     if (purge != null) {
-      purges.complete(purge);
+      purgeQueue.complete(purge);
     }
     if (unflushedBytes >= options.flushBytes()) {
       unflushedBytes = 0;
@@ -293,12 +294,12 @@ public final class MvccStore implements AutoCloseable {
   public CompletableFuture<Void> install(Path directory) {
     checkApplyThread();
     Invariant.check(openBatch == null, "a batch is already open");
-    ApplierView before = view;
-    StateDb db = before.db.openSibling(directory);
+    ApplierView previous = view;
+    StateDb db = previous.db.openSibling(directory);
     StateRecord state;
     try {
       state = readState(db);
-      checkMonotonic(published.state(), state);
+      checkMonotonic(publishedState.state(), state);
       view = new ApplierView(db, options, state);
     } catch (RuntimeException e) {
       db.close();
@@ -307,57 +308,58 @@ public final class MvccStore implements AutoCloseable {
     auth = new DecodedAuth();
     publish(state);
     unflushedBytes = 0;
-    before.close();
+    previous.close();
     maintenance.onInstalled();
-    CompletableFuture<Void> closeFuture = maintenance.retire(before.db);
+    CompletableFuture<Void> closeFuture = maintenance.retire(previous.db);
     replacedDbsClosed = CompletableFuture.allOf(replacedDbsClosed, closeFuture);
     return closeFuture;
   }
 
-  private static void checkMonotonic(StateRecord before, StateRecord state) {
+  private static void checkMonotonic(StateRecord previous, StateRecord state) {
     Invariant.check(
-        state.currentRevision() >= before.currentRevision()
-            && state.compacted() >= before.compacted()
-            && state.appliedIndex() >= before.appliedIndex(),
+        state.currentRevision() >= previous.currentRevision()
+            && state.compactedRevision() >= previous.compactedRevision()
+            && state.appliedIndex() >= previous.appliedIndex(),
         "the state regressed from %s to %s",
-        before,
+        previous,
         state);
   }
 
   private void publish(StateRecord state) {
-    compacted = state.compacted();
-    PinnedState before = published;
-    published = view.pin(state, auth);
-    before.release();
+    compactedRevision = state.compactedRevision();
+    PinnedState previous = publishedState;
+    publishedState = view.pin(state, auth);
+    previous.release();
   }
 
   /// Called when the open batch modifies auth records.
-  void onAuthChanged(DecodedAuth next) {
-    auth = next;
+  void onAuthChanged(DecodedAuth newAuth) {
+    auth = newAuth;
   }
 
   void rollback() {
-    view.revert(published.state());
-    auth = published.auth();
+    view.revert(publishedState.state());
+    auth = publishedState.auth();
     openBatch = null;
   }
 
   /// Registers a listener that receives the durable applied index after each flush, on a background
   /// thread, so that the Raft log prefix can be dropped.
-  public void onDurable(LongConsumer listener) {
-    maintenance.onDurable(listener);
+  public void addDurableIndexListener(LongConsumer listener) {
+    maintenance.addDurableIndexListener(listener);
   }
 
   /// Registers a listener for the first storage error from a read, write or background task. It
   /// runs on the failing thread, before the error is thrown. No further batch can be started, and
   /// the member must stop.
-  public void onFailure(Consumer<Throwable> listener) {
-    failures.onFailure(listener);
+  public void addFailureListener(Consumer<Throwable> listener) {
+    failureLatch.addListener(listener);
   }
 
-  /// Marks the store as failed because of a disk error encountered by the caller; see [#onFailure].
+  /// Marks the store as failed because of a disk error encountered by the caller; see
+  /// [#addFailureListener].
   public void fail(Throwable cause) {
-    failures.report(cause);
+    failureLatch.report(cause);
   }
 
   /// Marks the store as failed after an error creating or reading a checkpoint, since checkpoints
@@ -373,8 +375,8 @@ public final class MvccStore implements AutoCloseable {
   /// Registers a listener that is notified when a tombstone purge is waiting for a commit. An idle
   /// applier should commit an empty batch at its current index; a busy one can ignore the
   /// notification.
-  public void onPurgePending(Runnable listener) {
-    purges.onPending(listener);
+  public void setPurgeListener(Runnable listener) {
+    purgeQueue.setPendingListener(listener);
   }
 
   /// Reclaims the data compacted at `revision`: flushes the state, drops history files, and purges
@@ -382,7 +384,8 @@ public final class MvccStore implements AutoCloseable {
   /// done.
   @CanIgnoreReturnValue
   public CompletableFuture<Void> compactPhysically(long revision) {
-    Invariant.check(revision <= compacted, "revision %d has not been compacted yet", revision);
+    Invariant.check(
+        revision <= compactedRevision, "revision %d has not been compacted yet", revision);
     return maintenance.compact();
   }
 
@@ -437,10 +440,10 @@ public final class MvccStore implements AutoCloseable {
         txn -> {
           StateRecord state = txn.pinnedState().state();
           if (revision > state.currentRevision()) {
-            throw RevisionOutOfRangeException.future(revision, state.compacted());
+            throw RevisionOutOfRangeException.future(revision, state.compactedRevision());
           }
-          if (revision < state.compacted()) {
-            throw RevisionOutOfRangeException.compacted(revision, state.compacted());
+          if (revision < state.compactedRevision()) {
+            throw RevisionOutOfRangeException.compacted(revision, state.compactedRevision());
           }
           return scan.apply(new StoreHasher(txn.pinnedState().view(), state));
         });
@@ -456,10 +459,10 @@ public final class MvccStore implements AutoCloseable {
     while (true) {
       try (ReadTxn txn = read()) {
         try {
-          return txn.reportFailures(() -> scan.apply(txn));
-        } catch (HistoryGapException gap) {
-          if (compacted <= txn.pinnedState().state().compacted()) {
-            throw txn.reportDataLoss(gap);
+          return txn.runReportingFailures(() -> scan.apply(txn));
+        } catch (HistoryGapException e) {
+          if (compactedRevision <= txn.pinnedState().state().compactedRevision()) {
+            throw txn.reportDataLoss(e);
           }
         }
       }
@@ -471,7 +474,7 @@ public final class MvccStore implements AutoCloseable {
   @Override
   public void close() {
     try {
-      if (!closed && failures.failure().isEmpty()) {
+      if (!closed && failureLatch.failure().isEmpty()) {
         flush();
       }
     } finally {
@@ -485,15 +488,15 @@ public final class MvccStore implements AutoCloseable {
       return;
     }
     closed = true;
-    ApplierView last = view;
-    StateDb db = last.db;
+    ApplierView currentView = view;
+    StateDb db = currentView.db;
     try (db;
-        last) {
+        currentView) {
       try (maintenance) {
-        purges.close();
+        purgeQueue.close();
         replacedDbsClosed.join();
       } finally {
-        published.release();
+        publishedState.release();
       }
     }
   }

@@ -35,7 +35,7 @@ final class PinnedState {
 
   /// Increments the reference count. Returns false if it has already dropped to zero, in which case
   /// the caller must retry with a newer state.
-  boolean retain() {
+  boolean tryRetain() {
     int current = refCount.get();
     while (current > 0) {
       if (refCount.compareAndSet(current, current + 1)) {

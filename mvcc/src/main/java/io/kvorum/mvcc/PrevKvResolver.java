@@ -12,28 +12,31 @@ import org.jspecify.annotations.Nullable;
 final class PrevKvResolver {
   private PrevKvResolver() {}
 
-  /// @param next the new record; a newly created key has no previous key-value
-  /// @param old the record it replaced. Records written in the same revision are skipped, because
-  ///   watchers see a revision atomically
+  /// @param newRecord the new record; a newly created key has no previous key-value
+  /// @param oldRecord the record it replaced. Records written in the same revision are skipped,
+  ///   because watchers see a revision atomically
   static Optional<KeyValue> resolve(
-      HistoryTable history, ByteString key, StoredRecord next, @Nullable StoredRecord old) {
-    if (next.version() == 1) {
+      HistoryTable history,
+      ByteString key,
+      StoredRecord newRecord,
+      @Nullable StoredRecord oldRecord) {
+    if (newRecord.version() == 1) {
       return Optional.empty();
     }
-    StoredRecord before = old;
-    int sub = next.modSub();
-    while (before != null && before.modMain() == next.modMain()) {
+    StoredRecord previous = oldRecord;
+    int subRevision = newRecord.modSubRevision();
+    while (previous != null && previous.modRevision() == newRecord.modRevision()) {
       Invariant.check(
-          before.modSub() < sub,
+          previous.modSubRevision() < subRevision,
           "change %d.%d replaced change %d of the same revision",
-          next.modMain(),
-          sub,
-          before.modSub());
-      sub = before.modSub();
-      before = history.entry(before.modMain(), before.modSub()).oldRecord();
+          newRecord.modRevision(),
+          subRevision,
+          previous.modSubRevision());
+      subRevision = previous.modSubRevision();
+      previous = history.entry(previous.modRevision(), previous.modSubRevision()).oldRecord();
     }
-    return before != null && before.isLive()
-        ? Optional.of(KeyValue.of(key, before))
+    return previous != null && previous.isLive()
+        ? Optional.of(KeyValue.of(key, previous))
         : Optional.empty();
   }
 }

@@ -11,27 +11,27 @@ import org.jspecify.annotations.Nullable;
 /// Passes row deletions from the `state-files` thread to the `apply` thread, which is the only
 /// writer. Holds at most one task; the next is offered only after the previous one completes.
 final class PurgeQueue implements AutoCloseable {
-  private final Queue<Slice> slices = new ConcurrentLinkedQueue<>();
+  private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
   private volatile Runnable pendingListener = () -> {};
   private volatile boolean closed;
 
   /// A set of rows to delete, with a future that completes once the deletion is committed.
-  static final class Slice {
-    private final Consumer<ApplierView> removal;
+  static final class Task {
+    private final Consumer<ApplierView> action;
     private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
-    Slice(Consumer<ApplierView> removal) {
-      this.removal = removal;
+    Task(Consumer<ApplierView> action) {
+      this.action = action;
     }
 
     /// Creates a task that purges the tombstones for these keys, provided they are still below the
     /// compacted revision when it runs.
-    static Slice ofTombstones(List<byte[]> keys) {
-      return new Slice(view -> keys.forEach(view.keys::purge));
+    static Task forTombstones(List<byte[]> keys) {
+      return new Task(view -> keys.forEach(view.keyWriter::purge));
     }
 
     void applyTo(ApplierView view) {
-      removal.accept(view);
+      action.accept(view);
     }
 
     CompletableFuture<Void> completion() {
@@ -40,12 +40,12 @@ final class PurgeQueue implements AutoCloseable {
   }
 
   /// Sets the listener to notify when a task is waiting for the next commit.
-  void onPending(Runnable listener) {
+  void setPendingListener(Runnable listener) {
     pendingListener = listener;
   }
 
-  void offer(Slice slice) {
-    slices.add(slice);
+  void offer(Task task) {
+    tasks.add(task);
     if (closed) {
       cancelAll();
     } else {
@@ -53,14 +53,14 @@ final class PurgeQueue implements AutoCloseable {
     }
   }
 
-  /// Returns the pending task, which remains queued until [#complete(Slice)] is called.
-  @Nullable Slice peek() {
-    return slices.peek();
+  /// Returns the pending task, which remains queued until [#complete(Task)] is called.
+  @Nullable Task peek() {
+    return tasks.peek();
   }
 
-  void complete(Slice slice) {
-    if (slices.remove(slice)) {
-      slice.completion().complete(null);
+  void complete(Task task) {
+    if (tasks.remove(task)) {
+      task.completion().complete(null);
     }
   }
 
@@ -71,8 +71,8 @@ final class PurgeQueue implements AutoCloseable {
   }
 
   private void cancelAll() {
-    for (Slice slice = slices.poll(); slice != null; slice = slices.poll()) {
-      slice.completion().completeExceptionally(new CancellationException("the store is closing"));
+    for (Task task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.completion().completeExceptionally(new CancellationException("the store is closing"));
     }
   }
 }

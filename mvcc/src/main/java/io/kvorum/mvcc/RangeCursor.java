@@ -18,8 +18,8 @@ public final class RangeCursor {
   private final RangeQuery query;
   private final Source source;
   private KeyRange remainingRange;
-  private long remaining;
-  private long readBytes;
+  private long remainingKeys;
+  private long bytesRead;
   private boolean exhausted;
   private boolean truncated;
 
@@ -29,7 +29,7 @@ public final class RangeCursor {
     this.query = query;
     this.source = source;
     this.remainingRange = query.range();
-    this.remaining = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
+    this.remainingKeys = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
     this.exhausted = remainingRange.isEmpty() || query.projection() == Projection.COUNT_ONLY;
   }
 
@@ -45,7 +45,7 @@ public final class RangeCursor {
   }
 
   /// Returns whether the limit truncated the result. Valid once the cursor is exhausted.
-  public boolean more() {
+  public boolean isTruncated() {
     return truncated;
   }
 
@@ -66,45 +66,45 @@ public final class RangeCursor {
     if (exhausted) {
       return List.of();
     }
-    CachePolicy cachePolicy = readBytes < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
+    CachePolicy cachePolicy = bytesRead < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
     return source.withKeySpace(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes));
   }
 
   private List<KeyValue> readChunk(KeySpace keys, int maxRows, long maxBytes) {
-    List<KeyValue> chunk = new ArrayList<>((int) Math.min(maxRows, remaining));
+    List<KeyValue> chunk = new ArrayList<>((int) Math.min(maxRows, remainingKeys));
     long bytes = 0;
-    byte[] last = null;
+    byte[] lastKey = null;
     try (LiveKeyIterator rows = keys.iterator(remainingRange)) {
       while (rows.next()) {
         if (query.isFiltered() && !query.matches(rows.record())) {
           continue;
         }
-        if (remaining == 0) {
+        if (remainingKeys == 0) {
           truncated = true;
           exhausted = true;
           return chunk;
         }
-        if (last != null && (chunk.size() == maxRows || bytes >= maxBytes)) {
-          remainingRange = remainingRange.after(ByteString.copyFrom(last));
+        if (lastKey != null && (chunk.size() == maxRows || bytes >= maxBytes)) {
+          remainingRange = remainingRange.after(ByteString.copyFrom(lastKey));
           return chunk;
         }
         // Load the value only after the limit check: it can be large, and the next chunk would load
         // it again.
-        StoredRecord live = rows.record();
-        last = rows.key();
-        chunk.add(project(last, live));
-        long size = last.length + (long) live.valueSize();
+        StoredRecord record = rows.record();
+        lastKey = rows.key();
+        chunk.add(project(lastKey, record));
+        long size = lastKey.length + (long) record.valueSize();
         bytes += size;
-        readBytes += size;
-        remaining--;
+        bytesRead += size;
+        remainingKeys--;
       }
     }
     exhausted = true;
     return chunk;
   }
 
-  private KeyValue project(byte[] key, StoredRecord live) {
-    KeyValue kv = KeyValue.of(key, live);
+  private KeyValue project(byte[] key, StoredRecord record) {
+    KeyValue kv = KeyValue.of(key, record);
     return query.projection() == Projection.KEYS_ONLY ? kv.keyOnly() : kv;
   }
 }

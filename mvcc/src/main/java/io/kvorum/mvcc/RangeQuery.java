@@ -36,7 +36,7 @@ public record RangeQuery(
         projection);
   }
 
-  public RangeQuery sorted(SortTarget sortTarget, SortOrder direction) {
+  public RangeQuery withSort(SortTarget sortTarget, SortOrder direction) {
     return new RangeQuery(
         range,
         limit,
@@ -49,12 +49,12 @@ public record RangeQuery(
         projection);
   }
 
-  public RangeQuery withModRevisions(long min, long max) {
+  public RangeQuery withModRevisionRange(long min, long max) {
     return new RangeQuery(
         range, limit, order, target, min, max, minCreateRevision, maxCreateRevision, projection);
   }
 
-  public RangeQuery withCreateRevisions(long min, long max) {
+  public RangeQuery withCreateRevisionRange(long min, long max) {
     return new RangeQuery(
         range, limit, order, target, minModRevision, maxModRevision, min, max, projection);
   }
@@ -81,11 +81,11 @@ public record RangeQuery(
   }
 
   /// Returns whether a live record matches all revision filters.
-  boolean matches(StoredRecord live) {
-    return (minModRevision == 0 || live.modMain() >= minModRevision)
-        && (maxModRevision == 0 || live.modMain() <= maxModRevision)
-        && (minCreateRevision == 0 || live.createMain() >= minCreateRevision)
-        && (maxCreateRevision == 0 || live.createMain() <= maxCreateRevision);
+  boolean matches(StoredRecord record) {
+    return (minModRevision == 0 || record.modRevision() >= minModRevision)
+        && (maxModRevision == 0 || record.modRevision() <= maxModRevision)
+        && (minCreateRevision == 0 || record.createRevision() >= minCreateRevision)
+        && (maxCreateRevision == 0 || record.createRevision() <= maxCreateRevision);
   }
 
   /// Returns whether results are requested in storage order.

@@ -50,33 +50,33 @@ final class RangeReader {
 
   private RangeResult readSingle() {
     byte[] key = query.range().startBytes();
-    Optional<StoredRecord> live = keys.get(key);
-    if (live.isEmpty()) {
+    Optional<StoredRecord> record = keys.get(key);
+    if (record.isEmpty()) {
       return RangeResult.EMPTY;
     }
-    if (!query.matches(live.get())) {
+    if (!query.matches(record.get())) {
       return new RangeResult(List.of(), false, 1);
     }
-    return new RangeResult(List.of(project(KeyValue.of(key, live.get()))), false, 1);
+    return new RangeResult(List.of(project(KeyValue.of(key, record.get()))), false, 1);
   }
 
   private RangeResult readInKeyOrder() {
     List<KeyValue> kvs = new ArrayList<>();
-    long scanned = 0;
+    long scannedCount = 0;
     try (LiveKeyIterator rows = keys.iterator(query.range())) {
       while (rows.next()) {
-        scanned++;
-        StoredRecord live = rows.record();
-        if (!query.matches(live)) {
+        scannedCount++;
+        StoredRecord record = rows.record();
+        if (!query.matches(record)) {
           continue;
         }
         if (kvs.size() == limit()) {
           return new RangeResult(kvs, true, keys.count(query.range()));
         }
-        kvs.add(project(KeyValue.of(rows.key(), live)));
+        kvs.add(project(KeyValue.of(rows.key(), record)));
       }
     }
-    return new RangeResult(kvs, false, scanned);
+    return new RangeResult(kvs, false, scannedCount);
   }
 
   private long limit() {
@@ -87,23 +87,23 @@ final class RangeReader {
   private RangeResult readSorted() {
     Comparator<KeyValue> order = comparator();
     PriorityQueue<KeyValue> heap = new PriorityQueue<>(order.reversed());
-    long candidates = 0;
-    long scanned = 0;
-    boolean complete = true;
+    long matchCount = 0;
+    long scannedCount = 0;
+    boolean scannedAll = true;
     try (LiveKeyIterator rows = keys.iterator(query.range())) {
       while (rows.next()) {
-        scanned++;
-        StoredRecord live = rows.record();
-        if (!query.matches(live)) {
+        scannedCount++;
+        StoredRecord record = rows.record();
+        if (!query.matches(record)) {
           continue;
         }
-        candidates++;
-        heap.add(KeyValue.of(rows.key(), live));
+        matchCount++;
+        heap.add(KeyValue.of(rows.key(), record));
         if (heap.size() > limit()) {
           heap.poll();
         }
-        if (candidates > limit() && limitsBeforeSorting()) {
-          complete = false;
+        if (matchCount > limit() && appliesLimitBeforeSort()) {
+          scannedAll = false;
           break;
         }
       }
@@ -113,13 +113,13 @@ final class RangeReader {
     for (int i = 0; i < kvs.length; i++) {
       kvs[i] = project(kvs[i]);
     }
-    long count = complete ? scanned : keys.count(query.range());
-    return new RangeResult(List.of(kvs), candidates > limit(), count);
+    long count = scannedAll ? scannedCount : keys.count(query.range());
+    return new RangeResult(List.of(kvs), matchCount > limit(), count);
   }
 
   /// A client-visible etcd quirk: without an explicit sort order, only the first limit + 1 keys in
   /// key order are sorted.
-  private boolean limitsBeforeSorting() {
+  private boolean appliesLimitBeforeSort() {
     return query.order() == SortOrder.NONE && !query.isFiltered();
   }
 
@@ -138,10 +138,10 @@ final class RangeReader {
     return primary.thenComparing(KeyValue::key, KEY_ORDER);
   }
 
-  private KeyValue project(KeyValue live) {
+  private KeyValue project(KeyValue record) {
     if (query.projection() == Projection.FULL) {
-      return live;
+      return record;
     }
-    return query.target() == SortTarget.VALUE ? live.withoutValue() : live.keyOnly();
+    return query.target() == SortTarget.VALUE ? record.withoutValue() : record.keyOnly();
   }
 }

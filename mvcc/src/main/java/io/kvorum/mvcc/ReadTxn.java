@@ -33,11 +33,11 @@ public final class ReadTxn implements AutoCloseable {
 
   /// Caps the total work of subsequent key and lease reads, which throw
   /// [ReadLimit.ExceededException] once the limit is exceeded.
-  public void limitTo(ReadLimit limit) {
-    limitedView = pinnedState.view().limitedTo(limit);
+  public void setLimit(ReadLimit limit) {
+    limitedView = pinnedState.view().withLimit(limit);
   }
 
-  public void removeLimit() {
+  public void clearLimit() {
     limitedView = null;
   }
 
@@ -47,7 +47,7 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Returns the latest published compacted revision, which can be newer than the pinned state.
-  public long compacted() {
+  public long compactedRevision() {
     return store.compactedRevision();
   }
 
@@ -131,7 +131,7 @@ public final class ReadTxn implements AutoCloseable {
   /// all callers must pass the same decoder.
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
     checkOpen();
-    return reportFailures(() -> pinnedState.auth(decoder));
+    return runReportingFailures(() -> pinnedState.auth(decoder));
   }
 
   /// Returns whether the lease exists.
@@ -210,9 +210,9 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   void checkNotCompacted(long revision) {
-    long compacted = store.compactedRevision();
-    if (revision < compacted) {
-      throw RevisionOutOfRangeException.compacted(revision, compacted);
+    long compactedRevision = store.compactedRevision();
+    if (revision < compactedRevision) {
+      throw RevisionOutOfRangeException.compacted(revision, compactedRevision);
     }
   }
 
@@ -220,16 +220,16 @@ public final class ReadTxn implements AutoCloseable {
   /// loss.
   <T> T readChecked(long revision, Supplier<T> body) {
     try {
-      return reportFailures(body);
-    } catch (HistoryGapException gap) {
+      return runReportingFailures(body);
+    } catch (HistoryGapException e) {
       checkNotCompacted(revision);
-      throw reportDataLoss(gap);
+      throw reportDataLoss(e);
     }
   }
 
   /// Runs a read and marks the store as failed if a row cannot be decoded. RocksDB errors are
   /// reported where they are caught, but the decoders have no reference to the database.
-  <T> T reportFailures(Supplier<T> body) {
+  <T> T runReportingFailures(Supplier<T> body) {
     try {
       return body.get();
     } catch (StorageException failure) {
@@ -238,10 +238,10 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Marks the store as failed because uncompacted history is missing.
-  StorageException reportDataLoss(HistoryGapException gap) {
+  StorageException reportDataLoss(HistoryGapException e) {
     return pinnedState
         .database()
-        .reportFailure(StorageException.corruption("%s", String.valueOf(gap.getMessage())));
+        .reportFailure(StorageException.corruption("%s", String.valueOf(e.getMessage())));
   }
 
   PinnedState pinnedState() {

@@ -9,18 +9,18 @@ import java.util.function.Function;
 /// Reads at the current revision never do.
 public final class ReadView {
   private final ReadTxn txn;
-  private final Function<CachePolicy, KeySpace> keys;
+  private final Function<CachePolicy, KeySpace> keySpaceFactory;
   private final long revision;
 
   /// @param revision the revision being read; reads fail once it has been compacted
-  ReadView(ReadTxn txn, Function<CachePolicy, KeySpace> keys, long revision) {
+  ReadView(ReadTxn txn, Function<CachePolicy, KeySpace> keySpaceFactory, long revision) {
     this.txn = txn;
-    this.keys = keys;
+    this.keySpaceFactory = keySpaceFactory;
     this.revision = revision;
   }
 
   public RangeResult range(RangeQuery query) {
-    return read(CachePolicy.FILL, space -> RangeReader.read(space, query));
+    return read(CachePolicy.FILL, keySpace -> RangeReader.read(keySpace, query));
   }
 
   /// Returns the number of live keys in `range`.
@@ -42,6 +42,6 @@ public final class ReadView {
   }
 
   private <T> T read(CachePolicy cachePolicy, Function<KeySpace, T> body) {
-    return txn.readChecked(revision, () -> body.apply(keys.apply(cachePolicy)));
+    return txn.readChecked(revision, () -> body.apply(keySpaceFactory.apply(cachePolicy)));
   }
 }

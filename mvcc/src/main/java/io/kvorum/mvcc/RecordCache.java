@@ -50,7 +50,7 @@ final class RecordCache {
   /// miss.
   @Nullable StoredRecord find(byte[] key, long revision) {
     Entry entry = find(key);
-    return entry == null || entry.record().modMain() > revision ? null : entry.record();
+    return entry == null || entry.record().modRevision() > revision ? null : entry.record();
   }
 
   /// Returns the most recently cached record for a key, or `null`.

@@ -22,8 +22,8 @@ final class RecordHasher {
   private static final int MAX_VARINT_BYTES = 5;
   private static final int FIXED_BYTES = 1 + MAX_VARINT_BYTES + 4 * Long.BYTES;
 
-  private final CRC32C castagnoli = new CRC32C();
-  private final CRC32 ieee = new CRC32();
+  private final CRC32C crc32c = new CRC32C();
+  private final CRC32 crc32 = new CRC32();
   private byte[] scratch = new byte[256];
 
   /// The SplitMix64 finalizer.
@@ -41,8 +41,8 @@ final class RecordHasher {
     }
     int size = writeHeader(LIVE, key);
     size = append(key, size);
-    size = appendFixed64(size, record.createMain());
-    size = appendFixed64(size, record.modMain());
+    size = appendFixed64(size, record.createRevision());
+    size = appendFixed64(size, record.modRevision());
     size = appendFixed64(size, record.version());
     size = appendFixed64(size, record.lease());
     return hash64(size, record.bytes(), record.valueOffset(), record.valueSize());
@@ -51,12 +51,12 @@ final class RecordHasher {
   /// Hashes the event in a history entry.
   long hashEvent(HistoryEntry entry) {
     if (entry.newRecord().isLive()) {
-      return mix(hash(entry.key(), entry.newRecord()) ^ mix(entry.sub() + 2L));
+      return mix(hash(entry.key(), entry.newRecord()) ^ mix(entry.subRevision() + 2L));
     }
     scratch = ensureCapacity(scratch, FIXED_BYTES + entry.key().length);
     scratch[0] = DELETE;
-    int size = appendFixed64(1, entry.main());
-    INT.set(scratch, size, entry.sub());
+    int size = appendFixed64(1, entry.mainRevision());
+    INT.set(scratch, size, entry.subRevision());
     size = appendVarint(size + Integer.BYTES, entry.key().length);
     size = append(entry.key(), size);
     return hash64(size, entry.key(), 0, 0);
@@ -102,13 +102,13 @@ final class RecordHasher {
 
   /// Hashes the first `size` bytes of the scratch buffer followed by a range of `tail`.
   private long hash64(int size, byte[] tail, int from, int length) {
-    castagnoli.reset();
-    castagnoli.update(scratch, 0, size);
-    castagnoli.update(tail, from, length);
-    ieee.reset();
-    ieee.update(scratch, 0, size);
-    ieee.update(tail, from, length);
-    long combined = castagnoli.getValue() << Integer.SIZE | ieee.getValue();
+    crc32c.reset();
+    crc32c.update(scratch, 0, size);
+    crc32c.update(tail, from, length);
+    crc32.reset();
+    crc32.update(scratch, 0, size);
+    crc32.update(tail, from, length);
+    long combined = crc32c.getValue() << Integer.SIZE | crc32.getValue();
     return mix(combined + GOLDEN_GAMMA * ((long) size + length));
   }
 }

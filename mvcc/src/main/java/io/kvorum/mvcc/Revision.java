@@ -9,13 +9,13 @@ public record Revision(long main, int sub) implements Comparable<Revision> {
   private static final Comparator<Revision> ORDER =
       Comparator.comparingLong(Revision::main).thenComparingInt(Revision::sub);
 
-  /// Returns the exclusive end of main revision `last`.
-  static Revision endOf(long last) {
-    return new Revision(last + 1, 0);
+  /// Returns the exclusive end of main revision `mainRevision`.
+  static Revision endOf(long mainRevision) {
+    return new Revision(mainRevision + 1, 0);
   }
 
-  boolean isAtOrBefore(long otherMain, int otherSub) {
-    return main < otherMain || (main == otherMain && sub <= otherSub);
+  boolean isAtOrBefore(long otherMainRevision, int otherSubRevision) {
+    return main < otherMainRevision || (main == otherMainRevision && sub <= otherSubRevision);
   }
 
   @Override

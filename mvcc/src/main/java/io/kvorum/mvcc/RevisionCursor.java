@@ -33,7 +33,7 @@ public final class RevisionCursor implements AutoCloseable {
   /// [RevisionOutOfRangeException].
   static RevisionCursor open(ReadTxn txn, long revision, PrevKvMode prevKvMode) {
     RevisionCursor cursor =
-        new RevisionCursor(txn, txn.pinnedState().view().revision(revision), prevKvMode);
+        new RevisionCursor(txn, txn.pinnedState().view().openRevision(revision), prevKvMode);
     try {
       // Check after opening the iterators: files dropped from this point on remain readable.
       txn.checkNotCompacted(revision);
@@ -47,9 +47,9 @@ public final class RevisionCursor implements AutoCloseable {
   /// Returns the next change, or empty at the end.
   public Optional<Change> next() {
     try {
-      return txn.reportFailures(this::read);
-    } catch (HistoryGapException gap) {
-      throw txn.reportDataLoss(gap);
+      return txn.runReportingFailures(this::read);
+    } catch (HistoryGapException e) {
+      throw txn.reportDataLoss(e);
     }
   }
 

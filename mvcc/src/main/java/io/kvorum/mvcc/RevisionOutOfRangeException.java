@@ -10,13 +10,17 @@ public final class RevisionOutOfRangeException extends RuntimeException {
   }
 
   private final Kind kind;
-  private final long requested;
+  private final long requestedRevision;
   private final long compacted;
 
-  private RevisionOutOfRangeException(Kind kind, long requested, long compacted) {
-    super("revision " + requested + ": " + kind + ", compacted " + compacted, null, false, false);
+  private RevisionOutOfRangeException(Kind kind, long requestedRevision, long compacted) {
+    super(
+        "revision " + requestedRevision + ": " + kind + ", compacted " + compacted,
+        null,
+        false,
+        false);
     this.kind = kind;
-    this.requested = requested;
+    this.requestedRevision = requestedRevision;
     this.compacted = compacted;
   }
 
@@ -32,8 +36,8 @@ public final class RevisionOutOfRangeException extends RuntimeException {
     return kind;
   }
 
-  public long requested() {
-    return requested;
+  public long requestedRevision() {
+    return requestedRevision;
   }
 
   /// Returns the compacted revision at the time of the read.

@@ -7,10 +7,10 @@ import io.kvorum.mvcc.rocks.StateRecord;
 /// `apply` thread.
 final class StoreCounters {
   long currentRevision;
-  long compacted;
+  long compactedRevision;
   long liveBytes;
-  long liveKeys;
-  long leases;
+  long liveKeyCount;
+  long leaseCount;
   long cumulativeHistoryBytes;
   long compactedHistoryBytes;
   long liveHashSum;
@@ -23,10 +23,10 @@ final class StoreCounters {
   /// Resets the counters to the last written state.
   void reset(StateRecord state) {
     currentRevision = state.currentRevision();
-    compacted = state.compacted();
+    compactedRevision = state.compactedRevision();
     liveBytes = state.liveBytes();
-    liveKeys = state.liveKeys();
-    leases = state.leases();
+    liveKeyCount = state.liveKeyCount();
+    leaseCount = state.leaseCount();
     cumulativeHistoryBytes = state.cumulativeHistoryBytes();
     compactedHistoryBytes = state.compactedHistoryBytes();
     liveHashSum = state.liveHashSum();
@@ -35,19 +35,19 @@ final class StoreCounters {
 
   StateRecord toRecord(long appliedIndex, long appliedTerm) {
     Invariant.check(
-        compacted <= currentRevision,
+        compactedRevision <= currentRevision,
         "compacted revision %d exceeds current revision %d",
-        compacted,
+        compactedRevision,
         currentRevision);
-    Invariant.check(liveKeys >= 0, "negative live key count: %d", liveKeys);
+    Invariant.check(liveKeyCount >= 0, "negative live key count: %d", liveKeyCount);
     return new StateRecord(
         appliedIndex,
         appliedTerm,
         currentRevision,
-        compacted,
+        compactedRevision,
         liveBytes,
-        liveKeys,
-        leases,
+        liveKeyCount,
+        leaseCount,
         cumulativeHistoryBytes,
         compactedHistoryBytes,
         liveHashSum,

@@ -38,51 +38,53 @@ final class StoreHasher {
   /// current revisions, inclusive. Can throw [io.kvorum.mvcc.rocks.HistoryGapException].
   HashResult hashKv(long revision) {
     long combined = RecordHasher.mix(liveHashSumAt(revision) ^ RecordHasher.mix(revision));
-    return new HashResult(fold(combined), state.compacted(), revision);
+    return new HashResult(fold(combined), state.compactedRevision(), revision);
   }
 
   /// Like [#hashKv], but also covers all uncompacted events up to `revision`.
   HashResult hashWithEvents(long revision) {
-    return new HashResult(fold(hashKvAndEvents(revision)), state.compacted(), revision);
+    return new HashResult(fold(hashKvAndEvents(revision)), state.compactedRevision(), revision);
   }
 
   /// Hashes the entire store (mvcc-H4).
   int hashAll() {
-    long metadata = 0;
+    long metadataHashSum = 0;
     for (int i = 0; i < METADATA_FAMILIES.size(); i++) {
-      metadata += rowHashSum(METADATA_FAMILIES.get(i), FIRST_METADATA_KIND + i);
+      metadataHashSum += rowHashSum(METADATA_FAMILIES.get(i), FIRST_METADATA_KIND + i);
     }
     return fold(
-        RecordHasher.mix(hashKvAndEvents(state.currentRevision()) ^ RecordHasher.mix(metadata)));
+        RecordHasher.mix(
+            hashKvAndEvents(state.currentRevision()) ^ RecordHasher.mix(metadataHashSum)));
   }
 
   private long hashKvAndEvents(long revision) {
-    long compacted = state.compacted();
-    long events = 0;
-    try (HistoryIterator scan = new HistoryTable(view).scan(Math.max(compacted, 0) + 1, revision)) {
-      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
+    long compactedRevision = state.compactedRevision();
+    long eventHashSum = 0;
+    try (HistoryIterator iterator =
+        new HistoryTable(view).scan(Math.max(compactedRevision, 0) + 1, revision)) {
+      for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
         checkInterrupted();
-        events += hasher.hashEvent(entry);
+        eventHashSum += hasher.hashEvent(entry);
       }
     }
-    return RecordHasher.mix(liveHashSumAt(revision) ^ RecordHasher.mix(events + EVENTS_SALT))
-        ^ RecordHasher.mix(31 * revision + compacted);
+    return RecordHasher.mix(liveHashSumAt(revision) ^ RecordHasher.mix(eventHashSum + EVENTS_SALT))
+        ^ RecordHasher.mix(31 * revision + compactedRevision);
   }
 
   /// Sums the hashes of the key-values live at `revision`, by summing the current ones and undoing
   /// later changes.
   private long liveHashSumAt(long revision) {
-    long live = currentHashSum();
-    try (HistoryIterator scan =
+    long sum = currentHashSum();
+    try (HistoryIterator iterator =
         new HistoryTable(view).scan(revision + 1, state.currentRevision())) {
-      for (HistoryEntry entry = scan.next(); entry != null; entry = scan.next()) {
+      for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
         checkInterrupted();
-        live -=
+        sum -=
             hasher.hash(entry.key(), entry.newRecord())
                 - hasher.hash(entry.key(), entry.oldRecord());
       }
     }
-    return live;
+    return sum;
   }
 
   private long currentHashSum() {

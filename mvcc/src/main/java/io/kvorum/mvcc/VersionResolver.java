@@ -4,7 +4,7 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import io.kvorum.mvcc.rocks.StoredRecord.Target;
+import io.kvorum.mvcc.rocks.StoredRecord.SkipTarget;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -26,16 +26,17 @@ final class VersionResolver {
     StoredRecord record = latest;
     HopCounter hopCounter = new HopCounter(latest.ordinal());
     while (isModifiedSince(record, end)) {
-      StoredRecord older = hop(key, record.farthestPointer(end.main(), end.sub()), end).oldRecord();
-      if (older == null) {
+      StoredRecord olderRecord =
+          followPointer(key, record.farthestPointer(end.main(), end.sub()), end).oldRecord();
+      if (olderRecord == null) {
         return null;
       }
-      hopCounter.count(record, older, end);
-      record = older;
+      hopCounter.recordHop(record, olderRecord, end);
+      record = olderRecord;
     }
     // Detach from the history row, which also holds the next version; readers do not account for
     // that memory.
-    return record.isLive() ? record.detached() : null;
+    return record.isLive() ? record.trimToSize() : null;
   }
 
   /// Returns whether `key` was live just before `end`. Skips entire generations.
@@ -43,40 +44,46 @@ final class VersionResolver {
     StoredRecord record = latest;
     HopCounter hopCounter = new HopCounter(latest.ordinal());
     while (isModifiedSince(record, end)) {
-      if (!end.isAtOrBefore(record.createMain(), record.createSub())) {
+      if (!end.isAtOrBefore(record.createRevision(), record.createSubRevision())) {
         return true;
       }
-      StoredRecord older = hopToCreation(key, record, end).oldRecord();
-      if (older == null) {
+      StoredRecord olderRecord = skipToCreation(key, record, end).oldRecord();
+      if (olderRecord == null) {
         return false;
       }
-      hopCounter.count(record, older, end);
-      record = older;
+      hopCounter.recordHop(record, olderRecord, end);
+      record = olderRecord;
     }
     return record.isLive();
   }
 
   private static boolean isModifiedSince(StoredRecord record, Revision end) {
-    return end.isAtOrBefore(record.modMain(), record.modSub());
+    return end.isAtOrBefore(record.modRevision(), record.modSubRevision());
   }
 
   /// Returns the entry for the record's creation or for its farthest usable skip pointer, whichever
   /// is earlier. Neither precedes `end`.
-  private HistoryEntry hopToCreation(byte[] key, StoredRecord record, Revision end) {
-    Target target = record.farthestPointer(end.main(), end.sub());
+  private HistoryEntry skipToCreation(byte[] key, StoredRecord record, Revision end) {
+    SkipTarget skipTarget = record.farthestPointer(end.main(), end.sub());
     boolean isEarlier =
-        record.createMain() < target.main()
-            || (record.createMain() == target.main() && record.createSub() < target.sub());
-    return hop(key, isEarlier ? new Target(record.createMain(), record.createSub()) : target, end);
+        record.createRevision() < skipTarget.mainRevision()
+            || (record.createRevision() == skipTarget.mainRevision()
+                && record.createSubRevision() < skipTarget.subRevision());
+    return followPointer(
+        key,
+        isEarlier
+            ? new SkipTarget(record.createRevision(), record.createSubRevision())
+            : skipTarget,
+        end);
   }
 
-  private HistoryEntry hop(byte[] key, Target to, Revision end) {
+  private HistoryEntry followPointer(byte[] key, SkipTarget to, Revision end) {
     Invariant.check(
-        end.isAtOrBefore(to.main(), to.sub()),
+        end.isAtOrBefore(to.mainRevision(), to.subRevision()),
         "skip pointer %s precedes the read bound %s",
         to,
         end);
-    HistoryEntry entry = history.entry(to.main(), to.sub());
+    HistoryEntry entry = history.entry(to.mainRevision(), to.subRevision());
     Invariant.check(Arrays.equals(entry.key(), key), "key mismatch in history entry %s", to);
     return entry;
   }
@@ -92,7 +99,7 @@ final class VersionResolver {
       this.maxHops = 8 * (1 + levels) + levels;
     }
 
-    void count(StoredRecord from, StoredRecord to, Revision end) {
+    void recordHop(StoredRecord from, StoredRecord to, Revision end) {
       hopCount++;
       Invariant.check(hopCount <= maxHops, "version search exceeded %d hops", maxHops);
       Invariant.check(

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 /// [#end] must be called exactly once before the [ApplyBatch] can continue.
 public final class WriteTxn {
   private final ApplyBatch batch;
-  private final KeyWriter keys;
+  private final KeyWriter keyWriter;
   private final long revision;
-  private int changes;
+  private int changeCount;
   private boolean ended;
 
-  WriteTxn(ApplyBatch batch, KeyWriter keys, long revision) {
+  WriteTxn(ApplyBatch batch, KeyWriter keyWriter, long revision) {
     this.batch = batch;
-    this.keys = keys;
+    this.keyWriter = keyWriter;
     this.revision = revision;
   }
 
@@ -37,9 +37,9 @@ public final class WriteTxn {
   /// the start of this transaction.
   public RangeResult range(RangeQuery query, long atRevision) {
     Revision end = readBound(atRevision);
-    KeySpace space =
+    KeySpace keySpace =
         atRevision <= 0 ? batch.currentKeys() : batch.historicalKeys(end, nextRevision());
-    return batch.read(() -> RangeReader.read(space, query));
+    return batch.read(() -> RangeReader.read(keySpace, query));
   }
 
   /// Streams the current keys in a range, including this transaction's own writes.
@@ -69,8 +69,8 @@ public final class WriteTxn {
   /// Returns a key's live key-value, including this transaction's own writes.
   public Optional<KeyValue> get(ByteString key) {
     checkOpen();
-    StoredRecord live = keys.getLive(key);
-    return live == null ? Optional.empty() : Optional.of(KeyValue.of(key, live));
+    StoredRecord record = keyWriter.getLive(key);
+    return record == null ? Optional.empty() : Optional.of(KeyValue.of(key, record));
   }
 
   /// Returns the main revision of this transaction's changes.
@@ -79,7 +79,7 @@ public final class WriteTxn {
   }
 
   public boolean hasChanges() {
-    return changes > 0;
+    return changeCount > 0;
   }
 
   /// Puts a key and attaches it to `lease`, where 0 means no lease. Returns the previous key-value,
@@ -87,8 +87,8 @@ public final class WriteTxn {
   public Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
     checkOpen();
     byte[] keyBytes = key.toByteArray();
-    KeyWriter.PutResult putResult = keys.put(keyBytes, value, lease, nextRevision());
-    recordChange(keys.toChange(keyBytes, putResult));
+    KeyWriter.PutResult putResult = keyWriter.put(keyBytes, value, lease, nextRevision());
+    recordChange(keyWriter.toChange(keyBytes, putResult));
     StoredRecord before = putResult.predecessor();
     return before != null && before.isLive()
         ? Optional.of(KeyValue.of(key, before))
@@ -99,49 +99,49 @@ public final class WriteTxn {
   /// key-values if `withPrevKv` is set.
   public DeleteResult deleteRange(KeyRange range, boolean withPrevKv) {
     checkOpen();
-    List<KeyValue> previous = new ArrayList<>();
-    int before = changes;
+    List<KeyValue> prevKvs = new ArrayList<>();
+    int before = changeCount;
     if (range.isSingleKey()) {
-      StoredRecord live = keys.getLive(range.start());
-      if (live != null) {
-        delete(new LiveKey(range.startBytes(), live), withPrevKv ? previous : null);
+      StoredRecord record = keyWriter.getLive(range.start());
+      if (record != null) {
+        delete(new LiveKey(range.startBytes(), record), withPrevKv ? prevKvs : null);
       }
     } else if (!range.isEmpty()) {
-      deleteAll(LiveKeyScanner.of(range), withPrevKv ? previous : null);
+      deleteAll(LiveKeyScanner.forRange(range), withPrevKv ? prevKvs : null);
     }
-    return new DeleteResult(changes - before, previous);
+    return new DeleteResult(changeCount - before, prevKvs);
   }
 
   /// Deletes the keys attached to a lease, in ascending order.
   public void deleteAttachedKeys(long lease) {
     checkOpen();
-    deleteAll(LiveKeyScanner.attachedTo(lease), null);
+    deleteAll(LiveKeyScanner.forLease(lease), null);
   }
 
-  private void deleteAll(LiveKeyScanner.Source source, @Nullable List<KeyValue> previous) {
+  private void deleteAll(LiveKeyScanner.Source source, @Nullable List<KeyValue> prevKvs) {
     LiveKeyScanner scanner = batch.liveKeys(source);
-    LiveKeyScanner.Slice slice = scanner.next();
-    while (!slice.keys().isEmpty()) {
-      slice.keys().forEach(key -> delete(key, previous));
+    LiveKeyScanner.Batch keyBatch = scanner.next();
+    while (!keyBatch.keys().isEmpty()) {
+      keyBatch.keys().forEach(key -> delete(key, prevKvs));
       batch.yieldNow();
-      batch.onRangesDeleted(slice.deletedRanges());
-      slice = scanner.next();
+      batch.onRangesDeleted(keyBatch.deletedRanges());
+      keyBatch = scanner.next();
     }
   }
 
-  private void delete(LiveKey key, @Nullable List<KeyValue> previous) {
-    recordChange(keys.delete(key.key(), key.live(), nextRevision()));
-    if (previous != null) {
-      previous.add(KeyValue.of(key.key(), key.live()));
+  private void delete(LiveKey key, @Nullable List<KeyValue> prevKvs) {
+    recordChange(keyWriter.delete(key.key(), key.record(), nextRevision()));
+    if (prevKvs != null) {
+      prevKvs.add(KeyValue.of(key.key(), key.record()));
     }
   }
 
   private Revision nextRevision() {
-    return new Revision(revision, changes);
+    return new Revision(revision, changeCount);
   }
 
   private void recordChange(Change change) {
-    changes++;
+    changeCount++;
     batch.onChange(change);
   }
 
@@ -150,7 +150,7 @@ public final class WriteTxn {
   public long end() {
     checkOpen();
     ended = true;
-    return batch.onTxnEnd(revision, changes);
+    return batch.onTxnEnd(revision, changeCount);
   }
 
   private void checkOpen() {

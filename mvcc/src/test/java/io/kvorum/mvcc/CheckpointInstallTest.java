@@ -127,7 +127,7 @@ class CheckpointInstallTest {
   void checkpointInstalled_flushedLater_reportsTheDurableIndex() {
     List<Long> durable = new CopyOnWriteArrayList<>();
     ahead.put("a", "2");
-    behind.store().onDurable(durable::add);
+    behind.store().addDurableIndexListener(durable::add);
     install().join();
 
     behind.store().flush();

@@ -55,7 +55,7 @@ class CheckpointReaderTest {
     List<LeaseRecord> leases = new ArrayList<>();
     try (CheckpointReader checkpoint = CheckpointReader.open(checkpointDir, directory)) {
       assertThat(checkpoint.metadata().currentRevision()).isEqualTo(model.currentRevision());
-      assertThat(checkpoint.metadata().compacted()).isEqualTo(model.compacted());
+      assertThat(checkpoint.metadata().compactedRevision()).isEqualTo(model.compacted());
       checkpoint.forEachVersion(versions::add);
       checkpoint.forEachLease(leases::add);
     }

@@ -114,7 +114,7 @@ class CompactionTest {
     assertThat(store.keyValues(3)).isEmpty();
     store.compact(4);
 
-    store.store().purges().offer(PurgeQueue.Slice.ofTombstones(List.of(new byte[] {'a'})));
+    store.store().purgeQueue().offer(PurgeQueue.Task.forTombstones(List.of(new byte[] {'a'})));
     store.delete("a");
 
     assertThat(store.keyValues(4)).containsExactly("b=x");
@@ -370,7 +370,7 @@ class CompactionTest {
   @Test
   void purgePending_applierIdle_commitIsRequested() {
     CompletableFuture<Void> notified = new CompletableFuture<>();
-    store.store().onPurgePending(() -> notified.complete(null));
+    store.store().setPurgeListener(() -> notified.complete(null));
     store.put("a", "1");
     store.delete("a");
     store.put("b", "2");
@@ -388,7 +388,7 @@ class CompactionTest {
   @Test
   void storeClosedWhilePurgeWaits_compaction_failsInsteadOfHanging() {
     CompletableFuture<Void> notified = new CompletableFuture<>();
-    store.store().onPurgePending(() -> notified.complete(null));
+    store.store().setPurgeListener(() -> notified.complete(null));
     store.put("a", "1");
     store.delete("a");
     store.put("b", "2");
@@ -404,7 +404,7 @@ class CompactionTest {
   @Test
   void storeClosedDuringDefragmentation_defragmentationIsAborted() {
     CompletableFuture<Void> notified = new CompletableFuture<>();
-    store.store().onPurgePending(() -> notified.complete(null));
+    store.store().setPurgeListener(() -> notified.complete(null));
     store.put("a", "1");
     CompletableFuture<Void> done = CompletableFuture.runAsync(store.store()::defragment);
     notified.join();

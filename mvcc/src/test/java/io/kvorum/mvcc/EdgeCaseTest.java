@@ -157,7 +157,7 @@ class EdgeCaseTest {
     store.apply(
         batch -> {
           assertThat(batch.compact(3)).isEqualTo(new CompactResult.Success());
-          WriteTxn txn = batch.write();
+          WriteTxn txn = batch.beginWrite();
           assertRejected(() -> txn.range(ALL_KEYS, 2), RevisionOutOfRangeException.Kind.COMPACTED);
           assertRejected(() -> txn.range(ALL_KEYS, -1), RevisionOutOfRangeException.Kind.COMPACTED);
           txn.end();
@@ -225,7 +225,7 @@ class EdgeCaseTest {
     store.close();
     store = TestStore.in(directory, TestStore.SMALL.withSpillThresholdBytes(10));
     store.put("a", "1");
-    WriteTxn lost = store.store().newBatch().write();
+    WriteTxn lost = store.store().newBatch().beginWrite();
     for (int i = 0; i < 5; i++) {
       lost.put(bytes("k" + i), bytes("lost"), 0);
     }
@@ -245,7 +245,7 @@ class EdgeCaseTest {
     store.close();
     store = TestStore.in(directory, TestStore.SMALL.withSpillThresholdBytes(10));
     ApplyBatch batch = store.store().newBatch();
-    WriteTxn abandoned = batch.write();
+    WriteTxn abandoned = batch.beginWrite();
     for (int i = 0; i < 5; i++) {
       abandoned.put(bytes("k" + i), bytes("lost"), 0);
     }

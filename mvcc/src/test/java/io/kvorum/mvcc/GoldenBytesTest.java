@@ -117,9 +117,9 @@ class GoldenBytesTest {
 
   @Test
   void sixtyFourthRecordOfAChain_encoded_pointsAtItselfTwice() {
-    StoredRecord record = RecordEncoder.at(2, 0, -1).put(null, ByteString.EMPTY, 0);
+    StoredRecord record = RecordEncoder.forRevision(2, 0, -1).encodePut(null, ByteString.EMPTY, 0);
     for (long main = 3; main <= 65; main++) {
-      record = RecordEncoder.at(main, 0, -1).put(record, ByteString.EMPTY, 0);
+      record = RecordEncoder.forRevision(main, 0, -1).encodePut(record, ByteString.EMPTY, 0);
     }
 
     assertThat(hex(record.bytes())).isEqualTo("0141003f00404000000000");

@@ -105,7 +105,7 @@ class LargeCommandCrashTest {
                 throw new SimulatedCrashException();
               }
             });
-    assertThatThrownBy(() -> command.accept(batch.write()))
+    assertThatThrownBy(() -> command.accept(batch.beginWrite()))
         .isInstanceOf(SimulatedCrashException.class);
     store.flush();
   }

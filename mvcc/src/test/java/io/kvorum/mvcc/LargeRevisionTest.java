@@ -38,13 +38,13 @@ class LargeRevisionTest {
   void largeDelete_committed_isInHistoryButNotInTheReturnedChanges() {
     put(20);
     ApplyBatch batch = store.newBatch();
-    WriteTxn small = batch.write();
+    WriteTxn small = batch.beginWrite();
     small.put(ByteString.copyFromUtf8("small"), ByteString.EMPTY, 0);
     long before = small.end();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     assertThat(txn.deleteRange(KeyRange.all(), false).count()).isEqualTo(21);
     long revision = txn.end();
-    WriteTxn after = batch.write();
+    WriteTxn after = batch.beginWrite();
     after.put(ByteString.copyFromUtf8("after"), ByteString.EMPTY, 0);
     long next = after.end();
 
@@ -79,7 +79,8 @@ class LargeRevisionTest {
     List<Change> expected = changesOf(revision);
 
     List<Change> read = new ArrayList<>();
-    try (RevisionCursor cursor = store.changes(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
+    try (RevisionCursor cursor =
+        store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
       read.add(cursor.next().orElseThrow());
       ApplyBatch batch = store.newBatch();
       batch.compact(revision + 1);
@@ -96,14 +97,14 @@ class LargeRevisionTest {
         .isEqualTo(expected)
         .hasSize(KEYS + 1)
         .allMatch(change -> change.previous().orElseThrow().value().equals(VALUE));
-    assertThatThrownBy(() -> store.changes(revision, RevisionCursor.PrevKvMode.INCLUDE))
+    assertThatThrownBy(() -> store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.INCLUDE))
         .isInstanceOf(RevisionOutOfRangeException.class);
-    assertThat(store.openReads()).isZero();
+    assertThat(store.openReadCount()).isZero();
   }
 
   private long changeOneAndDeleteAll() {
     ApplyBatch batch = store.newBatch();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     txn.put(key(0), ByteString.EMPTY, 0);
     assertThat(txn.deleteRange(KeyRange.all(), false).count()).isEqualTo(KEYS);
     long revision = txn.end();
@@ -115,16 +116,16 @@ class LargeRevisionTest {
   void batchOfManyTransactions_manyChanges_isLarge() {
     put(20);
     ApplyBatch batch = store.newBatch();
-    assertThat(batch.isLarge()).isFalse();
+    assertThat(batch.isFull()).isFalse();
     for (int key = 0; key < 20; key++) {
-      WriteTxn txn = batch.write();
+      WriteTxn txn = batch.beginWrite();
       txn.put(key(key), VALUE, 0);
       txn.end();
     }
-    assertThat(batch.isLarge()).isTrue();
+    assertThat(batch.isFull()).isTrue();
     batch.rollback();
     ApplyBatch next = store.newBatch();
-    assertThat(next.isLarge()).isFalse();
+    assertThat(next.isFull()).isFalse();
     next.rollback();
   }
 
@@ -135,7 +136,7 @@ class LargeRevisionTest {
     }
     ApplyBatch batch = store.newBatch();
     for (LiveKeyScanner.Source source :
-        List.of(LiveKeyScanner.of(KeyRange.all()), LiveKeyScanner.attachedTo(7))) {
+        List.of(LiveKeyScanner.forRange(KeyRange.all()), LiveKeyScanner.forLease(7))) {
       LiveKeyScanner slices = batch.liveKeys(source);
       assertThat(slices.next().keys()).hasSize(4);
       assertThat(slices.next().keys()).hasSize(2);
@@ -146,7 +147,8 @@ class LargeRevisionTest {
 
   private List<Change> changesOf(long revision) {
     List<Change> changes = new ArrayList<>();
-    try (RevisionCursor cursor = store.changes(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
+    try (RevisionCursor cursor =
+        store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
       readAll(cursor, changes);
     }
     return changes;
@@ -168,7 +170,7 @@ class LargeRevisionTest {
 
   private void put(ByteString key, long lease) {
     ApplyBatch batch = store.newBatch();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     txn.put(key, VALUE, lease);
     txn.end();
     var _ = batch.commit(++index, 1);

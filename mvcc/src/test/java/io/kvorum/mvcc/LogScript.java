@@ -135,14 +135,14 @@ final class LogScript {
       SortTarget[] targets = SortTarget.values();
       SortOrder[] orders = SortOrder.values();
       query =
-          query.sorted(
+          query.withSort(
               targets[random.nextInt(targets.length)], orders[random.nextInt(orders.length)]);
     }
     if (random.nextInt(6) == 0) {
-      query = query.withModRevisions(random.nextInt(-1, 30), random.nextInt(-1, 300));
+      query = query.withModRevisionRange(random.nextInt(-1, 30), random.nextInt(-1, 300));
     }
     if (random.nextInt(6) == 0) {
-      query = query.withCreateRevisions(random.nextInt(-1, 30), random.nextInt(-1, 300));
+      query = query.withCreateRevisionRange(random.nextInt(-1, 30), random.nextInt(-1, 300));
     }
     if (random.nextInt(4) == 0) {
       Projection[] projections = Projection.values();

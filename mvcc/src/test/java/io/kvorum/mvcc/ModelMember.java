@@ -97,7 +97,7 @@ final class ModelMember implements AutoCloseable {
 
   private void run(ApplyBatch batch, List<Op> ops, List<Object> results) {
     long currentRevision = batch.currentRevision();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     for (Op op : ops) {
       switch (op) {
         case Op.Put(ByteString key, ByteString value, long lease) ->
@@ -128,7 +128,7 @@ final class ModelMember implements AutoCloseable {
         batch.attachedKeys(lease, null, Integer.MAX_VALUE).stream()
             .map(ByteString::copyFrom)
             .toList());
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     txn.deleteAttachedKeys(lease);
     results.add(txn.end());
     batch.removeLease(lease);
@@ -162,7 +162,7 @@ final class ModelMember implements AutoCloseable {
   /// Submits the keys to the applier as purge candidates. This must be harmless even if they arrive
   /// late or have changed since (spec/mvcc.md §11.4).
   void offerPurge(List<byte[]> keys) {
-    store.purges().offer(PurgeQueue.Slice.ofTombstones(keys));
+    store.purgeQueue().offer(PurgeQueue.Task.forTombstones(keys));
   }
 
   /// Removes some history rows below the compacted revision, as if some of their files had been

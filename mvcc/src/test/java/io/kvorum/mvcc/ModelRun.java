@@ -237,7 +237,7 @@ final class ModelRun implements AutoCloseable {
     while (!cursor.isExhausted()) {
       kvs.addAll(cursor.next(random.nextInt(1, 5), random.nextInt(1, 40)));
     }
-    assertThat(new RangeResult(kvs, cursor.more(), cursor.count())).isEqualTo(expected);
+    assertThat(new RangeResult(kvs, cursor.isTruncated(), cursor.count())).isEqualTo(expected);
   }
 
   private void checkHistory(ReadTxn txn, long from) {
@@ -330,7 +330,7 @@ final class ModelRun implements AutoCloseable {
     try (ReadTxn txn = member.store().read()) {
       StateRecord state = txn.pinnedState().state();
       assertThat(state.logicalBytes()).isEqualTo(model.logicalBytes(LEASES));
-      assertThat(state.liveKeys()).isEqualTo(model.liveKeys());
+      assertThat(state.liveKeyCount()).isEqualTo(model.liveKeys());
       assertThat(txn.count(KeyRange.all(), 0)).isEqualTo(model.liveKeys());
       long sum = 0;
       try (LiveKeyIterator rows =

@@ -113,7 +113,7 @@ class MvccStoreTest {
   @Test
   void flush_completed_reportsTheDurableIndex() {
     long[] durable = new long[1];
-    store.store().onDurable(index -> durable[0] = index);
+    store.store().addDurableIndexListener(index -> durable[0] = index);
     store.put("a", "1");
     store.put("a", "2");
 

@@ -90,7 +90,7 @@ class ReadLimitTest {
 
   private static RangeResult read(TestStore store, RangeQuery query, ReadLimit limit) {
     try (ReadTxn txn = store.store().read()) {
-      txn.limitTo(limit);
+      txn.setLimit(limit);
       return txn.range(query, 0);
     }
   }

@@ -61,7 +61,7 @@ class RecordCacheTest {
         StoredRecord expected = latest.get(queried);
         assertNotNull(expected, "found a record of key " + queried + " that was forgotten");
         assertArrayEquals(expected.bytes(), entry.record().bytes());
-        assertEquals(-expected.modMain(), entry.hash());
+        assertEquals(-expected.modRevision(), entry.hash());
       }
     }
     assertTrue(found > 20_000, "found only " + found);
@@ -116,13 +116,13 @@ class RecordCacheTest {
             StoredRecord record = cache.find(key(key), pinned);
             if (record != null) {
               found++;
-              assertEquals(pinned - Math.floorMod(pinned - key, keys), record.modMain());
+              assertEquals(pinned - Math.floorMod(pinned - key, keys), record.modRevision());
               byte[] value =
                   Arrays.copyOfRange(
                       record.bytes(),
                       record.valueOffset(),
                       record.valueOffset() + record.valueSize());
-              assertArrayEquals(value(record.modMain(), value.length), value);
+              assertArrayEquals(value(record.modRevision(), value.length), value);
             }
           }
           return found;
@@ -161,6 +161,6 @@ class RecordCacheTest {
   }
 
   private static StoredRecord put(long revision, byte[] value) {
-    return RecordEncoder.at(revision, 0, 0).put(null, ByteString.copyFrom(value), 0);
+    return RecordEncoder.forRevision(revision, 0, 0).encodePut(null, ByteString.copyFrom(value), 0);
   }
 }

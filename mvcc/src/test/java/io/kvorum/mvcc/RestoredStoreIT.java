@@ -129,7 +129,7 @@ class RestoredStoreIT {
         .as("seed %d", seed)
         .isEqualTo(model.currentRevision());
     assertThat(store.store().compactedRevision()).isEqualTo(compacted);
-    assertThat(store.store().liveKeys()).isEqualTo(model.liveKeys());
+    assertThat(store.store().liveKeyCount()).isEqualTo(model.liveKeys());
     try (ReadTxn txn = store.store().read()) {
       assertThat(txn.pinnedState().state().logicalBytes()).isEqualTo(model.logicalBytes(0));
       RangeQuery query = RangeQuery.all(KeyRange.all());
@@ -183,7 +183,7 @@ class RestoredStoreIT {
         });
     try (TestStore store = TestStore.in(directory)) {
       assertThat(store.keyValues(0)).containsExactly("a=vvv");
-      assertThat(store.store().liveKeys()).isEqualTo(1);
+      assertThat(store.store().liveKeyCount()).isEqualTo(1);
       assertThat(store.store().attachedKeys(7)).containsExactly(bytes("a"));
       assertThat(store.hashKv(0).hash()).isNotZero();
     }

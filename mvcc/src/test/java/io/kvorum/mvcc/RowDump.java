@@ -43,8 +43,8 @@ final class RowDump {
   }
 
   private static boolean isDeterministic(StoredRecord tombstone, MvccStore store) {
-    return tombstone.modMain() >= store.compactedRevision()
-        && tombstone.modMain() <= store.currentRevision();
+    return tombstone.modRevision() >= store.compactedRevision()
+        && tombstone.modRevision() <= store.currentRevision();
   }
 
   static List<String> of(MvccStore store, ColumnFamily columnFamily) {

@@ -52,7 +52,7 @@ class SstCorruptionTest {
       }
     }
     store = TestStore.in(database());
-    store.store().onFailure(failure::complete);
+    store.store().addFailureListener(failure::complete);
   }
 
   @AfterEach
@@ -94,7 +94,7 @@ class SstCorruptionTest {
   @Test
   void corruptBlock_changesRead_failsTheStore() {
     try (RevisionCursor changes =
-        store.store().changes(corruptRevision, RevisionCursor.PrevKvMode.INCLUDE)) {
+        store.store().openRevisionCursor(corruptRevision, RevisionCursor.PrevKvMode.INCLUDE)) {
       assertReported(changes::next);
     }
   }
@@ -119,7 +119,7 @@ class SstCorruptionTest {
     CompletableFuture<Throwable> whileIdle = new CompletableFuture<>();
 
     store.crash();
-    store.store().onFailure(whileIdle::complete);
+    store.store().addFailureListener(whileIdle::complete);
 
     assertThat(whileIdle.get(60, TimeUnit.SECONDS)).hasMessageContaining(".sst");
   }

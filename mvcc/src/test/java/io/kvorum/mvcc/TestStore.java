@@ -45,7 +45,7 @@ final class TestStore implements AutoCloseable {
   }
 
   static void write(ApplyBatch batch, Consumer<WriteTxn> command) {
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     command.accept(txn);
     txn.end();
   }
@@ -116,7 +116,7 @@ final class TestStore implements AutoCloseable {
   /// Commits an empty batch whenever a tombstone purge is pending, as an idle applier does.
   private void commitUntil(CompletableFuture<Void> done) {
     while (!done.isDone()) {
-      if (store.purges().peek() == null) {
+      if (store.purgeQueue().peek() == null) {
         Thread.onSpinWait();
       } else {
         store.newBatch().commit(store.appliedIndex(), 3);

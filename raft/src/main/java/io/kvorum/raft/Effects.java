@@ -18,7 +18,7 @@ final class Effects {
   private final List<ReadIndexResult> reads = new ArrayList<>();
   private final List<RejectedProposal> rejections = new ArrayList<>();
   private OptionalLong compactLogTo = OptionalLong.empty();
-  private Optional<SnapshotMarker> install = Optional.empty();
+  private Optional<SnapshotMetadata> install = Optional.empty();
 
   void send(Envelope envelope) {
     messages.add(envelope);
@@ -28,8 +28,8 @@ final class Effects {
     snapshotRequests.add(request);
   }
 
-  void install(SnapshotMarker marker) {
-    install = Optional.of(marker);
+  void install(SnapshotMetadata metadata) {
+    install = Optional.of(metadata);
   }
 
   void readLog(LogRead read) {

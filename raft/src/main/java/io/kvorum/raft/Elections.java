@@ -12,7 +12,7 @@ import io.kvorum.raft.Role.Follower;
 import io.kvorum.raft.Role.NonLeader;
 import io.kvorum.raft.Role.PreCandidate;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.quorum.VoteOutcome;
+import io.kvorum.raft.quorum.VoteResult;
 import io.kvorum.raft.quorum.VoteTally;
 import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.Optional;
@@ -25,7 +25,7 @@ final class Elections {
   private final MemberState state;
   private final RandomGenerator random;
   private Role role;
-  private @Nullable VoteTally connectedSinceStart = new VoteTally(); // null after a role change
+  private @Nullable VoteTally startupConnections = new VoteTally(); // null after a role change
 
   Elections(MemberState state, RandomGenerator random) {
     this.state = state;
@@ -139,12 +139,12 @@ final class Elections {
   /// without hearing from a leader campaigns early instead of waiting out the election timeout
   /// (decision 15).
   void onPeerConnected(MemberId peer) {
-    if (connectedSinceStart != null
+    if (startupConnections != null
         && role instanceof Follower follower
         && state.options().election().preVote()) {
-      connectedSinceStart.record(state.self(), Response.GRANTED);
-      connectedSinceStart.record(peer, Response.GRANTED);
-      if (connectedSinceStart.outcome(state.quorum()) == VoteOutcome.WON) {
+      startupConnections.record(state.self(), Response.GRANTED);
+      startupConnections.record(peer, Response.GRANTED);
+      if (startupConnections.result(state.quorum()) == VoteResult.WON) {
         follower.timer().expedite();
       }
     }
@@ -237,7 +237,7 @@ final class Elections {
   }
 
   private void countPreVotes(VoteTally tally) {
-    switch (tally.outcome(state.quorum())) {
+    switch (tally.result(state.quorum())) {
       case WON -> requestVotes(Cause.TIMEOUT);
       case LOST -> becomeFollower();
       case PENDING -> {}
@@ -263,7 +263,7 @@ final class Elections {
     adoptCommitIndex(reply.committed());
     if (role instanceof Candidate(var tally, var timer)) {
       tally.record(voter, reply.response());
-      switch (tally.outcome(state.quorum())) {
+      switch (tally.result(state.quorum())) {
         case WON -> become(new Leader(state));
         case LOST -> becomeFollower();
         case PENDING -> {}
@@ -272,7 +272,7 @@ final class Elections {
   }
 
   private VotePolicy votePolicy() {
-    return new VotePolicy(state.ballot(), role.leader().isPresent(), state.log().last());
+    return new VotePolicy(state.termAndVote(), role.leader().isPresent(), state.log().last());
   }
 
   /// Adopts the commit index carried by an election message, provided that this member has no live
@@ -310,7 +310,7 @@ final class Elections {
       case Candidate candidate -> {}
     }
     role = next;
-    connectedSinceStart = null;
+    startupConnections = null;
   }
 
   private ElectionTimer newTimer() {

@@ -22,7 +22,7 @@ public enum EntryKind {
 
   /// Returns the kind for `code`. Callers must validate codes read from disk or the network with
   /// [#isValidCode]; an unknown code here is a bug.
-  public static EntryKind ofCode(int code) {
+  public static EntryKind fromCode(int code) {
     return switch (code) {
       case 0 -> NORMAL;
       case 1 -> CONFIGURATION;

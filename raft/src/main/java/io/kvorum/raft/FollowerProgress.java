@@ -30,7 +30,7 @@ final class FollowerProgress {
   private long matchIndex;
   private long nextIndex;
   private long inFlightBytes;
-  private long commitSent;
+  private long sentCommit;
   private long confirmedRound;
   private boolean isProbeSent;
   private boolean isExtraAppendAllowed;
@@ -111,7 +111,7 @@ final class FollowerProgress {
 
   /// Whether an append would advance the follower's commit index (raft-R10).
   boolean needsCommitUpdate(long commitIndex) {
-    return commitSent < Math.min(commitIndex, nextIndex - 1);
+    return sentCommit < Math.min(commitIndex, nextIndex - 1);
   }
 
   /// Pauses replication while the next entries are read from disk.
@@ -131,7 +131,7 @@ final class FollowerProgress {
   }
 
   void onAppendSent(int entries, long bytes, long commitIndex) {
-    commitSent = Math.max(commitSent, Math.min(commitIndex, nextIndex - 1 + entries));
+    sentCommit = Math.max(sentCommit, Math.min(commitIndex, nextIndex - 1 + entries));
     isExtraAppendAllowed = false;
     switch (mode) {
       case PROBE -> isProbeSent = true;
@@ -249,7 +249,7 @@ final class FollowerProgress {
   private void probeFrom(long index) {
     mode = Mode.PROBE;
     nextIndex = index;
-    commitSent = Math.min(commitSent, nextIndex - 1);
+    sentCommit = Math.min(sentCommit, nextIndex - 1);
     isProbeSent = false;
     isReading = false;
     inFlight.clear();

@@ -11,7 +11,7 @@ import java.util.List;
 ///   ascending order
 /// @param last the last log entry
 /// @param applied the last entry applied to the state machine
-/// @param unapplied all entries after `applied`
+/// @param unappliedEntries all entries after `applied`
 /// @param configuration the configuration in effect at `applied`
 public record InitialState(
     HardState hardState,
@@ -19,11 +19,11 @@ public record InitialState(
     List<EntryId> termStarts,
     EntryId last,
     EntryId applied,
-    List<Entry> unapplied,
+    List<Entry> unappliedEntries,
     Configuration configuration) {
   public InitialState {
     termStarts = List.copyOf(termStarts);
-    unapplied = List.copyOf(unapplied);
+    unappliedEntries = List.copyOf(unappliedEntries);
   }
 
   /// Builds the core's view of the log. Throws if the recovered state is inconsistent.
@@ -49,7 +49,7 @@ public record InitialState(
           "the state machine is at entry %s, but the log has %s at that index"
               .formatted(applied, log.idAt(applied.index())));
     }
-    unapplied.forEach(log::append);
+    unappliedEntries.forEach(log::append);
     if (!log.last().equals(last)) {
       throw new RaftRecoveryException(
           "the log ends with entry %s, but it is only readable up to %s"

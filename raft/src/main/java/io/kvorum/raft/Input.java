@@ -52,7 +52,7 @@ public sealed interface Input {
   record TransferLeadership(long token, MemberId target) implements Input {}
 
   /// The response to `Ready.snapshotRequests`: a snapshot is ready to be streamed to `peer`.
-  record SnapshotReady(MemberId peer, long term, SnapshotMarker marker) implements Input {}
+  record SnapshotReady(MemberId peer, long term, SnapshotMetadata metadata) implements Input {}
 
   /// Streaming the snapshot at `index` to `peer` has finished.
   record SnapshotSent(MemberId peer, long index, Delivery delivery) implements Input {

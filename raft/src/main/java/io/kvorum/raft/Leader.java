@@ -161,7 +161,7 @@ final class Leader implements Role {
   }
 
   void onAppendReply(MemberId from, AppendReply reply) {
-    Optional<FollowerProgress> follower = replicator.progressOf(from);
+    Optional<FollowerProgress> follower = replicator.findProgress(from);
     if (follower.isPresent()) {
       follower.get().markActive();
       if (replicator.onAppendReply(follower.get(), reply)) {
@@ -172,7 +172,7 @@ final class Leader implements Role {
   }
 
   void onHeartbeatReply(MemberId from, HeartbeatReply reply) {
-    Optional<FollowerProgress> follower = replicator.progressOf(from);
+    Optional<FollowerProgress> follower = replicator.findProgress(from);
     if (follower.isPresent()) {
       follower.get().markActive();
       replicator.onHeartbeatReply(from, follower.get(), reply);
@@ -184,17 +184,17 @@ final class Leader implements Role {
   }
 
   void onSnapshotReady(Input.SnapshotReady ready) {
-    replicator.onSnapshotReady(ready.peer(), ready.marker());
+    replicator.onSnapshotReady(ready.peer(), ready.metadata());
   }
 
   void onSnapshotSent(Input.SnapshotSent sent) {
     replicator
-        .progressOf(sent.peer())
+        .findProgress(sent.peer())
         .ifPresent(follower -> follower.onSnapshotSent(sent.index(), sent.delivery()));
   }
 
   void onUnreachable(MemberId peer) {
-    replicator.progressOf(peer).ifPresent(FollowerProgress::onUnreachable);
+    replicator.findProgress(peer).ifPresent(FollowerProgress::onUnreachable);
   }
 
   /// Commits the entries that are durable on a quorum, provided that the last one is from the

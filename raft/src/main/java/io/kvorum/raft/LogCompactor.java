@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 /// remaining log starts, then drops the prefix (spec/raft.md §3.2, raft-S10).
 final class LogCompactor {
   private final MemberState state;
-  private OptionalLong markerSequence = OptionalLong.empty();
+  private OptionalLong metadataSequence = OptionalLong.empty();
   private long compactIndex;
 
   LogCompactor(MemberState state) {
@@ -20,21 +20,22 @@ final class LogCompactor {
   void onStateDurable(long index) {
     LogView log = state.log();
     long target = Math.min(index, log.lastEvictedIndex());
-    if (markerSequence.isEmpty()
+    if (metadataSequence.isEmpty()
         && target > log.base().index()
         && target >= state.configurationIndex()) {
       compactIndex = target;
-      markerSequence =
+      metadataSequence =
           OptionalLong.of(
               state
                   .writes()
-                  .addMarker(new SnapshotMarker(log.idAt(target), state.configuration())));
+                  .addSnapshotMetadata(
+                      new SnapshotMetadata(log.idAt(target), state.configuration())));
     }
   }
 
   void onPersisted(long sequence) {
-    if (markerSequence.isPresent() && sequence >= markerSequence.getAsLong()) {
-      markerSequence = OptionalLong.empty();
+    if (metadataSequence.isPresent() && sequence >= metadataSequence.getAsLong()) {
+      metadataSequence = OptionalLong.empty();
       if (compactIndex > state.log().base().index()) { // otherwise a snapshot has replaced the log
         state.log().compactTo(compactIndex);
         state.effects().compactLogTo(compactIndex);

@@ -74,7 +74,7 @@ final class MemberState {
     return termAndVote.term();
   }
 
-  TermAndVote ballot() {
+  TermAndVote termAndVote() {
     return termAndVote;
   }
 
@@ -110,21 +110,21 @@ final class MemberState {
     return quorum;
   }
 
-  void setConfiguration(long index, Configuration applied) {
+  void setConfiguration(long index, Configuration newConfiguration) {
     Invariant.check(
         index > configurationIndex,
         "configuration at index %d is not newer than the current one at index %d",
         index,
         configurationIndex);
-    configuration = applied;
+    configuration = newConfiguration;
     configurationIndex = index;
-    quorum = Quorum.of(applied);
+    quorum = Quorum.of(newConfiguration);
   }
 
   /// Replaces the entire log with a snapshot and returns the sequence number of the storage command
   /// that will persist the change. The snapshot's configuration takes effect immediately, but no
   /// entries are delivered until the state machine has installed the snapshot (raft-S5, raft-A5).
-  long replaceLog(SnapshotMarker snapshot) {
+  long replaceLog(SnapshotMetadata snapshot) {
     long index = snapshot.id().index();
     log.resetTo(snapshot.id());
     heldMessages.onTruncated(index);

@@ -17,7 +17,7 @@ public record Persist(
     long sequence,
     Optional<HardState> hardState,
     List<Entry> entries,
-    Optional<SnapshotMarker> snapshot) {
+    Optional<SnapshotMetadata> snapshot) {
   public Persist {
     Invariant.check(sequence > 0, "invalid storage command sequence %d", sequence);
     entries = List.copyOf(entries);

@@ -115,7 +115,8 @@ public final class RaftCore {
     if (elections.role() instanceof Leader leader) {
       leader.sendPending();
     }
-    Optional<Persist> persist = state.writes().next(state.ballot(), state.commits().committed());
+    Optional<Persist> persist =
+        state.writes().next(state.termAndVote(), state.commits().committed());
     persist.ifPresent(
         command ->
             state.heldMessages().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
@@ -169,7 +170,7 @@ public final class RaftCore {
 
   /// Whether no storage command is in flight or waiting to be drained.
   public boolean isStorageIdle() {
-    return state.writes().isIdle(state.ballot());
+    return state.writes().isIdle(state.termAndVote());
   }
 
   private void receive(Envelope envelope) {
@@ -216,7 +217,7 @@ public final class RaftCore {
       case PreVoteReply reply -> elections.onPreVoteReply(from, term, reply);
       case VoteRequest request -> elections.onVoteRequest(from, request);
       case VoteReply reply -> elections.onVoteReply(from, reply);
-      case TimeoutNow(var leaderLast) -> elections.onTimeoutNow(from, leaderLast);
+      case TimeoutNow(var leaderLastEntry) -> elections.onTimeoutNow(from, leaderLastEntry);
       case ForwardedTransfer(var target) -> {
         if (elections.role() instanceof Leader leader) {
           leader.transferTo(target);
@@ -270,9 +271,9 @@ public final class RaftCore {
   private Optional<ProposalRejection> appendProposal(ByteString payload) {
     return switch (elections.role()) {
       case Leader leader -> leader.propose(payload);
-      case Role.NonLeader other ->
+      case Role.NonLeader nonLeader ->
           Optional.of(
-              other.leader().isPresent()
+              nonLeader.leader().isPresent()
                   ? ProposalRejection.NOT_LEADER
                   : ProposalRejection.NO_LEADER);
     };
@@ -290,9 +291,9 @@ public final class RaftCore {
   private Optional<ProposalRejection> transfer(MemberId target) {
     return switch (elections.role()) {
       case Leader leader -> leader.transferTo(target);
-      case Role.NonLeader other -> {
-        other.leader().ifPresent(leader -> state.send(leader, new ForwardedTransfer(target)));
-        yield other.leader().isPresent()
+      case Role.NonLeader nonLeader -> {
+        nonLeader.leader().ifPresent(leader -> state.send(leader, new ForwardedTransfer(target)));
+        yield nonLeader.leader().isPresent()
             ? Optional.empty()
             : Optional.of(ProposalRejection.NO_LEADER);
       }

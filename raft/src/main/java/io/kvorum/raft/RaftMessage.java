@@ -33,7 +33,7 @@ public sealed interface RaftMessage {
   /// Tells the recipient to replace its log with a snapshot. The snapshot files are streamed over a
   /// dedicated connection and are complete and durable before the core sees this message (raft-S3,
   /// raft-S4).
-  record SnapshotOffer(SnapshotMarker marker) implements LeaderMessage {}
+  record SnapshotOffer(SnapshotMetadata metadata) implements LeaderMessage {}
 
   /// Tells the target of a leadership transfer to campaign immediately (thesis §3.10).
   ///

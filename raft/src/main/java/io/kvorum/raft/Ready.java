@@ -27,7 +27,7 @@ import java.util.OptionalLong;
 public record Ready(
     List<Envelope> messages,
     Optional<Persist> persist,
-    Optional<SnapshotMarker> install,
+    Optional<SnapshotMetadata> install,
     List<SnapshotRequest> snapshotRequests,
     List<LogRead> logReads,
     List<Entry> committed,

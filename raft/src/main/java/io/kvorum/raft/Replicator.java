@@ -51,7 +51,7 @@ final class Replicator {
     return view;
   }
 
-  Optional<FollowerProgress> progressOf(MemberId member) {
+  Optional<FollowerProgress> findProgress(MemberId member) {
     return Optional.ofNullable(progress.get(member));
   }
 
@@ -77,7 +77,7 @@ final class Replicator {
   }
 
   boolean isDiskStalled(MemberId member) {
-    return progressOf(member).filter(follower -> follower.disk().isStalled()).isPresent();
+    return findProgress(member).filter(follower -> follower.disk().isStalled()).isPresent();
   }
 
   /// Returns whether a quorum has been active since the last call, and resets the activity flags
@@ -89,7 +89,7 @@ final class Replicator {
             .hasQuorum(
                 member ->
                     member.equals(state.self())
-                        || progressOf(member)
+                        || findProgress(member)
                             .filter(FollowerProgress::isRecentlyActive)
                             .isPresent());
     progress.values().forEach(FollowerProgress::clearActive);
@@ -103,12 +103,12 @@ final class Replicator {
     long commit = state.commits().committed();
     progress.forEach(
         (member, follower) -> {
-          boolean isSent = true;
-          while (isSent
+          boolean sent = true;
+          while (sent
               && !follower.isPaused()
               && ((follower.nextIndex() <= last && follower.hasCapacity())
                   || follower.needsCommitUpdate(commit))) {
-            isSent = sendAppend(member, follower);
+            sent = sendAppend(member, follower);
           }
         });
   }
@@ -171,7 +171,7 @@ final class Replicator {
   }
 
   /// Offers a newly available snapshot to `peer` if it still needs one.
-  void onSnapshotReady(MemberId peer, SnapshotMarker snapshot) {
+  void onSnapshotReady(MemberId peer, SnapshotMetadata snapshot) {
     FollowerProgress follower = progress.get(peer);
     long index = snapshot.id().index();
     if (follower != null
@@ -196,7 +196,7 @@ final class Replicator {
   Optional<MemberId> healthySuccessor(long limitTicks) {
     Predicate<MemberId> isHealthy =
         member ->
-            progressOf(member)
+            findProgress(member)
                     .filter(follower -> follower.disk().isFasterThan(limitTicks))
                     .isPresent()
                 && matchIndex(member) > state.commits().applied();

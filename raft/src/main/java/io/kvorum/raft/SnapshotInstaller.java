@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 final class SnapshotInstaller {
   /// A snapshot that has replaced the log and is being persisted by storage command `sequence`.
-  private record PendingInstall(SnapshotMarker marker, long sequence) {}
+  private record PendingInstall(SnapshotMetadata metadata, long sequence) {}
 
   private final MemberState state;
   // Null unless snapshot metadata is being persisted.
@@ -25,23 +25,23 @@ final class SnapshotInstaller {
   /// contains the snapshot's last entry. Returns the reply to send once the change is durable. A
   /// snapshot whose configuration does not include this member is ignored, since it would remove
   /// the member from its own group (raft-S2).
-  AppendReply accept(SnapshotMarker offered) {
-    long index = offered.id().index();
+  AppendReply accept(SnapshotMetadata snapshot) {
+    long index = snapshot.id().index();
     long committed = state.commits().committed();
-    if (index <= committed || !offered.configuration().members().contains(state.self())) {
+    if (index <= committed || !snapshot.configuration().members().contains(state.self())) {
       return new AppendReply.Matched(committed);
     }
-    if (state.log().contains(offered.id())) {
+    if (state.log().contains(snapshot.id())) {
       state.commits().commitTo(index);
     } else {
-      pendingInstall = new PendingInstall(offered, state.replaceLog(offered));
+      pendingInstall = new PendingInstall(snapshot, state.replaceLog(snapshot));
     }
     return new AppendReply.Matched(index);
   }
 
   void onPersisted(long sequence) {
     if (pendingInstall != null && sequence >= pendingInstall.sequence()) {
-      state.effects().install(pendingInstall.marker());
+      state.effects().install(pendingInstall.metadata());
       pendingInstall = null;
     }
   }

@@ -36,7 +36,7 @@ final class WriteTracker {
   private boolean isProbeRequested;
   // Null unless snapshot metadata is waiting to be written, which happens once per state store
   // flush.
-  private @Nullable SnapshotMarker marker;
+  private @Nullable SnapshotMetadata pendingSnapshot;
 
   /// Starts from the recovered log, term, vote and commit index, all of which are already durable.
   WriteTracker(LogView log, TermAndVote termAndVote, long commitIndex, RaftOptions.Limits limits) {
@@ -76,7 +76,7 @@ final class WriteTracker {
   boolean isDirty(TermAndVote termAndVote) {
     return writtenIndex < log.lastIndex()
         || !writtenTermAndVote.equals(termAndVote)
-        || marker != null;
+        || pendingSnapshot != null;
   }
 
   boolean isIdle(TermAndVote termAndVote) {
@@ -93,18 +93,18 @@ final class WriteTracker {
     isProbeRequested = true;
   }
 
-  /// Adds `newMarker` to the next command and returns that command's sequence number.
-  long addMarker(SnapshotMarker newMarker) {
-    marker = newMarker;
+  /// Adds `metadata` to the next command and returns that command's sequence number.
+  long addSnapshotMetadata(SnapshotMetadata metadata) {
+    pendingSnapshot = metadata;
     return lastSequence + 1;
   }
 
   /// Handles the replacement of the log by a snapshot. Returns the sequence number of the command
   /// that will persist it; no part of the new log is durable until that command completes.
-  long onLogReplaced(SnapshotMarker snapshot) {
+  long onLogReplaced(SnapshotMetadata snapshot) {
     onTruncated(snapshot.id().index());
     writtenIndex = snapshot.id().index();
-    return addMarker(snapshot);
+    return addSnapshotMetadata(snapshot);
   }
 
   /// Handles the truncation of the suffix starting at `index`.
@@ -136,8 +136,8 @@ final class WriteTracker {
     writtenCommit = Math.min(commitIndex, writtenIndex);
     outstanding.addLast(new OutstandingWrite(lastSequence, writtenIndex, writtenCommit));
     HardState hardState = new HardState(termAndVote, writtenCommit);
-    Optional<SnapshotMarker> snapshot = Optional.ofNullable(marker);
-    marker = null;
+    Optional<SnapshotMetadata> snapshot = Optional.ofNullable(pendingSnapshot);
+    pendingSnapshot = null;
     return Optional.of(new Persist(lastSequence, Optional.of(hardState), entries, snapshot));
   }
 

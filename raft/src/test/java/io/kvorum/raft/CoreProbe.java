@@ -14,7 +14,7 @@ public final class CoreProbe {
   public static RaftCore createUnchecked(
       MemberId self, RaftOptions options, InitialState start, RandomGenerator random) {
     LogView log = new LogView(start.base(), start.termStarts(), start.applied().index() + 1);
-    start.unapplied().forEach(log::append);
+    start.unappliedEntries().forEach(log::append);
     return new RaftCore(new MemberState(self, options, start, log), random);
   }
 
@@ -37,7 +37,7 @@ public final class CoreProbe {
   }
 
   public static TermAndVote termAndVote(RaftCore core) {
-    return core.state().ballot();
+    return core.state().termAndVote();
   }
 
   public static Configuration configuration(RaftCore core) {

@@ -94,7 +94,7 @@ class FollowerLogTest {
     append(
         7,
         new SnapshotOffer(
-            new SnapshotMarker(
+            new SnapshotMetadata(
                 new EntryId(7, 40), Configuration.ofVoters(List.of(LEADER, new MemberId(3))))));
     follower.syncAll();
 
@@ -197,7 +197,7 @@ class FollowerLogTest {
     append(5, new AppendEntries(new EntryId(5, 5), List.of(entry(5, 6)), 6));
     follower.syncAll();
     Configuration two = Configuration.ofVoters(List.of(SELF, LEADER));
-    append(5, new SnapshotOffer(new SnapshotMarker(new EntryId(5, 40), two)));
+    append(5, new SnapshotOffer(new SnapshotMetadata(new EntryId(5, 40), two)));
     follower.syncAll();
 
     follower.step(new Input.ConfigurationApplied(6, Configuration.ofVoters(List.of(SELF))));

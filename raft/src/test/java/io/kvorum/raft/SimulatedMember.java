@@ -21,7 +21,7 @@ final class SimulatedMember {
   private final NavigableMap<Long, Entry> durableLog = new TreeMap<>();
   private EntryId base;
   private HardState durableState;
-  private Optional<SnapshotMarker> durableMarker = Optional.empty();
+  private Optional<SnapshotMetadata> durableMarker = Optional.empty();
   private final Deque<Persist> unsynced = new ArrayDeque<>();
   private EntryId flushed;
   private int boot;
@@ -227,7 +227,7 @@ final class SimulatedMember {
     return durableState;
   }
 
-  Optional<SnapshotMarker> durableMarker() {
+  Optional<SnapshotMetadata> durableMarker() {
     return durableMarker;
   }
 

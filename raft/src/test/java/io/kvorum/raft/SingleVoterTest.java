@@ -373,7 +373,7 @@ class SingleVoterTest {
 
     assertThat(beforeTheMarker).isEqualTo(new EntryId(1, 1));
     assertThat(small.durableMarker())
-        .contains(new SnapshotMarker(new EntryId(2, 18), SINGLE_VOTER));
+        .contains(new SnapshotMetadata(new EntryId(2, 18), SINGLE_VOTER));
     assertThat(small.base()).isEqualTo(new EntryId(2, 18));
   }
 

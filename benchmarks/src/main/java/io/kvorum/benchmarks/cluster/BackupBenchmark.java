@@ -54,16 +54,16 @@ public final class BackupBenchmark {
 
   /// A system under test.
   ///
-  /// @param restore the restore command, without arguments
+  /// @param restoreCommand the restore command, without arguments
   /// @param results the results of each round, in the order of [#COLUMNS]
   private record Candidate(
       ServerKind kind,
-      List<String> restore,
+      List<String> restoreCommand,
       Path directory,
       Cluster cluster,
       List<List<Double>> results) {
     /// The backup file. It is on tmpfs, to simulate a client with a separate disk.
-    Path backup() {
+    Path backupFile() {
       return Path.of("/dev/shm", "kvorum-backup-" + ProcessHandle.current().pid() + kind);
     }
   }
@@ -80,7 +80,7 @@ public final class BackupBenchmark {
   /// @param arguments the number of keys in thousands, the number of rounds, and `kept` or
   ///   `compacted` for the history
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    int thousands = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 1000;
+    int keysInThousands = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 1000;
     int rounds = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 3;
     History history =
         arguments.length > 2
@@ -88,7 +88,7 @@ public final class BackupBenchmark {
             : History.KEPT;
     Path directory = Files.createTempDirectory("backups");
     System.out.println("data directory: " + directory);
-    new BackupBenchmark(1000 * thousands, history, directory).run(rounds);
+    new BackupBenchmark(1000 * keysInThousands, history, directory).run(rounds);
     Directories.delete(directory); // retained for debugging after a failure
     System.exit(0);
   }
@@ -106,7 +106,7 @@ public final class BackupBenchmark {
             kind,
             restore,
             serverDirectory,
-            singleMember(kind, serverDirectory.resolve("saved")),
+            newSingleMemberCluster(kind, serverDirectory.resolve("saved")),
             new ArrayList<>()));
   }
 
@@ -139,7 +139,7 @@ public final class BackupBenchmark {
     } finally {
       for (Candidate candidate : candidates) {
         candidate.cluster().close();
-        Files.deleteIfExists(candidate.backup());
+        Files.deleteIfExists(candidate.backupFile());
       }
     }
     for (Candidate candidate : candidates) {
@@ -187,7 +187,7 @@ public final class BackupBenchmark {
     double save = timeSeconds(() -> save(candidate));
     double memory = (ProcessUsage.of(pid).peakBytes() - before) / (double) (1 << 20);
     try (Cluster restored =
-        singleMember(candidate.kind(), candidate.directory().resolve("restored"))) {
+        newSingleMemberCluster(candidate.kind(), candidate.directory().resolve("restored"))) {
       double restore = timeSeconds(() -> restore(candidate, restored.member(0)));
       double start = timeSeconds(restored::start);
       restored.member(0).wipe();
@@ -214,13 +214,13 @@ public final class BackupBenchmark {
             "--endpoints=" + endpoint(candidate),
             "snapshot",
             "save",
-            candidate.backup().toString());
+            candidate.backupFile().toString());
     Processes.run(command);
   }
 
   private static void restore(Candidate candidate, ClusterMember member) throws IOException {
-    List<String> command = new ArrayList<>(candidate.restore());
-    command.add(candidate.backup().toString());
+    List<String> command = new ArrayList<>(candidate.restoreCommand());
+    command.add(candidate.backupFile().toString());
     command.add("--name=" + member.name());
     command.add("--data-dir=" + member.dataDirectory());
     command.add("--initial-advertise-peer-urls=" + member.peerUrl());
@@ -228,7 +228,8 @@ public final class BackupBenchmark {
     Processes.run(command);
   }
 
-  private static Cluster singleMember(ServerKind kind, Path directory) throws IOException {
+  private static Cluster newSingleMemberCluster(ServerKind kind, Path directory)
+      throws IOException {
     return Cluster.builder(directory).server(kind).size(1).flags(FLAGS).build();
   }
 

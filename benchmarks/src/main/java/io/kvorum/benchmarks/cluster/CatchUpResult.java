@@ -23,7 +23,7 @@ record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
 
   static CatchUpResult measure(ClusterMember leader, ClusterMember joiner, Starter starter)
       throws IOException, InterruptedException {
-    long revision = RevisionPoller.revisionOf(leader);
+    long revision = RevisionPoller.currentRevision(leader);
 
     ProcessUsage.resetPeak(leader.pid());
     double leaderCpuBefore = ProcessUsage.of(leader.pid()).cpuSeconds();
@@ -35,8 +35,8 @@ record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
     Thread.sleep(SETTLE_TIME);
     return new CatchUpResult(
         time,
-        ProcessUsage.of(leader.pid()).since(leaderCpuBefore),
-        ProcessUsage.of(joiner.pid()).since(joinerCpuBefore));
+        ProcessUsage.of(leader.pid()).minusCpuSeconds(leaderCpuBefore),
+        ProcessUsage.of(joiner.pid()).minusCpuSeconds(joinerCpuBefore));
   }
 
   /// Formats this result as a row of the [CatchUpReport] table, without the leading columns.

@@ -35,7 +35,7 @@ final class FixedRateWriters implements AutoCloseable {
 
   static FixedRateWriters start(List<String> endpoints, Duration interval) {
     FixedRateWriters writers =
-        new FixedRateWriters(endpoints.stream().map(FixedRateWriters::channel).toList());
+        new FixedRateWriters(endpoints.stream().map(FixedRateWriters::newChannel).toList());
     for (ManagedChannel channel : writers.channels) {
       KVStub stub = KVGrpc.newStub(channel);
       var _ =
@@ -45,7 +45,7 @@ final class FixedRateWriters implements AutoCloseable {
     return writers;
   }
 
-  static ManagedChannel channel(String endpoint) {
+  static ManagedChannel newChannel(String endpoint) {
     return NettyChannelBuilder.forTarget(endpoint).usePlaintext().build();
   }
 

@@ -58,11 +58,11 @@ public final class RestartCatchUpBenchmark {
     Cluster cluster = candidate.cluster();
     DataDirectories.restore(cluster);
     ClusterMember joiner = cluster.members().getLast();
-    List<ClusterMember> others = cluster.members().subList(0, 2);
-    for (ClusterMember member : others) {
+    List<ClusterMember> otherMembers = cluster.members().subList(0, 2);
+    for (ClusterMember member : otherMembers) {
       member.start();
     }
-    for (ClusterMember member : others) {
+    for (ClusterMember member : otherMembers) {
       member.awaitHealthy();
     }
     CatchUpResult result = CatchUpResult.measure(cluster.leader(), joiner, joiner::start);

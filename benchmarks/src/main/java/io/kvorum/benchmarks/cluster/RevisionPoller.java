@@ -19,8 +19,8 @@ final class RevisionPoller {
   private RevisionPoller() {}
 
   /// Returns the member's revision, as seen by a serializable read.
-  static long revisionOf(ClusterMember member) {
-    ManagedChannel channel = FixedRateWriters.channel(member.endpoint());
+  static long currentRevision(ClusterMember member) {
+    ManagedChannel channel = FixedRateWriters.newChannel(member.endpoint());
     try {
       return revision(channel);
     } finally {
@@ -47,7 +47,7 @@ final class RevisionPoller {
     while (!isListening(member)) { // a gRPC channel would back off after each failed attempt
       awaitNextPoll(member, deadline);
     }
-    ManagedChannel channel = FixedRateWriters.channel(member.endpoint());
+    ManagedChannel channel = FixedRateWriters.newChannel(member.endpoint());
     try {
       while (!hasReached(channel, revision)) {
         awaitNextPoll(member, deadline);

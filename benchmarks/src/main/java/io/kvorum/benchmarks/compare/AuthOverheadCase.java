@@ -1,6 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,7 +23,7 @@ record AuthOverheadCase(LoadCase load) implements BenchmarkCase {
   }
 
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
+  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     Duration half = duration.dividedBy(2);
     var _ = load.warmUp(cluster, half);

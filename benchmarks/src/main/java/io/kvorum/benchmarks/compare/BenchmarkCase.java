@@ -1,6 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,7 +17,7 @@ interface BenchmarkCase {
   /// Warms up a server by running the same workload before the measurement.
   ///
   /// @return the per-second results
-  default List<SecondStats> warmUp(Cluster cluster, Duration duration)
+  default List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     return List.of();
   }

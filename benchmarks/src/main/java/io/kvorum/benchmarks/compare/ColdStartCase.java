@@ -3,7 +3,7 @@ package io.kvorum.benchmarks.compare;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.LoadResult;
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.Workload;
@@ -30,7 +30,7 @@ record ColdStartCase(
 
   /// Warms up only the load generator. The member under test must be cold.
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
+  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     var _ = run(cluster.member(0), Duration.ZERO, duration);
     return List.of();
@@ -47,16 +47,16 @@ record ColdStartCase(
 
     long pid = member.pid();
     double startCpu = ProcessUsage.of(pid).cpuSeconds();
-    double startJitCpu = jitCpuSeconds(ProcessUsage.threads(pid));
+    double startJitCpu = jitCpuSeconds(ProcessUsage.cpuSecondsByThread(pid));
     LoadResult result = run(member, FIRST_PHASE, SECOND_PHASE);
     double firstPhaseCpu =
         ProcessUsage.of(pid).cpuSeconds() - startCpu - result.servers().cpuSeconds();
     double firstPhaseJitCpu =
-        jitCpuSeconds(ProcessUsage.threads(pid))
+        jitCpuSeconds(ProcessUsage.cpuSecondsByThread(pid))
             - startJitCpu
             - jitCpuSeconds(result.serverThreads());
 
-    List<SecondStats> timeline = result.timeline();
+    List<PerSecondStats> timeline = result.timeline();
     Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
     metrics.put(BenchmarkMetric.SECONDS, seconds);
     metrics.put(BenchmarkMetric.START_CPU, startCpu);
@@ -72,8 +72,8 @@ record ColdStartCase(
     return metrics;
   }
 
-  private static double operations(List<SecondStats> timeline, int seconds) {
-    return timeline.stream().limit(seconds).mapToLong(SecondStats::operations).sum();
+  private static double operations(List<PerSecondStats> timeline, int seconds) {
+    return timeline.stream().limit(seconds).mapToLong(PerSecondStats::operations).sum();
   }
 
   /// Returns the CPU seconds of the JIT compiler threads. etcd has none.

@@ -128,7 +128,7 @@ public final class Compare implements Callable<Integer> {
     String runInfo = // captured first, because the checkout can change during a long run
         RunInfo.summary()
             + ", "
-            + RunInfo.firstLineOf(ServerKind.ETCD.command().getFirst(), "--version");
+            + RunInfo.readFirstLine(ServerKind.ETCD.command().getFirst(), "--version");
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
     System.out.println("data directory: " + directory);
@@ -176,7 +176,7 @@ public final class Compare implements Callable<Integer> {
 
   private List<Stage> stages(Suite suite, Path directory) throws IOException {
     return switch (suite) {
-      case ONE_MEMBER, THREE_MEMBERS -> Stage.of(members);
+      case ONE_MEMBER, THREE_MEMBERS -> Stage.forClusterSize(members);
       case COLD -> Stage.coldStart();
       case AUTH -> Stage.auth();
       case NEIGHBORS -> Stage.noisyNeighbors();

@@ -1,7 +1,7 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.Median;
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.ServerKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -17,7 +17,7 @@ final class Comparison {
   ///
   /// @param warmUp the per-second results of the warm-up
   /// @param metrics one map per round
-  record ServerResults(List<SecondStats> warmUp, List<Map<BenchmarkMetric, Double>> metrics) {
+  record ServerResults(List<PerSecondStats> warmUp, List<Map<BenchmarkMetric, Double>> metrics) {
     /// Returns the median of a metric across rounds, or NaN if the case does not report it.
     double median(BenchmarkMetric metric) {
       return Median.of(
@@ -25,7 +25,7 @@ final class Comparison {
     }
   }
 
-  void recordWarmUp(BenchmarkCase benchmarkCase, ServerKind server, List<SecondStats> warmUp) {
+  void recordWarmUp(BenchmarkCase benchmarkCase, ServerKind server, List<PerSecondStats> warmUp) {
     cases
         .computeIfAbsent(benchmarkCase, _ -> new EnumMap<>(ServerKind.class))
         .put(server, new ServerResults(warmUp, new ArrayList<>()));
@@ -48,7 +48,7 @@ final class Comparison {
     return results;
   }
 
-  boolean has(BenchmarkMetric metric) {
+  boolean hasMetric(BenchmarkMetric metric) {
     return cases.values().stream()
         .flatMap(servers -> servers.values().stream())
         .flatMap(results -> results.metrics().stream())

@@ -1,6 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -46,7 +46,7 @@ final class ComparisonReport {
     var _ = Files.write(directory.resolve(name + ".csv"), csvLines());
     var _ =
         Files.writeString(
-            directory.resolve(name + ".svg"), new RatioPlot(comparison, runInfo).svg());
+            directory.resolve(name + ".svg"), new RatioPlot(comparison, runInfo).toSvg());
   }
 
   private List<String> lines() {
@@ -82,10 +82,11 @@ final class ComparisonReport {
     List<String> rows = new ArrayList<>();
     for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (ServerKind server : ServerKind.values()) {
-        List<SecondStats> cold = comparison.results(benchmarkCase, server).warmUp();
-        if (!cold.isEmpty()) {
+        List<PerSecondStats> warmUpStats = comparison.results(benchmarkCase, server).warmUp();
+        if (!warmUpStats.isEmpty()) {
           rows.add(
-              "| %s | %s | %s |".formatted(benchmarkCase.name(), server, coldStartCells(cold)));
+              "| %s | %s | %s |"
+                  .formatted(benchmarkCase.name(), server, coldStartCells(warmUpStats)));
         }
       }
     }
@@ -113,14 +114,14 @@ final class ComparisonReport {
             Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "",
             threshold.describe(),
             threshold.describeGoal(),
-            threshold.reachesGoal(ratio)
+            threshold.meetsGoal(ratio)
                 ? "goal reached"
                 : comparison.isMet(benchmarkCase, threshold) ? "met" : "MISSED");
   }
 
   /// Returns the metrics reported by at least one case.
   private List<BenchmarkMetric> metrics() {
-    return Stream.of(BenchmarkMetric.values()).filter(comparison::has).toList();
+    return Stream.of(BenchmarkMetric.values()).filter(comparison::hasMetric).toList();
   }
 
   private String header() {
@@ -141,7 +142,7 @@ final class ComparisonReport {
     return String.join(" | ", names);
   }
 
-  private static String coldStartCells(List<SecondStats> seconds) {
+  private static String coldStartCells(List<PerSecondStats> seconds) {
     List<String> counts = new ArrayList<>();
     for (int second : COLD_START_SECONDS) {
       counts.add(

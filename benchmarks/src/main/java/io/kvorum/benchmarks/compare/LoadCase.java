@@ -5,7 +5,7 @@ import io.kvorum.benchmarks.load.ConnectionSecurity;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.LoadResult;
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.cluster.Cluster;
@@ -80,7 +80,7 @@ record LoadCase(
   }
 
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
+  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     return run(cluster, Duration.ZERO, duration).timeline();
   }
@@ -96,8 +96,8 @@ record LoadCase(
     metrics.put(BenchmarkMetric.THROUGHPUT, result.operationsPerSecond());
     metrics.put(BenchmarkMetric.EVENTS, result.unitsPerSecond());
     metrics.put(BenchmarkMetric.CPU, result.serverMicrosPerOperation());
-    metrics.put(BenchmarkMetric.P50, result.millisAt(50));
-    metrics.put(BenchmarkMetric.P99, result.millisAt(99));
+    metrics.put(BenchmarkMetric.P50, result.percentileMillis(50));
+    metrics.put(BenchmarkMetric.P99, result.percentileMillis(99));
     metrics.put(BenchmarkMetric.LOADER_CPU, result.clientMicrosPerOperation());
     return metrics;
   }

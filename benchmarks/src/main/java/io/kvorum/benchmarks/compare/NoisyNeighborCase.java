@@ -4,7 +4,7 @@ import io.kvorum.benchmarks.load.ConnectionSecurity;
 import io.kvorum.benchmarks.load.GreedyClient;
 import io.kvorum.benchmarks.load.GreedyWorkload;
 import io.kvorum.benchmarks.load.LatencyProbe;
-import io.kvorum.benchmarks.load.LoadResult.SecondStats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -19,7 +19,7 @@ import java.util.Optional;
 /// and they run as different users.
 ///
 /// @param workload the greedy client's workload; empty for the baseline
-record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
+record NoisyNeighborCase(GreedyClient greedyClient, Optional<GreedyWorkload> workload)
     implements BenchmarkCase {
   private static final int PROBE_RATE = 20;
   private static final int WARM_UP_PROBE_RATE = 2_000;
@@ -39,20 +39,20 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
   @Override
   public List<Threshold> thresholds() {
     return List.of(
-        Threshold.atMostEtcdOr(BenchmarkMetric.LIST, TARGET_MILLIS),
+        Threshold.atMostEtcdOrMillis(BenchmarkMetric.LIST, TARGET_MILLIS),
         Threshold.atMost(BenchmarkMetric.KEEP_ALIVE, TARGET_MILLIS));
   }
 
   /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,
   /// because a single request can take many seconds on etcd.
   @Override
-  public List<SecondStats> warmUp(Cluster cluster, Duration duration)
+  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     if (workload.equals(Optional.of(GreedyWorkload.PUTS))) {
       var _ = measure(cluster, PUT_WARM_UP);
     }
     try (AuthFixture auth = new AuthFixture(cluster.member(0));
-        LatencyProbe probe = probe(cluster.member(0), auth)) {
+        LatencyProbe probe = newProbe(cluster.member(0), auth)) {
       var _ = probe.run(WARM_UP_PROBE_RATE, duration);
     }
     return List.of();
@@ -64,11 +64,11 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
     ClusterMember member = cluster.member(0);
     Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
     try (AuthFixture auth = new AuthFixture(member);
-        LatencyProbe probe = probe(member, auth)) {
+        LatencyProbe probe = newProbe(member, auth)) {
       if (workload.isPresent()) {
         String token = auth.neighborToken();
         awaitIdle(member);
-        greedy.start(workload.get(), member.endpoint(), token);
+        greedyClient.start(workload.get(), member.endpoint(), token);
         Thread.sleep(RAMP_UP);
       }
       LatencyProbe.Result latencies = probe.run(PROBE_RATE, duration);
@@ -77,7 +77,7 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
       metrics.put(BenchmarkMetric.FAILED_LISTS, latencies.lists().failedPercent());
       metrics.put(BenchmarkMetric.FAILED_KEEP_ALIVES, latencies.keepAlives().failedPercent());
       if (workload.isPresent()) {
-        GreedyClient.Result greedyResult = greedy.stop();
+        GreedyClient.Result greedyResult = greedyClient.stop();
         metrics.put(BenchmarkMetric.GREEDY_THROUGHPUT, greedyResult.operationsPerSecond());
         metrics.put(BenchmarkMetric.GREEDY_ERRORS, (double) greedyResult.errors());
         probe.awaitWritable(IDLE_TIMEOUT);
@@ -87,7 +87,7 @@ record NoisyNeighborCase(GreedyClient greedy, Optional<GreedyWorkload> workload)
     return metrics;
   }
 
-  private static LatencyProbe probe(ClusterMember member, AuthFixture auth) {
+  private static LatencyProbe newProbe(ClusterMember member, AuthFixture auth) {
     return new LatencyProbe(
         member.endpoint(), ConnectionSecurity.withToken(auth.token()), GreedyWorkload.KEYS);
   }

@@ -25,7 +25,7 @@ final class RatioPlot {
     this.runInfo = runInfo;
   }
 
-  String svg() {
+  String toSvg() {
     int rows =
         comparison.cases().stream()
             .mapToInt(benchmarkCase -> benchmarkCase.thresholds().size())
@@ -36,18 +36,18 @@ final class RatioPlot {
         <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">
         <rect width="100%%" height="100%%" fill="white"/>"""
             .formatted(WIDTH, height));
-    text(10, 20, "start", "Improvement over etcd; dark marker: target, light marker: goal");
-    text(10, 38, "start", runInfo);
+    drawText(10, 20, "start", "Improvement over etcd; dark marker: target, light marker: goal");
+    drawText(10, 38, "start", runInfo);
     for (double factor : GRID) {
-      element(
+      addElement(
           "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\"/>",
           x(factor), x(factor), TOP - 5, TOP + rows * ROW_HEIGHT, factor == 1 ? "#444" : "#ddd");
-      text(x(factor), TOP + rows * ROW_HEIGHT + 16, "middle", formatNumber(factor) + "×");
+      drawText(x(factor), TOP + rows * ROW_HEIGHT + 16, "middle", formatNumber(factor) + "×");
     }
     int y = TOP;
     for (BenchmarkCase benchmarkCase : comparison.cases()) {
       for (Threshold threshold : benchmarkCase.thresholds()) {
-        row(benchmarkCase, threshold, y);
+        drawRow(benchmarkCase, threshold, y);
         y += ROW_HEIGHT;
       }
     }
@@ -55,35 +55,35 @@ final class RatioPlot {
     return String.join("\n", elements) + "\n";
   }
 
-  private void row(BenchmarkCase benchmarkCase, Threshold threshold, int y) {
+  private void drawRow(BenchmarkCase benchmarkCase, Threshold threshold, int y) {
     double ratio = comparison.ratio(benchmarkCase, threshold.metric());
     double factor = improvement(threshold, ratio);
-    text(LEFT - 8, y + 15, "end", benchmarkCase.name() + ": " + threshold.metric().label);
+    drawText(LEFT - 8, y + 15, "end", benchmarkCase.name() + ": " + threshold.metric().label);
     if (Double.isNaN(factor)) { // both servers failed
       return;
     }
     double from = Math.min(x(1), x(factor));
-    element(
+    addElement(
         "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>",
         from,
         y + 3,
         Math.abs(x(factor) - x(1)),
         ROW_HEIGHT - 8,
         comparison.isMet(benchmarkCase, threshold) ? "#5a9" : "#d66");
-    marker(improvement(threshold, threshold.limit()), y, "#222");
-    marker(improvement(threshold, threshold.goal()), y, "#999");
-    text(Math.max(x(1), x(factor)) + 6, y + 15, "start", "%.2f".formatted(factor));
+    drawMarker(improvement(threshold, threshold.limit()), y, "#222");
+    drawMarker(improvement(threshold, threshold.goal()), y, "#999");
+    drawText(Math.max(x(1), x(factor)) + 6, y + 15, "start", "%.2f".formatted(factor));
   }
 
   private static double improvement(Threshold threshold, double ratio) {
     return threshold.metric().higherIsBetter ? ratio : 1 / ratio;
   }
 
-  private void marker(double factor, int y, String color) {
+  private void drawMarker(double factor, int y, String color) {
     if (Double.isNaN(factor)) { // the target is not a ratio
       return;
     }
-    element(
+    addElement(
         "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\" stroke-width=\"2\"/>",
         x(factor), x(factor), y + 1, y + ROW_HEIGHT - 3, color);
   }
@@ -95,8 +95,8 @@ final class RatioPlot {
     return LEFT + fraction * (WIDTH - LEFT - 60);
   }
 
-  private void text(double x, int y, String anchor, String label) {
-    element(
+  private void drawText(double x, int y, String anchor, String label) {
+    addElement(
         "<text x=\"%.1f\" y=\"%d\" text-anchor=\"%s\">%s</text>",
         x, y, anchor, label.replace("&", "&amp;").replace("<", "&lt;"));
   }
@@ -106,7 +106,7 @@ final class RatioPlot {
   }
 
   @FormatMethod
-  private void element(String format, Object... values) {
+  private void addElement(String format, Object... values) {
     elements.add(String.format(Locale.ROOT, format, values));
   }
 }

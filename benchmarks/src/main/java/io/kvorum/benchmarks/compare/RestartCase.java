@@ -38,8 +38,8 @@ record RestartCase(String name, List<Workload> workload, List<Threshold> thresho
     cluster.start();
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     Thread.sleep(SETTLE_TIME);
-    double resident = ProcessUsage.of(member.pid()).residentBytes() / (double) (1 << 20);
-    return Map.of(BenchmarkMetric.SECONDS, seconds, BenchmarkMetric.RESIDENT, resident);
+    double residentMib = ProcessUsage.of(member.pid()).residentBytes() / (double) (1 << 20);
+    return Map.of(BenchmarkMetric.SECONDS, seconds, BenchmarkMetric.RESIDENT, residentMib);
   }
 
   private void killUnderLoad(ClusterMember member, Duration duration)
@@ -48,14 +48,14 @@ record RestartCase(String name, List<Workload> workload, List<Threshold> thresho
         LoadPlan.closedLoop(List.of(member.endpoint()), 4, 16)
             .withDurations(Duration.ZERO, duration.plusSeconds(1));
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
-      CompletableFuture<Void> running =
+      CompletableFuture<Void> loadFuture =
           CompletableFuture.runAsync(() -> run(generator), THREAD_PER_TASK);
       Thread.sleep(duration);
-      if (running.isDone()) {
+      if (loadFuture.isDone()) {
         throw new IOException("the workload finished before the server was killed");
       }
       member.kill();
-      running.join();
+      loadFuture.join();
     } catch (CompletionException e) {
       throw new IOException("the workload failed before the server was killed", e);
     }

@@ -10,7 +10,7 @@ import io.kvorum.benchmarks.load.KeepAliveWorkload;
 import io.kvorum.benchmarks.load.KubernetesWorkload;
 import io.kvorum.benchmarks.load.PutWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload;
-import io.kvorum.benchmarks.load.RangeWorkload.Shape;
+import io.kvorum.benchmarks.load.RangeWorkload.AccessPattern;
 import io.kvorum.benchmarks.load.ValueGenerator;
 import io.kvorum.e2e.CertificateFiles;
 import io.netty.handler.ssl.SslContext;
@@ -79,7 +79,7 @@ record Stage(
             .keyManager(certificates.certificate().toFile(), certificates.key().toFile())
             .build();
     PutWorkload puts = new PutWorkload(SMALL_KEYSPACE, VALUES);
-    RangeWorkload gets = new RangeWorkload(SMALL_KEYSPACE, Shape.KEY, 1, false);
+    RangeWorkload gets = new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false);
     Threshold cpu = new Threshold(BenchmarkMetric.CPU, 0.6, 0.45);
     LoadCase put =
         new LoadCase(
@@ -106,7 +106,7 @@ record Stage(
                 new AuthOverheadCase(
                     new LoadCase(
                         "get 16×4",
-                        new RangeWorkload(SMALL_KEYSPACE, Shape.KEY, 1, false),
+                        new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false),
                         16,
                         4,
                         addedCpu)))));
@@ -147,7 +147,7 @@ record Stage(
   }
 
   /// The standard cases for a cluster of the given size.
-  static List<Stage> of(int members) {
+  static List<Stage> forClusterSize(int members) {
     return members == 1
         ? List.of(writes(), reads(), watches(), kubernetes(), millionKeys())
         : List.of(cluster());
@@ -187,19 +187,20 @@ record Stage(
         List.of(
             new LoadCase(
                 "linearizable get 16×4",
-                new RangeWorkload(SMALL_KEYSPACE, Shape.KEY, 1, false),
+                new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false),
                 16,
                 4,
                 new Threshold(BenchmarkMetric.THROUGHPUT, 2.5, 4)),
             new LoadCase(
                 "range of 500 with values 4×2",
-                new RangeWorkload(SMALL_KEYSPACE, Shape.SPAN, 500, false),
+                new RangeWorkload(SMALL_KEYSPACE, AccessPattern.SPAN, 500, false),
                 4,
                 2,
                 new Threshold(BenchmarkMetric.THROUGHPUT, 2.3, 4)),
             new LoadCase(
                 "range of 10,000 with values 2×1",
-                new RangeWorkload(SMALL_KEYSPACE, Shape.SPAN, SMALL_KEYSPACE.count(), false),
+                new RangeWorkload(
+                    SMALL_KEYSPACE, AccessPattern.SPAN, SMALL_KEYSPACE.count(), false),
                 2,
                 1,
                 new Threshold(BenchmarkMetric.THROUGHPUT, 2, 3))));
@@ -250,7 +251,7 @@ record Stage(
         List.of(
             new LoadCase(
                 "page of 500 of 1 M keys with count 4×1",
-                new RangeWorkload(MILLION_KEYS, Shape.PAGE, 500, false),
+                new RangeWorkload(MILLION_KEYS, AccessPattern.PAGE, 500, false),
                 4,
                 1,
                 new Threshold(BenchmarkMetric.THROUGHPUT, 1.5, 3)),
@@ -283,7 +284,7 @@ record Stage(
                 "3 members: put 1×1", puts, 1, 1, new Threshold(BenchmarkMetric.P50, 1, 0.7)),
             new LoadCase(
                     "3 members: linearizable get 16×4 on a follower",
-                    new RangeWorkload(SMALL_KEYSPACE, Shape.KEY, 1, false),
+                    new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false),
                     16,
                     4,
                     new Threshold(BenchmarkMetric.THROUGHPUT, 2, 4))

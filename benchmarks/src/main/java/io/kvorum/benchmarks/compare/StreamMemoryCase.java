@@ -24,12 +24,12 @@ record StreamMemoryCase(
     ClusterMember member = cluster.member(0);
     member.stop();
     cluster.start();
-    double before = residentAfter(member, baseline, duration);
-    double after = residentAfter(member, fanOut, duration);
+    double before = measureResidentMib(member, baseline, duration);
+    double after = measureResidentMib(member, fanOut, duration);
     return Map.of(BenchmarkMetric.ADDED_MEMORY, after - before);
   }
 
-  private static double residentAfter(
+  private static double measureResidentMib(
       ClusterMember member, FanOutWorkload workload, Duration duration)
       throws IOException, InterruptedException {
     LoadPlan plan =

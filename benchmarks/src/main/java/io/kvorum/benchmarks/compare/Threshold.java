@@ -14,19 +14,19 @@ record Threshold(BenchmarkMetric metric, double limit, double goal, double milli
   }
 
   /// Requires a latency no higher than the greater of etcd's and `millis`.
-  static Threshold atMostEtcdOr(BenchmarkMetric latency, double millis) {
+  static Threshold atMostEtcdOrMillis(BenchmarkMetric latency, double millis) {
     return new Threshold(latency, 1, Double.NaN, millis);
   }
 
   boolean isMet(double kvorum, double etcd) {
-    return kvorum <= millis || reaches(kvorum / etcd, limit);
+    return kvorum <= millis || meetsTarget(kvorum / etcd, limit);
   }
 
-  boolean reachesGoal(double ratio) {
-    return reaches(ratio, goal);
+  boolean meetsGoal(double ratio) {
+    return meetsTarget(ratio, goal);
   }
 
-  private boolean reaches(double ratio, double target) {
+  private boolean meetsTarget(double ratio, double target) {
     return metric.higherIsBetter ? ratio >= target : ratio <= target;
   }
 

@@ -21,7 +21,7 @@ final class CasTxns {
   /// @param modRevision the expected mod revision, or 0 if the key must not exist
   /// @param lease the lease to attach, or 0 for none
   static TxnRequest put(ByteString key, ByteString value, long modRevision, long lease) {
-    return ifUnchanged(
+    return compareAndSwap(
         key,
         modRevision,
         RequestOp.newBuilder()
@@ -29,13 +29,13 @@ final class CasTxns {
   }
 
   static TxnRequest delete(ByteString key, long modRevision) {
-    return ifUnchanged(
+    return compareAndSwap(
         key,
         modRevision,
         RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)));
   }
 
-  private static TxnRequest ifUnchanged(
+  private static TxnRequest compareAndSwap(
       ByteString key, long modRevision, RequestOp.Builder operation) {
     return TxnRequest.newBuilder()
         .addCompare(

@@ -42,10 +42,10 @@ public record FanOutWorkload(
     private final Connection connection;
     private final ByteString key;
     private final SplittableRandom random;
-    private boolean opened;
-    private int created;
+    private boolean streamsOpened;
+    private int createdWatchers;
     private int outstanding; // outstanding events plus the put response
-    private @Nullable OperationCallback pending;
+    private @Nullable OperationCallback pendingCallback;
     private @Nullable Status failure; // a lost watcher invalidates all results
 
     FanOutWorker(Connection connection, ByteString key, SplittableRandom random) {
@@ -60,12 +60,12 @@ public record FanOutWorkload(
         callback.onFailure(failure);
         return;
       }
-      pending = callback;
-      if (opened) {
+      pendingCallback = callback;
+      if (streamsOpened) {
         put();
         return;
       }
-      opened = true;
+      streamsOpened = true;
       for (int i = 0; i < streams; i++) {
         open(watchers / streams + (i < watchers % streams ? 1 : 0));
       }
@@ -99,7 +99,7 @@ public record FanOutWorkload(
     private void onWatchResponse(byte[] response) {
       if (RawResponses.readVarint(response, WatchResponse.CREATED_FIELD_NUMBER) == 0) {
         countDown(RawResponses.count(response, WatchResponse.EVENTS_FIELD_NUMBER));
-      } else if (++created == watchers) {
+      } else if (++createdWatchers == watchers) {
         put();
       }
     }
@@ -115,18 +115,18 @@ public record FanOutWorkload(
 
     private void countDown(int count) {
       outstanding -= count;
-      OperationCallback callback = pending;
+      OperationCallback callback = pendingCallback;
       if (outstanding == 0 && callback != null) {
-        pending = null;
+        pendingCallback = null;
         callback.onSuccess("event", watchers);
       }
     }
 
     private void fail(Status status) {
       failure = status;
-      OperationCallback callback = pending;
+      OperationCallback callback = pendingCallback;
       if (callback != null) {
-        pending = null;
+        pendingCallback = null;
         callback.onFailure(status);
       }
     }

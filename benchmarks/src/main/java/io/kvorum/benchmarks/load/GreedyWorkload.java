@@ -86,9 +86,10 @@ public enum GreedyWorkload {
   }
 
   private static <ReqT> Workload repeat(MethodDescriptor<ReqT, ?> method, ReqT request) {
-    MethodDescriptor<ReqT, byte[]> discarding = RawResponses.discarded(method);
+    MethodDescriptor<ReqT, byte[]> discardingMethod = RawResponses.discarding(method);
     return (connection, _, _) ->
-        done ->
-            connection.call(discarding, request, done::onFailure, _ -> done.onSuccess("call", 1));
+        callback ->
+            connection.call(
+                discardingMethod, request, callback::onFailure, _ -> callback.onSuccess("call", 1));
   }
 }

@@ -21,22 +21,22 @@ public record KeepAliveWorkload(Duration ttl) implements Workload {
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return new Renewer(connection);
+    return new KeepAliveWorker(connection);
   }
 
-  private final class Renewer implements LoadWorker {
+  private final class KeepAliveWorker implements LoadWorker {
     private final Connection connection;
     private @Nullable ClientCall<LeaseKeepAliveRequest, byte[]> stream;
     private LeaseKeepAliveRequest request = LeaseKeepAliveRequest.getDefaultInstance();
-    private @Nullable OperationCallback pending;
+    private @Nullable OperationCallback pendingCallback;
 
-    Renewer(Connection connection) {
+    KeepAliveWorker(Connection connection) {
       this.connection = connection;
     }
 
     @Override
     public void startOperation(OperationCallback callback) {
-      pending = callback;
+      pendingCallback = callback;
       ClientCall<LeaseKeepAliveRequest, byte[]> open = stream;
       if (open == null) {
         connection.call(
@@ -59,9 +59,9 @@ public record KeepAliveWorkload(Duration ttl) implements Workload {
               new ClientCall.Listener<>() {
                 @Override
                 public void onMessage(byte[] response) {
-                  OperationCallback callback = pending;
+                  OperationCallback callback = pendingCallback;
                   if (callback != null) {
-                    pending = null;
+                    pendingCallback = null;
                     callback.onSuccess("keep-alive", 1);
                   }
                 }
@@ -75,9 +75,9 @@ public record KeepAliveWorkload(Duration ttl) implements Workload {
 
     private void fail(Status status) {
       stream = null;
-      OperationCallback callback = pending;
+      OperationCallback callback = pendingCallback;
       if (callback != null) {
-        pending = null;
+        pendingCallback = null;
         callback.onFailure(status);
       }
     }

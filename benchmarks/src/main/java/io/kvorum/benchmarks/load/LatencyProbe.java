@@ -107,29 +107,30 @@ public final class LatencyProbe implements AutoCloseable {
     List<CompletableFuture<Double>> keepAlives = new ArrayList<>();
     long startNanos = System.nanoTime();
     for (long offset = 0; offset < duration.toNanos(); offset += intervalNanos) {
-      lists.add(listAt(startNanos + offset));
-      keepAlives.add(keepAliveAt(startNanos + offset + intervalNanos / 2));
+      lists.add(sendListAt(startNanos + offset));
+      keepAlives.add(sendKeepAliveAt(startNanos + offset + intervalNanos / 2));
     }
     return new Result(await(lists), await(keepAlives));
   }
 
-  private CompletableFuture<Double> listAt(long scheduledNanos) throws InterruptedException {
+  private CompletableFuture<Double> sendListAt(long scheduledNanos) throws InterruptedException {
     TimeUnit.NANOSECONDS.sleep(scheduledNanos - System.nanoTime());
-    Timer<RangeResponse> timer =
-        new Timer<>(scheduledNanos, response -> response.getKvsCount() == LISTED_KEYS);
-    KVGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).range(list, timer);
-    return timer.millis;
+    LatencyObserver<RangeResponse> observer =
+        new LatencyObserver<>(scheduledNanos, response -> response.getKvsCount() == LISTED_KEYS);
+    KVGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).range(list, observer);
+    return observer.millis;
   }
 
-  private CompletableFuture<Double> keepAliveAt(long scheduledNanos) throws InterruptedException {
+  private CompletableFuture<Double> sendKeepAliveAt(long scheduledNanos)
+      throws InterruptedException {
     TimeUnit.NANOSECONDS.sleep(scheduledNanos - System.nanoTime());
-    Timer<LeaseKeepAliveResponse> timer =
-        new Timer<>(scheduledNanos, response -> response.getTTL() > 0);
+    LatencyObserver<LeaseKeepAliveResponse> observer =
+        new LatencyObserver<>(scheduledNanos, response -> response.getTTL() > 0);
     StreamObserver<LeaseKeepAliveRequest> stream =
-        LeaseGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).leaseKeepAlive(timer);
+        LeaseGrpc.newStub(channel).withDeadlineAfter(TIMEOUT).leaseKeepAlive(observer);
     stream.onNext(keepAlive);
     stream.onCompleted();
-    return timer.millis;
+    return observer.millis;
   }
 
   private static Samples await(List<CompletableFuture<Double>> calls) {
@@ -142,19 +143,19 @@ public final class LatencyProbe implements AutoCloseable {
   }
 
   /// Times one call, up to its first response.
-  private static final class Timer<R> implements StreamObserver<R> {
+  private static final class LatencyObserver<R> implements StreamObserver<R> {
     private final CompletableFuture<Double> millis = new CompletableFuture<>();
     private final long scheduledNanos;
-    private final Predicate<R> isCorrect;
+    private final Predicate<R> isValidResponse;
 
-    Timer(long scheduledNanos, Predicate<R> isCorrect) {
+    LatencyObserver(long scheduledNanos, Predicate<R> isValidResponse) {
       this.scheduledNanos = scheduledNanos;
-      this.isCorrect = isCorrect;
+      this.isValidResponse = isValidResponse;
     }
 
     @Override
     public void onNext(R response) {
-      if (isCorrect.test(response)) {
+      if (isValidResponse.test(response)) {
         millis.complete((System.nanoTime() - scheduledNanos) / 1e6);
       }
     }

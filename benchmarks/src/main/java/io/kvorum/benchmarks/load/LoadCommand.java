@@ -36,7 +36,7 @@ abstract class LoadCommand implements Callable<Integer> {
       names = "--loops",
       defaultValue = "1",
       description = "number of threads that share the connections (${DEFAULT-VALUE})")
-  private int loops;
+  private int eventLoops;
 
   @Option(
       names = "--rate",
@@ -90,14 +90,14 @@ abstract class LoadCommand implements Callable<Integer> {
             ConnectionSecurity.PLAINTEXT,
             connections,
             inFlight,
-            loops,
+            eventLoops,
             Duration.ofSeconds(warmUpSeconds),
             Duration.ofSeconds(seconds),
             rate,
             serverPids);
     Workload workload = workload();
     LoadResult result;
-    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.onTerminal())) {
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.forTerminal())) {
       result = generator.run(workload);
     }
     LoadReport report = new LoadReport(name(), result);

@@ -27,23 +27,25 @@ public final class LoadGenerator implements AutoCloseable {
 
   private final LoadPlan plan;
   private final ProgressBar progressBar;
-  private final List<EventLoopGroup> loops = new ArrayList<>(); // single-threaded
+  private final List<EventLoopGroup> eventLoops = new ArrayList<>(); // single-threaded
   private final List<StatsRecorder> recorders = new ArrayList<>(); // one per loop
   private final List<Connection> connections = new ArrayList<>();
 
   public LoadGenerator(LoadPlan plan, ProgressBar progressBar) {
     this.plan = plan;
     this.progressBar = progressBar;
-    for (int i = 0; i < plan.loops(); i++) {
-      loops.add(new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory()));
+    for (int i = 0; i < plan.eventLoops(); i++) {
+      eventLoops.add(new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory()));
       recorders.add(new StatsRecorder());
     }
     for (int i = 0; i < plan.connections(); i++) {
-      int loop = i % plan.loops();
+      int loop = i % plan.eventLoops();
       String endpoint = plan.endpoints().get(i % plan.endpoints().size());
       connections.add(
           new Connection(
-              connect(endpoint, loops.get(loop)), loops.get(loop).next(), recorders.get(loop)));
+              connect(endpoint, eventLoops.get(loop)),
+              eventLoops.get(loop).next(),
+              recorders.get(loop)));
     }
   }
 
@@ -65,11 +67,11 @@ public final class LoadGenerator implements AutoCloseable {
   /// @throws IOException if operations hang or a process cannot be measured
   public LoadResult run(Workload workload) throws IOException, InterruptedException {
     RunningWorkload runningWorkload = start(workload);
-    List<LoadResult.SecondStats> timeline = new ArrayList<>();
+    List<LoadResult.PerSecondStats> timeline = new ArrayList<>();
     long nextTickNanos = System.nanoTime();
     for (long second = 1; second <= plan.warmUp().toSeconds(); second++) {
       nextTickNanos += TimeUnit.SECONDS.toNanos(1);
-      timeline.add(LoadResult.SecondStats.of(collectStatsAt(nextTickNanos)));
+      timeline.add(LoadResult.PerSecondStats.of(collectStatsAt(nextTickNanos)));
       progressBar.showWarmUp(second, plan, timeline.getLast());
     }
     for (long pid : plan.serverPids()) {
@@ -84,7 +86,7 @@ public final class LoadGenerator implements AutoCloseable {
       nextTickNanos += TimeUnit.SECONDS.toNanos(1);
       LoadStats stats = collectStatsAt(nextTickNanos);
       total = total.plus(stats);
-      timeline.add(LoadResult.SecondStats.of(stats));
+      timeline.add(LoadResult.PerSecondStats.of(stats));
       progressBar.showMeasurement(second, plan, timeline.getLast());
     }
     double seconds = (System.nanoTime() - startNanos) / 1e9;
@@ -94,8 +96,8 @@ public final class LoadGenerator implements AutoCloseable {
             seconds,
             total,
             timeline,
-            ProcessUsage.of(currentPid()).since(clientBefore.cpuSeconds()),
-            ProcessUsage.of(plan.serverPids()).since(serversBefore.cpuSeconds()),
+            ProcessUsage.of(currentPid()).minusCpuSeconds(clientBefore.cpuSeconds()),
+            ProcessUsage.of(plan.serverPids()).minusCpuSeconds(serversBefore.cpuSeconds()),
             difference(threadsBefore, serverThreads()));
     long unfinished = runningWorkload.stop();
     if (unfinished > 0) {
@@ -108,7 +110,7 @@ public final class LoadGenerator implements AutoCloseable {
   /// Starts the workload. It runs until stopped, regardless of the durations in the plan.
   RunningWorkload start(Workload workload) {
     CountDownLatch finished = new CountDownLatch(plan.slots());
-    List<RequestSlot> slots = slots(workload, finished);
+    List<RequestSlot> slots = createSlots(workload, finished);
     long interval = plan.slotIntervalNanos();
     for (int i = 0; i < slots.size(); i++) {
       slots.get(i).start(interval * i / slots.size());
@@ -127,7 +129,7 @@ public final class LoadGenerator implements AutoCloseable {
     }
   }
 
-  private List<RequestSlot> slots(Workload workload, CountDownLatch finished) {
+  private List<RequestSlot> createSlots(Workload workload, CountDownLatch finished) {
     SplittableRandom random = new SplittableRandom(plan.slots());
     List<RequestSlot> slots = new ArrayList<>();
     for (int i = 0; i < plan.slots(); i++) {
@@ -143,7 +145,7 @@ public final class LoadGenerator implements AutoCloseable {
     TimeUnit.NANOSECONDS.sleep(nanos - System.nanoTime());
     LoadStats sum = LoadStats.empty();
     for (int i = 0; i < recorders.size(); i++) {
-      EventLoop loop = loops.get(i).next();
+      EventLoop loop = eventLoops.get(i).next();
       try {
         sum =
             sum.plus(
@@ -159,15 +161,16 @@ public final class LoadGenerator implements AutoCloseable {
   private Map<String, Double> serverThreads() throws IOException {
     Map<String, Double> all = new HashMap<>();
     for (long pid : plan.serverPids()) {
-      ProcessUsage.threads(pid).forEach((name, seconds) -> all.merge(name, seconds, Double::sum));
+      ProcessUsage.cpuSecondsByThread(pid)
+          .forEach((name, seconds) -> all.merge(name, seconds, Double::sum));
     }
     return all;
   }
 
   private static Map<String, Double> difference(
-      Map<String, Double> before, Map<String, Double> now) {
+      Map<String, Double> before, Map<String, Double> after) {
     Map<String, Double> delta = new HashMap<>();
-    now.forEach((name, seconds) -> delta.put(name, seconds - before.getOrDefault(name, 0.0)));
+    after.forEach((name, seconds) -> delta.put(name, seconds - before.getOrDefault(name, 0.0)));
     return delta;
   }
 
@@ -178,7 +181,7 @@ public final class LoadGenerator implements AutoCloseable {
   @Override
   public void close() {
     connections.forEach(connection -> connection.channel().shutdownNow());
-    for (EventLoopGroup loop : loops) {
+    for (EventLoopGroup loop : eventLoops) {
       var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
   }

@@ -7,7 +7,7 @@ import java.util.List;
 ///
 /// @param endpoints `host:port` addresses, assigned to connections round-robin
 /// @param inFlight the number of in-flight operations per connection
-/// @param loops the number of event loop threads that share the connections
+/// @param eventLoops the number of event loop threads that share the connections
 /// @param warmUp the warm-up time
 /// @param duration the measurement time
 /// @param rate the total operations per second, or 0 for a closed loop
@@ -17,14 +17,14 @@ public record LoadPlan(
     ConnectionSecurity security,
     int connections,
     int inFlight,
-    int loops,
+    int eventLoops,
     Duration warmUp,
     Duration duration,
     double rate,
     List<Long> serverPids) {
 
   public LoadPlan {
-    if (endpoints.isEmpty() || connections < 1 || inFlight < 1 || loops < 1) {
+    if (endpoints.isEmpty() || connections < 1 || inFlight < 1 || eventLoops < 1) {
       throw new IllegalArgumentException(
           "at least one endpoint, connection, in-flight operation and event loop is required");
     }
@@ -53,7 +53,15 @@ public record LoadPlan(
 
   public LoadPlan withSecurity(ConnectionSecurity newSecurity) {
     return new LoadPlan(
-        endpoints, newSecurity, connections, inFlight, loops, warmUp, duration, rate, serverPids);
+        endpoints,
+        newSecurity,
+        connections,
+        inFlight,
+        eventLoops,
+        warmUp,
+        duration,
+        rate,
+        serverPids);
   }
 
   public LoadPlan withDurations(Duration newWarmUp, Duration newDuration) {
@@ -62,7 +70,7 @@ public record LoadPlan(
         security,
         connections,
         inFlight,
-        loops,
+        eventLoops,
         newWarmUp,
         newDuration,
         rate,
@@ -71,12 +79,28 @@ public record LoadPlan(
 
   public LoadPlan withServerPids(List<Long> newServerPids) {
     return new LoadPlan(
-        endpoints, security, connections, inFlight, loops, warmUp, duration, rate, newServerPids);
+        endpoints,
+        security,
+        connections,
+        inFlight,
+        eventLoops,
+        warmUp,
+        duration,
+        rate,
+        newServerPids);
   }
 
   public LoadPlan withRate(double newRate) {
     return new LoadPlan(
-        endpoints, security, connections, inFlight, loops, warmUp, duration, newRate, serverPids);
+        endpoints,
+        security,
+        connections,
+        inFlight,
+        eventLoops,
+        warmUp,
+        duration,
+        newRate,
+        serverPids);
   }
 
   int slots() {

@@ -44,9 +44,9 @@ final class LoadReport {
     metrics.put("operations_per_second", result.operationsPerSecond());
     metrics.put("units_per_second", result.unitsPerSecond());
     for (double percentile : PERCENTILES) {
-      metrics.put(label(percentile).replace('.', '_') + "_ms", result.millisAt(percentile));
+      metrics.put(label(percentile).replace('.', '_') + "_ms", result.percentileMillis(percentile));
     }
-    metrics.put("max_ms", result.millisAt(100));
+    metrics.put("max_ms", result.percentileMillis(100));
     metrics.put("loader_cpu_us", result.clientMicrosPerOperation());
     metrics.put("server_cpu_us", result.serverMicrosPerOperation()); // 0 if no process was measured
     metrics.put("server_resident_bytes", result.servers().residentBytes());
@@ -161,12 +161,12 @@ final class LoadReport {
       }
       json.writeEndObject();
       json.writeArrayFieldStart("timeline");
-      for (LoadResult.SecondStats secondStats : result.timeline()) {
+      for (LoadResult.PerSecondStats perSecondStats : result.timeline()) {
         json.writeStartObject();
-        json.writeNumberField("operations", secondStats.operations());
-        json.writeNumberField("p50_ms", secondStats.p50() / 1e6);
-        json.writeNumberField("p99_ms", secondStats.p99() / 1e6);
-        json.writeNumberField("max_ms", secondStats.max() / 1e6);
+        json.writeNumberField("operations", perSecondStats.operations());
+        json.writeNumberField("p50_ms", perSecondStats.p50() / 1e6);
+        json.writeNumberField("p99_ms", perSecondStats.p99() / 1e6);
+        json.writeNumberField("max_ms", perSecondStats.max() / 1e6);
         json.writeEndObject();
       }
       json.writeEndArray();

@@ -16,16 +16,16 @@ public record LoadResult(
     LoadPlan plan,
     double seconds,
     LoadStats total,
-    List<SecondStats> timeline,
+    List<PerSecondStats> timeline,
     ProcessUsage client,
     ProcessUsage servers,
     Map<String, Double> serverThreads) {
 
   /// The results of one second. Latencies are in nanoseconds.
-  public record SecondStats(long operations, long p50, long p99, long max) {
-    static SecondStats of(LoadStats stats) {
+  public record PerSecondStats(long operations, long p50, long p99, long max) {
+    static PerSecondStats of(LoadStats stats) {
       Histogram all = stats.combined();
-      return new SecondStats(
+      return new PerSecondStats(
           all.getTotalCount(),
           all.getValueAtPercentile(50),
           all.getValueAtPercentile(99),
@@ -51,7 +51,7 @@ public record LoadResult(
   }
 
   /// The latency at the given percentile.
-  public double millisAt(double percentile) {
+  public double percentileMillis(double percentile) {
     return total.combined().getValueAtPercentile(percentile) / 1e6;
   }
 }

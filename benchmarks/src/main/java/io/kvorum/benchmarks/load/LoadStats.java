@@ -19,13 +19,13 @@ public record LoadStats(Map<String, Histogram> latencies, long units, Map<String
   public LoadStats plus(LoadStats other) {
     Map<String, Histogram> sum = new TreeMap<>();
     latencies.forEach((kind, histogram) -> sum.put(kind, histogram.copy()));
-    other.latencies.forEach((kind, histogram) -> histogramOf(sum, kind).add(histogram));
+    other.latencies.forEach((kind, histogram) -> getOrCreateHistogram(sum, kind).add(histogram));
     Map<String, Long> failed = new TreeMap<>(failures);
     other.failures.forEach((code, count) -> failed.merge(code, count, Long::sum));
     return new LoadStats(sum, units + other.units, failed);
   }
 
-  static Histogram histogramOf(Map<String, Histogram> latencies, String kind) {
+  static Histogram getOrCreateHistogram(Map<String, Histogram> latencies, String kind) {
     return latencies.computeIfAbsent(kind, _ -> new Histogram(3));
   }
 

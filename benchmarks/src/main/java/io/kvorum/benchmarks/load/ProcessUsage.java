@@ -24,13 +24,13 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
     Path procDirectory = Path.of("/proc", Long.toString(pid));
     return new ProcessUsage(
         cpuSeconds(Files.readString(procDirectory.resolve("stat"))),
-        bytes(procDirectory, "VmRSS:"),
-        bytes(procDirectory, "VmHWM:"));
+        readStatusBytes(procDirectory, "VmRSS:"),
+        readStatusBytes(procDirectory, "VmHWM:"));
   }
 
   /// Returns CPU seconds by thread name, summing threads whose names differ only in a numeric
   /// suffix.
-  public static Map<String, Double> threads(long pid) throws IOException {
+  public static Map<String, Double> cpuSecondsByThread(long pid) throws IOException {
     List<Path> threads;
     try (Stream<Path> tasks = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
       threads = tasks.toList();
@@ -55,7 +55,7 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
   }
 
   /// Returns a copy with the earlier CPU time subtracted.
-  public ProcessUsage since(double cpuSecondsBefore) {
+  public ProcessUsage minusCpuSeconds(double cpuSecondsBefore) {
     return new ProcessUsage(cpuSeconds - cpuSecondsBefore, residentBytes, peakBytes);
   }
 
@@ -67,7 +67,7 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
         peakBytes + other.peakBytes);
   }
 
-  private static long bytes(Path procDirectory, String name) throws IOException {
+  private static long readStatusBytes(Path procDirectory, String name) throws IOException {
     for (String line : Files.readAllLines(procDirectory.resolve("status"))) {
       if (line.startsWith(name)) {
         return Long.parseLong(line.replaceAll("\\D", "")) << 10;

@@ -22,20 +22,20 @@ public final class ProgressBar {
 
   @SuppressWarnings(
       "SystemConsoleNull") // NullAway assumes the old contract: null without a terminal
-  public static ProgressBar onTerminal() {
+  public static ProgressBar forTerminal() {
     Console console = System.console();
     return new ProgressBar(System.err, console != null && console.isTerminal());
   }
 
-  void showWarmUp(long second, LoadPlan plan, LoadResult.SecondStats last) {
+  void showWarmUp(long second, LoadPlan plan, LoadResult.PerSecondStats last) {
     show("warm-up ", second, plan.warmUp().toSeconds(), last);
   }
 
-  void showMeasurement(long second, LoadPlan plan, LoadResult.SecondStats last) {
+  void showMeasurement(long second, LoadPlan plan, LoadResult.PerSecondStats last) {
     show("measured", second, plan.duration().toSeconds(), last);
   }
 
-  private void show(String phase, long second, long seconds, LoadResult.SecondStats last) {
+  private void show(String phase, long second, long seconds, LoadResult.PerSecondStats last) {
     if (enabled) {
       int filled = (int) (WIDTH * second / seconds);
       out.printf(

@@ -20,7 +20,7 @@ final class RangeCommand extends LoadCommand {
       description =
           "KEY: a single key; SPAN: a range of --size keys; PAGE: all keys at one revision in"
               + " pages of --size; STREAM: like SPAN, with RangeStream (${DEFAULT-VALUE})")
-  private RangeWorkload.Shape shape = RangeWorkload.Shape.KEY;
+  private RangeWorkload.AccessPattern accessPattern = RangeWorkload.AccessPattern.KEY;
 
   @Option(
       names = "--size",
@@ -38,7 +38,10 @@ final class RangeCommand extends LoadCommand {
   Workload workload() throws IOException, InterruptedException {
     RangeWorkload rangeWorkload =
         new RangeWorkload(
-            keyOptions.keys(), shape, shape == RangeWorkload.Shape.KEY ? 1 : size, serializable);
+            keyOptions.keys(),
+            accessPattern,
+            accessPattern == RangeWorkload.AccessPattern.KEY ? 1 : size,
+            serializable);
     if (fill) {
       preload(rangeWorkload.benchmarkKeys(), keyOptions.values());
     }
@@ -47,6 +50,6 @@ final class RangeCommand extends LoadCommand {
 
   @Override
   String name() {
-    return "range " + shape.name().toLowerCase(Locale.ROOT);
+    return "range " + accessPattern.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -12,17 +12,18 @@ import java.util.SplittableRandom;
 
 /// Reads existing keys.
 ///
-/// @param size the number of keys per response; 1 for [Shape#KEY]
+/// @param size the number of keys per response; 1 for [AccessPattern#KEY]
 /// @param serializable whether to use serializable reads
 public record RangeWorkload(
-    BenchmarkKeys benchmarkKeys, Shape shape, int size, boolean serializable) implements Workload {
+    BenchmarkKeys benchmarkKeys, AccessPattern accessPattern, int size, boolean serializable)
+    implements Workload {
   private static final MethodDescriptor<RangeRequest, byte[]> RANGE =
       RawResponses.of(KVGrpc.getRangeMethod());
   private static final MethodDescriptor<RangeRequest, byte[]> STREAM =
       RawResponses.of(KVGrpc.getRangeStreamMethod());
 
   /// The access pattern.
-  public enum Shape {
+  public enum AccessPattern {
     /// A point lookup.
     KEY,
     /// A fixed-size range that starts at a random key.
@@ -43,7 +44,7 @@ public record RangeWorkload(
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return switch (shape) {
+    return switch (accessPattern) {
       case KEY -> callback -> send(connection, singleKey(random), callback);
       case SPAN -> callback -> send(connection, span(random), callback);
       case PAGE -> new Paginator(connection, random.nextInt(benchmarkKeys.count()));
@@ -114,19 +115,19 @@ public record RangeWorkload(
   /// Pages through to the last key, then starts over at a new revision.
   private final class Paginator implements LoadWorker {
     private final Connection connection;
-    private long next;
+    private long nextKeyIndex;
     private long revision; // 0 means the current revision
 
     Paginator(Connection connection, long first) {
       this.connection = connection;
-      this.next = first;
+      this.nextKeyIndex = first;
     }
 
     @Override
     public void startOperation(OperationCallback callback) {
       RangeRequest page =
           RangeRequest.newBuilder()
-              .setKey(benchmarkKeys.key(next))
+              .setKey(benchmarkKeys.key(nextKeyIndex))
               .setRangeEnd(benchmarkKeys.end())
               .setLimit(size)
               .setRevision(revision)
@@ -138,15 +139,15 @@ public record RangeWorkload(
     private void onPage(byte[] response, OperationCallback callback) {
       int keyCount = countKeys(response);
       if (keyCount == 0) {
-        next = 0;
+        nextKeyIndex = 0;
         revision = 0;
         callback.onFailure(Status.NOT_FOUND);
         return;
       }
-      next += keyCount;
+      nextKeyIndex += keyCount;
       revision = revision == 0 ? RawResponses.revision(response) : revision;
-      if (next >= benchmarkKeys.count()) {
-        next = 0;
+      if (nextKeyIndex >= benchmarkKeys.count()) {
+        nextKeyIndex = 0;
         revision = 0;
       }
       callback.onSuccess("page", keyCount);

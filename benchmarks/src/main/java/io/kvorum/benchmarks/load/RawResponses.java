@@ -56,7 +56,7 @@ final class RawResponses {
   }
 
   /// Returns a descriptor whose responses are received in full but never copied to the heap.
-  static <ReqT> MethodDescriptor<ReqT, byte[]> discarded(MethodDescriptor<ReqT, ?> method) {
+  static <ReqT> MethodDescriptor<ReqT, byte[]> discarding(MethodDescriptor<ReqT, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), DISCARD).build();
   }
 
@@ -73,12 +73,12 @@ final class RawResponses {
     try {
       CodedInputStream in = CodedInputStream.newInstance(response);
       for (int i = 0; i < path.length - 1; i++) {
-        if (!find(in, path[i])) {
+        if (!skipToField(in, path[i])) {
           return 0;
         }
         int _ = in.pushLimit(in.readRawVarint32());
       }
-      return find(in, path[path.length - 1]) ? in.readRawVarint64() : 0;
+      return skipToField(in, path[path.length - 1]) ? in.readRawVarint64() : 0;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -97,22 +97,22 @@ final class RawResponses {
 
   private static int count(CodedInputStream in, int[] path, int depth) throws IOException {
     int count = 0;
-    while (find(in, path[depth])) {
+    while (skipToField(in, path[depth])) {
       int length = in.readRawVarint32();
       if (depth == path.length - 1) {
         count++;
         in.skipRawBytes(length);
       } else {
-        int outer = in.pushLimit(length);
+        int oldLimit = in.pushLimit(length);
         count += count(in, path, depth + 1);
-        in.popLimit(outer);
+        in.popLimit(oldLimit);
       }
     }
     return count;
   }
 
   /// Advances past the tag of the field's next occurrence.
-  private static boolean find(CodedInputStream in, int field) throws IOException {
+  private static boolean skipToField(CodedInputStream in, int field) throws IOException {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (WireFormat.getTagFieldNumber(tag) == field) {
         return true;

@@ -34,7 +34,7 @@ final class RequestSlot implements OperationCallback {
   /// @param delayNanos an offset that staggers the slots evenly across the interval
   void start(long delayNanos) {
     startNanos = System.nanoTime() + delayNanos - intervalNanos;
-    connection.loop().execute(this::next);
+    connection.loop().execute(this::scheduleNext);
   }
 
   void stop() {
@@ -44,16 +44,19 @@ final class RequestSlot implements OperationCallback {
   @Override
   public void onSuccess(String kind, long units) {
     connection.recorder().recordSuccess(kind, System.nanoTime() - startNanos, units);
-    next();
+    scheduleNext();
   }
 
   @Override
   public void onFailure(Status status) {
     connection.recorder().recordFailure(status);
-    var _ = connection.loop().schedule(this::next, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
+    var _ =
+        connection
+            .loop()
+            .schedule(this::scheduleNext, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void next() {
+  private void scheduleNext() {
     if (stopped) {
       finished.countDown();
       return;

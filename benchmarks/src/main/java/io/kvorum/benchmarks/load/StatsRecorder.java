@@ -12,7 +12,7 @@ final class StatsRecorder {
   private long units;
 
   void recordSuccess(String kind, long nanos, long operationUnits) {
-    LoadStats.histogramOf(latencies, kind).recordValue(Math.max(0, nanos));
+    LoadStats.getOrCreateHistogram(latencies, kind).recordValue(Math.max(0, nanos));
     addUnits(operationUnits);
   }
 

@@ -11,9 +11,9 @@ import io.kvorum.proto.etcd.WatchResponse;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Each worker repeatedly watches all keys from a past revision until it has received `events`
+/// Each worker repeatedly watches all keys from a past revision until it has received `eventCount`
 /// events.
-public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevision, int events)
+public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevision, int eventCount)
     implements Workload {
   private static final MethodDescriptor<WatchRequest, byte[]> WATCH =
       RawResponses.of(WatchGrpc.getWatchMethod());
@@ -27,7 +27,7 @@ public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevisi
     private final Connection connection;
     private final OperationCallback callback;
     private @Nullable ClientCall<WatchRequest, byte[]> call;
-    private int received;
+    private int receivedEvents;
     private boolean finished;
 
     WatchCall(Connection connection, OperationCallback callback) {
@@ -48,12 +48,12 @@ public record UnsyncedWatchWorkload(BenchmarkKeys benchmarkKeys, long fromRevisi
 
     @Override
     public void onMessage(byte[] response) {
-      received += RawResponses.count(response, WatchResponse.EVENTS_FIELD_NUMBER);
+      receivedEvents += RawResponses.count(response, WatchResponse.EVENTS_FIELD_NUMBER);
       ClientCall<WatchRequest, byte[]> open = call;
-      if (received >= events && open != null && !finished) {
+      if (receivedEvents >= eventCount && open != null && !finished) {
         finished = true;
         open.cancel("all events have been received", null);
-        callback.onSuccess("unsynced watch", received);
+        callback.onSuccess("unsynced watch", receivedEvents);
       }
     }
 

@@ -29,11 +29,15 @@ final class CompactionImpact {
     for (int round = 0; round < ROUNDS; round++) {
       server.fill(SingleMemberFixture.SMALL_KEYSPACE, OLD_VERSIONS);
       double before = measurePuts(server, () -> 0L).p99();
-      Window during = measurePuts(server, () -> compact(server));
-      ratios.add(during.p99() / before);
+      Window duringCompaction = measurePuts(server, () -> compact(server));
+      ratios.add(duringCompaction.p99() / before);
       details.append(
           String.format(
-              Locale.ROOT, " %.1f → %.1f (%d ms),", before, during.p99(), during.taskMillis()));
+              Locale.ROOT,
+              " %.1f → %.1f (%d ms),",
+              before,
+              duringCompaction.p99(),
+              duringCompaction.taskMillis()));
     }
     details.setLength(details.length() - 1);
     return List.of(
@@ -54,12 +58,12 @@ final class CompactionImpact {
   /// Runs puts and starts the task partway through the measurement.
   private static Window measurePuts(SingleMemberFixture server, Task task)
       throws IOException, InterruptedException {
-    CompletableFuture<LoadResult> running =
+    CompletableFuture<LoadResult> loadFuture =
         CompletableFuture.supplyAsync(
             () -> {
               try {
-                return server.runAt(
-                    server.halfLoad(),
+                return server.runAtRate(
+                    server.halfLoadRate(),
                     new PutWorkload(SingleMemberFixture.SMALL_KEYSPACE, SingleMemberFixture.VALUES),
                     SETTLE_TIME,
                     WINDOW);
@@ -71,7 +75,7 @@ final class CompactionImpact {
     Thread.sleep(SETTLE_TIME.plusSeconds(1));
     long millis = task.run();
     try {
-      return new Window(running.join().millisAt(99), millis);
+      return new Window(loadFuture.join().percentileMillis(99), millis);
     } catch (CompletionException e) {
       throw new IOException("the workload failed", e);
     }

@@ -27,14 +27,14 @@ final class JvmPauseImpact {
   static List<MeasurementResult> measure(SingleMemberFixture server)
       throws IOException, InterruptedException {
     Path log = Path.of(System.getProperty("kvorum.safepoints"));
-    long before = pauses(log).size();
+    long earlierPauseCount = readPauses(log).size();
     LoadResult result =
-        server.runAt(
-            server.halfLoad(),
+        server.runAtRate(
+            server.halfLoadRate(),
             new PutWorkload(SingleMemberFixture.SMALL_KEYSPACE, SingleMemberFixture.VALUES),
             SETTLE_TIME,
             DURATION);
-    List<Double> pauses = pauses(log).stream().skip(before).sorted().toList();
+    List<Double> pauses = readPauses(log).stream().skip(earlierPauseCount).sorted().toList();
     if (pauses.isEmpty()) {
       throw new IOException("no JVM pauses found in " + log);
     }
@@ -45,11 +45,11 @@ final class JvmPauseImpact {
                 Locale.ROOT,
                 "%,.0f puts/s, p50 %.2f, p99 %.2f, p99.9 %.2f, p99.99 %.2f ms",
                 result.operationsPerSecond(),
-                result.millisAt(50),
-                result.millisAt(99),
-                result.millisAt(99.9),
-                result.millisAt(99.99)),
-            result.millisAt(100),
+                result.percentileMillis(50),
+                result.percentileMillis(99),
+                result.percentileMillis(99.9),
+                result.percentileMillis(99.99)),
+            result.percentileMillis(100),
             LIMIT_MILLIS,
             " ms"),
         new MeasurementResult(
@@ -66,7 +66,7 @@ final class JvmPauseImpact {
   }
 
   /// The duration of each pause in milliseconds.
-  private static List<Double> pauses(Path log) throws IOException {
+  private static List<Double> readPauses(Path log) throws IOException {
     return Files.readAllLines(log).stream()
         .map(PAUSE_PATTERN::matcher)
         .filter(Matcher::find)

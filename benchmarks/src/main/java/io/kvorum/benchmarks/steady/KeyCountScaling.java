@@ -4,7 +4,7 @@ import io.kvorum.benchmarks.load.BenchmarkKeys;
 import io.kvorum.benchmarks.load.LoadResult;
 import io.kvorum.benchmarks.load.PutWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload;
-import io.kvorum.benchmarks.load.RangeWorkload.Shape;
+import io.kvorum.benchmarks.load.RangeWorkload.AccessPattern;
 import io.kvorum.benchmarks.load.Workload;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,19 +39,19 @@ final class KeyCountScaling {
     server.fill(TEN_MILLION, TEN_MILLION.count());
     Sample tenMillion = sample(server, TEN_MILLION);
     List<MeasurementResult> results = new ArrayList<>();
-    results.add(cpu("put", million.put(), tenMillion.put()));
-    results.add(cpu("get", million.get(), tenMillion.get()));
+    results.add(compareCpu("put", million.putCpuMicros(), tenMillion.putCpuMicros()));
+    results.add(compareCpu("get", million.getCpuMicros(), tenMillion.getCpuMicros()));
     results.add(
         new MeasurementResult(
             "heap after a full collection with 10 M keys, compared with 1 M",
-            String.format(Locale.ROOT, "%.1f → %.1f MiB", million.heap(), tenMillion.heap()),
-            tenMillion.heap() / million.heap(),
+            String.format(Locale.ROOT, "%.1f → %.1f MiB", million.heapMib(), tenMillion.heapMib()),
+            tenMillion.heapMib() / million.heapMib(),
             MAX_HEAP_RATIO,
             "×"));
     return results;
   }
 
-  private static MeasurementResult cpu(String operation, double million, double tenMillion) {
+  private static MeasurementResult compareCpu(String operation, double million, double tenMillion) {
     return new MeasurementResult(
         "CPU time per " + operation + " with 10 M keys, compared with 1 M",
         String.format(Locale.ROOT, "%.1f → %.1f µs", million, tenMillion),
@@ -62,17 +62,18 @@ final class KeyCountScaling {
 
   /// The results for one key count.
   ///
-  /// @param put CPU time per put, in microseconds
-  /// @param get CPU time per get, in microseconds
-  /// @param heap heap usage in MiB
-  private record Sample(double put, double get, double heap) {}
+  /// @param putCpuMicros CPU time per put, in microseconds
+  /// @param getCpuMicros CPU time per get, in microseconds
+  /// @param heapMib heap usage in MiB
+  private record Sample(double putCpuMicros, double getCpuMicros, double heapMib) {}
 
   private static Sample sample(SingleMemberFixture server, BenchmarkKeys benchmarkKeys)
       throws IOException, InterruptedException {
     return new Sample(
         cpuMicrosPerOperation(server, new PutWorkload(benchmarkKeys, SingleMemberFixture.VALUES)),
-        cpuMicrosPerOperation(server, new RangeWorkload(benchmarkKeys, Shape.KEY, 1, false)),
-        heap(server.member().pid()));
+        cpuMicrosPerOperation(
+            server, new RangeWorkload(benchmarkKeys, AccessPattern.KEY, 1, false)),
+        heapMib(server.member().pid()));
   }
 
   private static double cpuMicrosPerOperation(SingleMemberFixture server, Workload workload)
@@ -81,7 +82,7 @@ final class KeyCountScaling {
     return result.serverMicrosPerOperation();
   }
 
-  private static double heap(long pid) throws IOException, InterruptedException {
+  private static double heapMib(long pid) throws IOException, InterruptedException {
     var _ = jcmd(pid, "GC.run");
     Matcher used = HEAP_USED_PATTERN.matcher(jcmd(pid, "GC.heap_info"));
     long kibibytes = used.results().mapToLong(match -> Long.parseLong(match.group(1))).sum();

@@ -10,7 +10,7 @@ import java.util.Locale;
 /// @param unit the unit suffix for both
 record MeasurementResult(
     String description, String details, double value, double limit, String unit) {
-  static final String HEADING =
+  static final String TABLE_HEADER =
       "| measurement | details | result | limit | |\n|---|---|---|---|---|";
 
   String row() {

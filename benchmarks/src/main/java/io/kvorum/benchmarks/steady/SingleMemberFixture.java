@@ -36,12 +36,12 @@ final class SingleMemberFixture implements AutoCloseable {
 
   private final Path directory;
   private final Cluster cluster;
-  private final double halfLoad; // puts per second
+  private final double halfLoadRate; // puts per second
 
   SingleMemberFixture() throws IOException, InterruptedException {
     directory = Files.createTempDirectory("steady");
     cluster = Cluster.builder(directory).size(1).flags(FLAGS).start();
-    halfLoad =
+    halfLoadRate =
         run(new PutWorkload(SMALL_KEYSPACE, VALUES), WARM_UP, Duration.ofSeconds(5))
                 .operationsPerSecond()
             / 2;
@@ -52,8 +52,8 @@ final class SingleMemberFixture implements AutoCloseable {
   }
 
   /// Half of the member's peak put throughput with 16 connections and 16 in-flight operations each.
-  double halfLoad() {
-    return halfLoad;
+  double halfLoadRate() {
+    return halfLoadRate;
   }
 
   long revision() {
@@ -75,7 +75,7 @@ final class SingleMemberFixture implements AutoCloseable {
     return run(workload, plan(warmUp, duration));
   }
 
-  LoadResult runAt(double rate, Workload workload, Duration warmUp, Duration duration)
+  LoadResult runAtRate(double rate, Workload workload, Duration warmUp, Duration duration)
       throws IOException, InterruptedException {
     return run(workload, plan(warmUp, duration).withRate(rate));
   }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /// Runs the selected measurements in this package and overwrites the previous results.
 public final class StabilityBenchmark {
-  private static final Map<String, Measurement> ALL =
+  private static final Map<String, Measurement> MEASUREMENTS =
       new TreeMap<>(
           Map.of(
               "compaction", CompactionImpact::measure,
@@ -33,9 +33,10 @@ public final class StabilityBenchmark {
   ///
   /// @param names the measurements to run; all of them if empty
   public static void main(String[] names) throws IOException, InterruptedException {
-    List<String> selected = names.length == 0 ? List.copyOf(ALL.keySet()) : List.of(names);
-    if (!ALL.keySet().containsAll(selected)) {
-      System.err.println("available measurements: " + ALL.keySet() + "; requested: " + selected);
+    List<String> selected = names.length == 0 ? List.copyOf(MEASUREMENTS.keySet()) : List.of(names);
+    if (!MEASUREMENTS.keySet().containsAll(selected)) {
+      System.err.println(
+          "available measurements: " + MEASUREMENTS.keySet() + "; requested: " + selected);
       System.exit(2);
     }
     List<String> lines = new ArrayList<>();
@@ -45,11 +46,11 @@ public final class StabilityBenchmark {
     lines.add(
         RunInfo.summary() + ". Explanation: [performance](../../docs/reference/performance.md).");
     lines.add("");
-    lines.add(MeasurementResult.HEADING);
+    lines.add(MeasurementResult.TABLE_HEADER);
     for (String name : selected) {
       System.out.println(name + ":");
       try (SingleMemberFixture server = new SingleMemberFixture()) {
-        for (MeasurementResult result : requireNonNull(ALL.get(name)).run(server)) {
+        for (MeasurementResult result : requireNonNull(MEASUREMENTS.get(name)).run(server)) {
           System.out.println(result.row());
           lines.add(result.row());
         }

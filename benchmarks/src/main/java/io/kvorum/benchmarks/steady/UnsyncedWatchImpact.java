@@ -30,7 +30,7 @@ final class UnsyncedWatchImpact {
     long fromRevision = server.revision() + 1;
     server.fill(SingleMemberFixture.SMALL_KEYSPACE, LAG_REVISIONS, 1);
     return List.of(
-        measure(server, fromRevision, server.halfLoad(), "at half load"),
+        measure(server, fromRevision, server.halfLoadRate(), "at half load"),
         measure(server, fromRevision, 0, "at full load, where puts and watchers share the cores"));
   }
 
@@ -45,20 +45,20 @@ final class UnsyncedWatchImpact {
         new StringBuilder("puts/s and p50 in ms per round (the result is the median):");
     for (int round = 0; round < ROUNDS; round++) {
       LoadResult baseline = measurePuts(server, rate);
-      CompletableFuture<LoadResult> watching =
+      CompletableFuture<LoadResult> watchFuture =
           CompletableFuture.supplyAsync(
               () -> watch(server, fromRevision), SingleMemberFixture.THREAD_PER_TASK);
       LoadResult withWatchers = measurePuts(server, rate);
-      LoadResult watchResult = watching.join();
+      LoadResult watchResult = watchFuture.join();
       ratios.add(baseline.operationsPerSecond() / withWatchers.operationsPerSecond());
       details.append(
           String.format(
               Locale.ROOT,
               " %,.0f, %.2f → %,.0f, %.2f with %,.0f events/s;",
               baseline.operationsPerSecond(),
-              baseline.millisAt(50),
+              baseline.percentileMillis(50),
               withWatchers.operationsPerSecond(),
-              withWatchers.millisAt(50),
+              withWatchers.percentileMillis(50),
               watchResult.unitsPerSecond()));
     }
     details.setLength(details.length() - 1);
@@ -72,7 +72,7 @@ final class UnsyncedWatchImpact {
 
   private static LoadResult measurePuts(SingleMemberFixture server, double rate)
       throws IOException, InterruptedException {
-    return server.runAt(
+    return server.runAtRate(
         rate,
         new PutWorkload(SingleMemberFixture.SMALL_KEYSPACE, SingleMemberFixture.VALUES),
         SETTLE_TIME,

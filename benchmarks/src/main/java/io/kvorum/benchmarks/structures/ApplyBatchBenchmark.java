@@ -64,9 +64,9 @@ public class ApplyBatchBenchmark {
               .setValue(BenchmarkData.value(random))
               .build();
       puts.add(encode(LogCommand.newBuilder().setPut(put)));
-      compareAndPuts.add(encode(LogCommand.newBuilder().setTxn(ifPresent(put))));
+      compareAndPuts.add(encode(LogCommand.newBuilder().setTxn(putIfPresent(put))));
     }
-    scratch = ScratchStore.bootstrapped();
+    scratch = ScratchStore.openBootstrapped();
     applier = new StandaloneApplier(scratch.store(), batch);
     applier.apply(puts);
   }
@@ -78,7 +78,7 @@ public class ApplyBatchBenchmark {
 
   /// Builds a transaction whose compare always succeeds for an existing key, so that it can be
   /// applied repeatedly.
-  private static TxnRequest ifPresent(PutRequest put) {
+  private static TxnRequest putIfPresent(PutRequest put) {
     Compare guard =
         Compare.newBuilder()
             .setKey(put.getKey())
@@ -110,7 +110,7 @@ public class ApplyBatchBenchmark {
     }
     applier.apply(commands.subList(next, next + ENTRIES));
     next += ENTRIES;
-    return applier.applied();
+    return applier.appliedCount();
   }
 
   @TearDown
@@ -118,7 +118,7 @@ public class ApplyBatchBenchmark {
     applier.close();
     MvccStore store = scratch.store();
     boolean isComplete =
-        store.currentRevision() == 1 + applier.applied() && store.liveKeys() == KEYS;
+        store.currentRevision() == 1 + applier.appliedCount() && store.liveKeyCount() == KEYS;
     scratch.close();
     if (!isComplete) {
       throw new IllegalStateException("not every command created a revision");

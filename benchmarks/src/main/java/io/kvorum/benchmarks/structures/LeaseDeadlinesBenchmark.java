@@ -40,7 +40,7 @@ public class LeaseDeadlinesBenchmark {
   private static final int[] IDS = BenchmarkData.shuffled(LEASES);
 
   private static Lease lease(int position, long ttlSeconds, long grantIndex) {
-    return Lease.granted(
+    return Lease.create(
         new LeaseId(1L + IDS[position]), ttlSeconds, new LeaseGeneration(grantIndex));
   }
 
@@ -81,8 +81,8 @@ public class LeaseDeadlinesBenchmark {
         return;
       }
       nextTickNanos = nowNanos + TICK_NANOS;
-      if (!deadlines.takeExpired(nowNanos, LEASES_PER_TICK).isEmpty()
-          || !deadlines.takeCheckpoints(nowNanos, LEASES_PER_TICK).isEmpty()) {
+      if (!deadlines.pollExpired(nowNanos, LEASES_PER_TICK).isEmpty()
+          || !deadlines.pollCheckpoints(nowNanos, LEASES_PER_TICK).isEmpty()) {
         throw new IllegalStateException("a lease was not renewed in time");
       }
     }
@@ -113,7 +113,7 @@ public class LeaseDeadlinesBenchmark {
   @OperationsPerInvocation(LEASES_PER_TICK)
   public long expire(ExpiringLeases leases) {
     leases.nowNanos += LEASES_PER_TICK * STEP_NANOS;
-    List<Lease> expired = leases.deadlines.takeExpired(leases.nowNanos, LEASES_PER_TICK);
+    List<Lease> expired = leases.deadlines.pollExpired(leases.nowNanos, LEASES_PER_TICK);
     if (expired.size() != LEASES_PER_TICK) {
       throw new IllegalStateException(expired.size() + " leases expired instead of a full batch");
     }
@@ -121,7 +121,7 @@ public class LeaseDeadlinesBenchmark {
       leases.deadlines.onRevoked(lease.id());
       LeaseGeneration generation = new LeaseGeneration(leases.grantIndex++);
       leases.deadlines.onGranted(
-          Lease.granted(lease.id(), ROUND_SECONDS, generation), leases.nowNanos);
+          Lease.create(lease.id(), ROUND_SECONDS, generation), leases.nowNanos);
     }
     return leases.grantIndex;
   }

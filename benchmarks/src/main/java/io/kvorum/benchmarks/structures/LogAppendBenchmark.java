@@ -7,7 +7,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogIdentity;
@@ -73,20 +73,20 @@ public class LogAppendBenchmark {
   public void open() throws IOException {
     directory = ScratchStore.newDirectory();
     LogOptions options = LogOptions.defaults(System::nanoTime).withSync(syncMode);
-    DirectoryFiles files = DirectoryFiles.at(directory);
+    DirectoryFiles files = DirectoryFiles.openDirectory(directory);
     SegmentedLog.create(
-        files, IDENTITY, options, new SnapshotMarker(BOOTSTRAP_ENTRY, CONFIGURATION));
+        files, IDENTITY, options, new SnapshotMetadata(BOOTSTRAP_ENTRY, CONFIGURATION));
     log = SegmentedLog.open(files, IDENTITY, options, BOOTSTRAP_ENTRY::index).log();
   }
 
   @Benchmark
   public long append() throws IOException {
-    HardState committed = new HardState(TERM_AND_VOTE, lastIndex);
+    HardState hardState = new HardState(TERM_AND_VOTE, lastIndex);
     List<Entry> entries = new ArrayList<>(batch);
     for (int i = 0; i < batch; i++) {
       entries.add(new Entry(new EntryId(1, ++lastIndex), EntryKind.NORMAL, payload));
     }
-    log.append(List.of(new Persist(++sequence, Optional.of(committed), entries, Optional.empty())));
+    log.append(List.of(new Persist(++sequence, Optional.of(hardState), entries, Optional.empty())));
     if (lastIndex - compactedIndex >= COMPACTION_INTERVAL_ENTRIES) {
       compact();
     }
@@ -94,8 +94,9 @@ public class LogAppendBenchmark {
   }
 
   private void compact() throws IOException {
-    SnapshotMarker marker = new SnapshotMarker(new EntryId(1, lastIndex), CONFIGURATION);
-    log.append(List.of(new Persist(++sequence, Optional.empty(), List.of(), Optional.of(marker))));
+    SnapshotMetadata snapshot = new SnapshotMetadata(new EntryId(1, lastIndex), CONFIGURATION);
+    log.append(
+        List.of(new Persist(++sequence, Optional.empty(), List.of(), Optional.of(snapshot))));
     log.dropPrefix(lastIndex);
     compactedIndex = lastIndex;
   }

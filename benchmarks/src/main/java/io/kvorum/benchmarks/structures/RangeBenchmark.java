@@ -64,7 +64,7 @@ public class RangeBenchmark {
     for (int from = 0; from < keys; from += LOAD_BATCH_SIZE) {
       ApplyBatch batch = store.newBatch();
       for (int number = from; number < from + LOAD_BATCH_SIZE; number++) {
-        WriteTxn txn = batch.write();
+        WriteTxn txn = batch.beginWrite();
         var _ = txn.put(BenchmarkData.key(number), BenchmarkData.value(random), 0);
         var _ = txn.end();
       }
@@ -92,7 +92,7 @@ public class RangeBenchmark {
   @Benchmark
   public RangeResult first500OfAll() {
     RangeResult page = read(RangeQuery.all(KeyRange.all()).withLimit(500), CURRENT_REVISION, 500);
-    check(KEYS, page.count());
+    checkCount(KEYS, page.count());
     return page;
   }
 
@@ -114,7 +114,7 @@ public class RangeBenchmark {
         blackhole.consume(chunk);
       }
     }
-    check(10_000, rows);
+    checkCount(10_000, rows);
   }
 
   private KeyRange randomRange(int keys, int rows) {
@@ -125,12 +125,12 @@ public class RangeBenchmark {
   private RangeResult read(RangeQuery query, long revision, int rows) {
     try (ReadTxn txn = scratch.store().read()) {
       RangeResult result = txn.range(query, revision);
-      check(rows, result.kvs().size());
+      checkCount(rows, result.kvs().size());
       return result;
     }
   }
 
-  private static void check(long expected, long read) {
+  private static void checkCount(long expected, long read) {
     if (read != expected) {
       throw new IllegalStateException(read + " keys were read, expected " + expected);
     }

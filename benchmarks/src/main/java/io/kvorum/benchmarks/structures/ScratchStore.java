@@ -22,7 +22,7 @@ record ScratchStore(Path directory, MvccStore store) implements AutoCloseable {
   }
 
   /// Creates a store for an applier, bootstrapped as a single-member cluster.
-  static ScratchStore bootstrapped() throws IOException {
+  static ScratchStore openBootstrapped() throws IOException {
     Path directory = newDirectory();
     try (MvccStore initial = openIn(directory).store()) {
       ApplyBatch batch = initial.newBatch();

@@ -6,7 +6,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.apply.Applier;
@@ -41,8 +41,8 @@ final class StandaloneApplier implements AutoCloseable {
 
   /// Creates the applier.
   ///
-  /// @param batch the number of entries per store batch
-  StandaloneApplier(MvccStore store, int batch) {
+  /// @param batchSize the number of entries per store batch
+  StandaloneApplier(MvccStore store, int batchSize) {
     ProposalTracker noProposals =
         new ProposalTracker(
             new ProposalId.Proposer(SELF, 1),
@@ -57,7 +57,7 @@ final class StandaloneApplier implements AutoCloseable {
             noProposals,
             new CompletionListener(),
             ApplyRecorder.NOOP,
-            limits.withBatch(batch, limits.batchBytes()),
+            limits.withBatch(batchSize, limits.batchBytes()),
             System::nanoTime);
     applier.start();
   }
@@ -77,7 +77,7 @@ final class StandaloneApplier implements AutoCloseable {
   }
 
   /// The number of entries applied.
-  long applied() {
+  long appliedCount() {
     return lastIndex;
   }
 
@@ -104,7 +104,7 @@ final class StandaloneApplier implements AutoCloseable {
     }
 
     @Override
-    public void install(SnapshotMarker snapshot) {
+    public void install(SnapshotMetadata snapshot) {
       throw new UnsupportedOperationException("unexpected snapshot");
     }
 

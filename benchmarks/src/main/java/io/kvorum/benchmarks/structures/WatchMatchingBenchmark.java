@@ -49,7 +49,7 @@ public class WatchMatchingBenchmark {
   private static final long NEVER_COMPACTED = -1;
 
   /// How watchers are distributed over the keys.
-  public enum Watched {
+  public enum WatchPattern {
     /// All 10,000 watchers watch the key that is written.
     ONE_KEY,
     /// 10,000 watchers each watch a different key, one of which is written.
@@ -59,13 +59,13 @@ public class WatchMatchingBenchmark {
   }
 
   @Param({"ONE_KEY", "SINGLE_KEYS", "PREFIXES"})
-  public Watched watched;
+  public WatchPattern watchPattern;
 
   private final List<Change> changes = new ArrayList<>();
   private final CountingSink sink = new CountingSink();
   private ScratchStore scratch;
   private WatchHub hub;
-  private long published;
+  private long publishedCount;
 
   @Setup
   public void watch() throws IOException {
@@ -76,18 +76,18 @@ public class WatchMatchingBenchmark {
     for (int i = 0; i < STREAMS; i++) {
       streams.add(hub.open(sink, directExecutor));
     }
-    int watchers = watched == Watched.PREFIXES ? KEYS / KEYS_PER_PREFIX : KEYS;
+    int watchers = watchPattern == WatchPattern.PREFIXES ? KEYS / KEYS_PER_PREFIX : KEYS;
     for (int i = 0; i < watchers; i++) {
       streams.get(i % STREAMS).create(createRequest(range(i)));
     }
     SplittableRandom random = new SplittableRandom(1);
-    for (int number : BenchmarkData.shuffled(watched == Watched.ONE_KEY ? 1 : KEYS)) {
+    for (int number : BenchmarkData.shuffled(watchPattern == WatchPattern.ONE_KEY ? 1 : KEYS)) {
       changes.add(change(BenchmarkData.key(number), random));
     }
   }
 
   private KeyRange range(int watcher) {
-    return switch (watched) {
+    return switch (watchPattern) {
       case ONE_KEY -> KeyRange.single(BenchmarkData.key(0));
       case SINGLE_KEYS -> KeyRange.single(BenchmarkData.key(watcher));
       case PREFIXES -> KeyRange.of(prefix(watcher), prefix(watcher + 1));
@@ -116,8 +116,8 @@ public class WatchMatchingBenchmark {
 
   @Benchmark
   public long publish() {
-    Change change = changes.get((int) (published++ % changes.size()));
-    long revision = 1 + published;
+    Change change = changes.get((int) (publishedCount++ % changes.size()));
+    long revision = 1 + publishedCount;
     hub.publish(List.of(new ChangeSet(revision, List.of(change))), revision, NEVER_COMPACTED);
     return sink.events;
   }
@@ -126,7 +126,7 @@ public class WatchMatchingBenchmark {
   public void close() throws IOException {
     hub.close();
     scratch.close();
-    long expected = published * (watched == Watched.ONE_KEY ? KEYS : 1);
+    long expected = publishedCount * (watchPattern == WatchPattern.ONE_KEY ? KEYS : 1);
     if (sink.events != expected) {
       throw new IllegalStateException(sink.events + " events were delivered, expected " + expected);
     }

@@ -67,7 +67,7 @@ public class WriteBatchBenchmark {
     ApplyBatch applyBatch = scratch.store().newBatch();
     for (int i = 0; i < puts; i++) {
       int next = (int) (index++ % KEYS);
-      WriteTxn txn = applyBatch.write();
+      WriteTxn txn = applyBatch.beginWrite();
       var _ = txn.put(keys.get(next), values.get(next), 0);
       var _ = txn.end();
     }
@@ -80,7 +80,7 @@ public class WriteBatchBenchmark {
   @TearDown
   public void close() throws IOException {
     MvccStore store = scratch.store();
-    boolean isComplete = store.currentRevision() == 1 + index && store.liveKeys() == KEYS;
+    boolean isComplete = store.currentRevision() == 1 + index && store.liveKeyCount() == KEYS;
     scratch.close();
     if (!isComplete) {
       throw new IllegalStateException("the store contents do not match the puts");

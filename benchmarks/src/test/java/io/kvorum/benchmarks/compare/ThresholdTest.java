@@ -20,7 +20,7 @@ class ThresholdTest {
       double kvorum, double etcd, boolean absolute, boolean etcdOrAbsolute) {
     assertThat(Threshold.atMost(BenchmarkMetric.KEEP_ALIVE, 25).isMet(kvorum, etcd))
         .isEqualTo(absolute);
-    assertThat(Threshold.atMostEtcdOr(BenchmarkMetric.LIST, 25).isMet(kvorum, etcd))
+    assertThat(Threshold.atMostEtcdOrMillis(BenchmarkMetric.LIST, 25).isMet(kvorum, etcd))
         .isEqualTo(etcdOrAbsolute);
   }
 }

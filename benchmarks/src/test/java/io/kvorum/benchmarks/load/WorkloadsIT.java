@@ -2,7 +2,7 @@ package io.kvorum.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.benchmarks.load.RangeWorkload.Shape;
+import io.kvorum.benchmarks.load.RangeWorkload.AccessPattern;
 import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,10 +38,10 @@ class WorkloadsIT {
   static List<Arguments> workloads() {
     return List.of(
         Arguments.of("put", new PutWorkload(KEYS, VALUES), 1),
-        Arguments.of("range", new RangeWorkload(KEYS, Shape.KEY, 1, false), 1),
-        Arguments.of("range", new RangeWorkload(KEYS, Shape.SPAN, 500, true), 500),
-        Arguments.of("page", new RangeWorkload(KEYS, Shape.PAGE, 100, false), 1),
-        Arguments.of("range", new RangeWorkload(KEYS, Shape.STREAM, 700, false), 700),
+        Arguments.of("range", new RangeWorkload(KEYS, AccessPattern.KEY, 1, false), 1),
+        Arguments.of("range", new RangeWorkload(KEYS, AccessPattern.SPAN, 500, true), 500),
+        Arguments.of("page", new RangeWorkload(KEYS, AccessPattern.PAGE, 100, false), 1),
+        Arguments.of("range", new RangeWorkload(KEYS, AccessPattern.STREAM, 700, false), 700),
         Arguments.of("txn-put", new TxnPutWorkload(KEYS, VALUES, 10), 10),
         Arguments.of("txn-write", new TxnMixedWorkload(KEYS, VALUES, 0.5), 1),
         Arguments.of("compare-and-put", new CompareAndPutWorkload(KEYS, VALUES), 0),

@@ -20,7 +20,7 @@ public interface ClientCredentials {
     return builder -> builder.credentials(parts[0], secret).allowPlaintextCredentials();
   }
 
-  static ClientCredentials ofToken(String token) {
+  static ClientCredentials fromToken(String token) {
     return builder -> builder.token(token).allowPlaintextCredentials();
   }
 

@@ -74,15 +74,17 @@ public final class CommandContext implements AutoCloseable {
 
   /// The endpoints from `--discovery-srv`, or else from `--endpoints`.
   public List<String> endpoints() {
-    List<String> usable = new ArrayList<>();
+    List<String> usableEndpoints = new ArrayList<>();
     for (String endpoint : discover()) {
       if (options.insecureDiscovery || endpoint.startsWith("https://")) {
-        usable.add(endpoint);
+        usableEndpoints.add(endpoint);
       } else {
         warn("Ignoring insecure discovered endpoint " + endpoint);
       }
     }
-    return usable.isEmpty() ? options.endpoints.stream().map(String::strip).toList() : usable;
+    return usableEndpoints.isEmpty()
+        ? options.endpoints.stream().map(String::strip).toList()
+        : usableEndpoints;
   }
 
   private List<String> discover() {

@@ -149,6 +149,6 @@ final class GlobalOptions {
   ClientCredentials credentials() {
     return token.isEmpty()
         ? ClientCredentials.of(user, password, "Password: ")
-        : ClientCredentials.ofToken(token);
+        : ClientCredentials.fromToken(token);
   }
 }

@@ -32,12 +32,12 @@ final class AuthConfigParser {
     }
     try {
       builder.bcryptCost(flagValues.getInt("bcrypt-cost"));
-    } catch (ConfigException outOfRange) {
+    } catch (ConfigException e) {
       notices.add(
           Notice.warn(
               "use default bcrypt cost instead of the invalid given cost",
               Notice.field("given-cost", Long.toString(flagValues.getLong("bcrypt-cost"))),
-              Notice.field("default-cost", flagValues.defaultOf("bcrypt-cost"))));
+              Notice.field("default-cost", flagValues.getDefault("bcrypt-cost"))));
     }
   }
 
@@ -50,11 +50,11 @@ final class AuthConfigParser {
         throw invalidOptions();
       }
     }
-    Set<String> unknown = new TreeSet<>(options.keySet());
-    unknown.removeAll(JWT_OPTIONS);
-    if (!unknown.isEmpty()) {
+    Set<String> unknownKeys = new TreeSet<>(options.keySet());
+    unknownKeys.removeAll(JWT_OPTIONS);
+    if (!unknownKeys.isEmpty()) {
       notices.add(
-          Notice.warn("unknown JWT options", Notice.field("keys", String.join(",", unknown))));
+          Notice.warn("unknown JWT options", Notice.field("keys", String.join(",", unknownKeys))));
     }
     return options;
   }

@@ -59,7 +59,8 @@ final class DiscoveryConfigParser {
   private static Map<String, List<URI>> parseMembers(String list) throws InvalidFlagException {
     Map<String, List<URI>> members = new TreeMap<>();
     try {
-      InitialCluster.parse(list).forEach((name, urls) -> members.put(name, FlagValues.uris(urls)));
+      InitialCluster.parse(list)
+          .forEach((name, urls) -> members.put(name, FlagValues.toUris(urls)));
     } catch (ListenUrl.InvalidUrlException e) {
       throw InvalidFlagException.invalid("error setting up initial cluster: " + e.getMessage());
     }

@@ -13,12 +13,12 @@ final class Environment {
 
   private Environment() {}
 
-  /// Returns the flags set in the environment. Setting a flag both there and in `fromCommandLine`
+  /// Returns the flags set in the environment. Setting a flag both there and in `commandLineValues`
   /// is a fatal error, because the intent is ambiguous.
   static NavigableMap<String, String> read(
       Map<String, String> variables,
       FlagTable table,
-      Map<String, String> fromCommandLine,
+      Map<String, String> commandLineValues,
       List<Notice> notices)
       throws InvalidFlagException {
     NavigableMap<String, String> remaining = new TreeMap<>(variables);
@@ -30,10 +30,10 @@ final class Environment {
         continue;
       }
       if (flag.name().equals("version")) {
-        notices.add(unrecognized(variable));
+        notices.add(unrecognizedVariableWarning(variable));
         continue;
       }
-      if (fromCommandLine.containsKey(flag.name())) {
+      if (commandLineValues.containsKey(flag.name())) {
         throw InvalidFlagException.of(
             Notice.fatal(
                 "conflicting environment variable is shadowed by corresponding command-line flag"
@@ -49,7 +49,7 @@ final class Environment {
     }
     remaining.keySet().stream()
         .filter(name -> name.startsWith(PREFIX))
-        .forEach(name -> notices.add(unrecognized(name)));
+        .forEach(name -> notices.add(unrecognizedVariableWarning(name)));
     return values;
   }
 
@@ -66,7 +66,7 @@ final class Environment {
     return value;
   }
 
-  private static Notice unrecognized(String variable) {
+  private static Notice unrecognizedVariableWarning(String variable) {
     return Notice.warn(
         "unrecognized environment variable", Notice.field("environment-variable", variable));
   }

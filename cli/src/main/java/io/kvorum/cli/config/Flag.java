@@ -69,7 +69,7 @@ record Flag(
     /// `0`.
     static Optional<BigInteger> parseGoInteger(String text) {
       String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
-      int radix = radixOf(digits);
+      int radix = detectRadix(digits);
       String unprefixed = digits.substring(prefixLength(digits));
       try {
         if (unprefixed.startsWith("-") || unprefixed.startsWith("+")) {
@@ -82,7 +82,7 @@ record Flag(
       }
     }
 
-    private static int radixOf(String digits) {
+    private static int detectRadix(String digits) {
       if (digits.length() < 2 || digits.charAt(0) != '0') {
         return 10;
       }
@@ -107,7 +107,7 @@ record Flag(
   /// How the server handles the flag.
   sealed interface Policy {
     /// The value takes effect.
-    record Effective() implements Policy {}
+    record Supported() implements Policy {}
 
     /// The flag is accepted but ignored. A non-default value logs a warning that includes `reason`.
     record Ignored(String reason) implements Policy {}

@@ -227,7 +227,7 @@ final class FlagTable {
         cells[2].strip(),
         isChoice ? List.of(typeOrReplacement.split("/", -1)) : List.of(),
         cells[3].strip(),
-        cells.length == 4 ? new Policy.Effective() : parsePolicy(cells[4].strip()));
+        cells.length == 4 ? new Policy.Supported() : parsePolicy(cells[4].strip()));
   }
 
   private static Policy parsePolicy(String text) {

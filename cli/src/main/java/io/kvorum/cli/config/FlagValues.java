@@ -41,7 +41,7 @@ final class FlagValues {
       Flag flag = table.find(entry.getKey()).orElseThrow();
       String text = entry.getValue();
       switch (flag.policy()) {
-        case Policy.Effective effective -> effectiveValues.put(flag.name(), text);
+        case Policy.Supported supported -> effectiveValues.put(flag.name(), text);
         case Policy.Ignored(var reason) -> ignore(flag, text, reason, notices);
         case Policy.Unsupported(var reason) -> requireDefault(flag, text, reason);
         case Policy.ReplacedByGate(var gate) -> {
@@ -96,10 +96,10 @@ final class FlagValues {
 
   String getString(String name) {
     String value = explicitValues.get(name);
-    return value != null ? value : defaultOf(name);
+    return value != null ? value : getDefault(name);
   }
 
-  String defaultOf(String name) {
+  String getDefault(String name) {
     return table.find(name).orElseThrow().defaultValue();
   }
 
@@ -126,16 +126,16 @@ final class FlagValues {
   }
 
   /// Returns the URLs in a comma-separated value, sorted and without duplicates.
-  URI[] getUrls(String name) throws InvalidFlagException {
+  URI[] getUris(String name) throws InvalidFlagException {
     try {
-      return uris(ListenUrl.parseList(getString(name))).toArray(URI[]::new);
+      return toUris(ListenUrl.parseList(getString(name))).toArray(URI[]::new);
     } catch (ListenUrl.InvalidUrlException e) {
       throw InvalidFlagException.invalid("--" + name + ": " + e.getMessage());
     }
   }
 
-  static List<URI> uris(List<ListenUrl> getUrls) {
-    return getUrls.stream().map(url -> URI.create(url.value())).toList();
+  static List<URI> toUris(List<ListenUrl> urls) {
+    return urls.stream().map(url -> URI.create(url.value())).toList();
   }
 
   /// Returns the flag's value as a path, if it is set.

@@ -38,10 +38,10 @@ public final class GoDuration {
     Matcher matcher = COMPONENT.matcher(text);
     long sum = 0;
     while (matcher.lookingAt()) {
-      long unit = nanosPer(matcher.group(3));
+      long unit = nanosPerUnit(matcher.group(3));
       long integerPart = matcher.group(1).isEmpty() ? 0 : Long.parseLong(matcher.group(1));
       sum = Math.addExact(sum, Math.multiplyExact(integerPart, unit));
-      sum = Math.addExact(sum, fraction(matcher.group(2), unit));
+      sum = Math.addExact(sum, fractionToNanos(matcher.group(2), unit));
       matcher.region(matcher.end(), text.length());
     }
     if (matcher.regionStart() < text.length()) {
@@ -50,7 +50,7 @@ public final class GoDuration {
     return sum;
   }
 
-  private static long fraction(String digits, long unit) {
+  private static long fractionToNanos(String digits, long unit) {
     String significantDigits = digits.substring(0, Math.min(digits.length(), MAX_FRACTION_DIGITS));
     return significantDigits.isEmpty()
         ? 0
@@ -58,7 +58,7 @@ public final class GoDuration {
             (Long.parseLong(significantDigits) * (unit / Math.pow(10, significantDigits.length())));
   }
 
-  private static long nanosPer(String unit) {
+  private static long nanosPerUnit(String unit) {
     return switch (unit) {
       case "ns" -> 1L;
       case "us", "µs", "μs" -> 1_000L;
@@ -88,18 +88,18 @@ public final class GoDuration {
       text.append(magnitude.toMinutesPart()).append('m');
     }
     long nanos = magnitude.toSecondsPart() * NANOS_PER_SECOND + magnitude.toNanosPart();
-    return text.append(decimal(nanos, NANOS_PER_SECOND)).append('s').toString();
+    return text.append(formatDecimal(nanos, NANOS_PER_SECOND)).append('s').toString();
   }
 
   private static String formatSubsecond(long nanos) {
     if (nanos >= 1_000_000) {
-      return decimal(nanos, 1_000_000) + "ms";
+      return formatDecimal(nanos, 1_000_000) + "ms";
     }
-    return nanos >= 1_000 ? decimal(nanos, 1_000) + "µs" : nanos + "ns";
+    return nanos >= 1_000 ? formatDecimal(nanos, 1_000) + "µs" : nanos + "ns";
   }
 
   /// Formats `value / unit` without trailing zeros. `unit` must be a power of ten.
-  private static String decimal(long value, long unit) {
+  private static String formatDecimal(long value, long unit) {
     String fraction = Long.toString(unit + value % unit).substring(1).replaceFirst("0+$", "");
     return value / unit + (fraction.isEmpty() ? "" : "." + fraction);
   }

@@ -79,11 +79,12 @@ final class GoFlagParser {
 
   private static RawFlag split(String argument) {
     String withoutDashes = argument.substring(argument.startsWith("--") ? 2 : 1);
-    int equals = withoutDashes.indexOf('=');
-    return equals <= 0
-        ? new RawFlag(equals == 0 ? "" : withoutDashes, Optional.empty())
+    int equalsIndex = withoutDashes.indexOf('=');
+    return equalsIndex <= 0
+        ? new RawFlag(equalsIndex == 0 ? "" : withoutDashes, Optional.empty())
         : new RawFlag(
-            withoutDashes.substring(0, equals), Optional.of(withoutDashes.substring(equals + 1)));
+            withoutDashes.substring(0, equalsIndex),
+            Optional.of(withoutDashes.substring(equalsIndex + 1)));
   }
 
   /// Returns Go's error message if `value` is not a valid value for `flag`.

@@ -20,15 +20,15 @@ final class LoggingConfigParser {
       throw InvalidFlagException.invalid(
           "unknown logger option \"" + flagValues.getString("logger") + "\"");
     }
-    List<LogConfig.LogOutput> outputs = outputs(flagValues.getList("log-outputs"));
+    List<LogConfig.LogOutput> outputs = parseOutputs(flagValues.getList("log-outputs"));
     return new LogConfig(
-        level(flagValues.getString("log-level")),
-        format(flagValues.getString("log-format")),
+        parseLevel(flagValues.getString("log-level")),
+        parseFormat(flagValues.getString("log-format")),
         outputs,
-        rotation(flagValues, outputs));
+        parseRotation(flagValues, outputs));
   }
 
-  private static LogConfig.LogLevel level(String text) throws InvalidFlagException {
+  private static LogConfig.LogLevel parseLevel(String text) throws InvalidFlagException {
     return switch (text) {
       case "debug" -> LogConfig.LogLevel.DEBUG;
       case "info", "" -> LogConfig.LogLevel.INFO;
@@ -38,7 +38,7 @@ final class LoggingConfigParser {
     };
   }
 
-  private static LogConfig.LogFormat format(String text) throws InvalidFlagException {
+  private static LogConfig.LogFormat parseFormat(String text) throws InvalidFlagException {
     return switch (text) {
       case "json", "" -> LogConfig.LogFormat.JSON;
       case "console" -> LogConfig.LogFormat.CONSOLE;
@@ -47,7 +47,8 @@ final class LoggingConfigParser {
   }
 
   /// `systemd/journal` maps to stderr, which the journal captures.
-  private static List<LogConfig.LogOutput> outputs(List<String> names) throws InvalidFlagException {
+  private static List<LogConfig.LogOutput> parseOutputs(List<String> names)
+      throws InvalidFlagException {
     if (names.contains("default") && names.size() > 1) {
       throw InvalidFlagException.invalid("multi logoutput for \"default\" is not supported yet");
     }
@@ -69,7 +70,7 @@ final class LoggingConfigParser {
     return outputs.isEmpty() ? List.of(new LogConfig.LogOutput.StandardError()) : outputs;
   }
 
-  private static Optional<LogConfig.LogRotation> rotation(
+  private static Optional<LogConfig.LogRotation> parseRotation(
       FlagValues flagValues, List<LogConfig.LogOutput> outputs) throws InvalidFlagException {
     if (!flagValues.getBoolean("enable-log-rotation")) {
       return Optional.empty();
@@ -80,11 +81,11 @@ final class LoggingConfigParser {
       throw InvalidFlagException.invalid(
           "--log-outputs requires a single file path when --enable-log-rotation is set");
     }
-    return Optional.of(rotation(flagValues.getString("log-rotation-config-json")));
+    return Optional.of(parseRotation(flagValues.getString("log-rotation-config-json")));
   }
 
   /// Parses the rotation config. JSON is a subset of YAML, so the YAML parser is used.
-  private static LogConfig.LogRotation rotation(String json) throws InvalidFlagException {
+  private static LogConfig.LogRotation parseRotation(String json) throws InvalidFlagException {
     Object tree;
     try {
       tree = new Load(LoadSettings.builder().build()).loadFromString(json);

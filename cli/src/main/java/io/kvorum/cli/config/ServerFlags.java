@@ -49,9 +49,9 @@ public final class ServerFlags {
       if (TABLE.find(name).filter(Flag::isSecret).isEmpty()) {
         continue;
       }
-      int equals = argument.indexOf('=');
-      if (equals >= 0) {
-        redacted.set(i, argument.substring(0, equals) + "=***");
+      int equalsIndex = argument.indexOf('=');
+      if (equalsIndex >= 0) {
+        redacted.set(i, argument.substring(0, equalsIndex) + "=***");
       } else if (i + 1 < redacted.size()) {
         redacted.set(i + 1, "***");
       }
@@ -81,14 +81,14 @@ public final class ServerFlags {
     }
     return switch (GoFlagParser.parse(arguments, TABLE)) {
       case GoFlagParser.Result.HelpRequested helpRequested ->
-          new CommandLine.Print(Usage.flags(TABLE), Usage.SYNOPSIS, 0);
+          new CommandLine.Print(Usage.formatFlags(TABLE), Usage.SYNOPSIS, 0);
       case GoFlagParser.Result.UsageError(var message) ->
           new CommandLine.Print("", message + "\n" + Usage.SYNOPSIS, 2);
       case GoFlagParser.Result.UnexpectedArgument(var argument) ->
           new CommandLine.Print("", "\"" + argument + "\" is not a valid flag\n", 1);
       case GoFlagParser.Result.Parsed(var values) ->
           Flag.Kind.parseBool(values.getOrDefault("version", "false")).orElse(false)
-              ? new CommandLine.Print(Usage.version(reportedVersion(values)), "", 0)
+              ? new CommandLine.Print(Usage.formatVersion(reportedVersion(values)), "", 0)
               : buildConfig(values, environment, defaultHost);
     };
   }

@@ -13,11 +13,11 @@ final class TlsConfigParser {
       throws InvalidFlagException {
     builder
         .tlsVersions(
-            version(flagValues.getString("tls-min-version"), TlsOptions.Version.TLS_1_2),
-            version(flagValues.getString("tls-max-version"), TlsOptions.Version.TLS_1_3))
-        .clientTls(options(flagValues, "", "client", notices))
+            parseVersion(flagValues.getString("tls-min-version"), TlsOptions.Version.TLS_1_2),
+            parseVersion(flagValues.getString("tls-max-version"), TlsOptions.Version.TLS_1_3))
+        .clientTls(parseOptions(flagValues, "", "client", notices))
         .peerTls(
-            options(flagValues, "peer-", "peer", notices)
+            parseOptions(flagValues, "peer-", "peer", notices)
                 .withAllowedCommonNames(flagValues.getList("peer-cert-allowed-cn"))
                 .withSanVerification(!flagValues.getBoolean("peer-skip-client-san-verification")))
         .cipherSuites(flagValues.getList("cipher-suites"));
@@ -27,7 +27,7 @@ final class TlsConfigParser {
   ///
   /// @param prefix the prefix of most of this endpoint's flags: empty or `peer-`
   /// @param endpoint `client` or `peer`, which prefixes the remaining flags
-  private static TlsOptions options(
+  private static TlsOptions parseOptions(
       FlagValues flagValues, String prefix, String endpoint, List<Notice> notices)
       throws InvalidFlagException {
     Optional<FlagValues.KeyPair> server =
@@ -53,7 +53,7 @@ final class TlsConfigParser {
         .withAllowedHostnames(flagValues.getList(endpoint + "-cert-allowed-hostname"));
   }
 
-  private static TlsOptions.Version version(String name, TlsOptions.Version defaultVersion)
+  private static TlsOptions.Version parseVersion(String name, TlsOptions.Version defaultVersion)
       throws InvalidFlagException {
     return switch (name) {
       case "" -> defaultVersion;

@@ -25,8 +25,8 @@ final class UrlConfigParser {
       throw InvalidFlagException.invalid(
           "--advertise-client-urls is required when --listen-client-urls is set explicitly");
     }
-    URI[] listenPeerUrls = flagValues.getUrls("listen-peer-urls");
-    URI[] peerUrls = flagValues.getUrls("initial-advertise-peer-urls");
+    URI[] listenPeerUrls = flagValues.getUris("listen-peer-urls");
+    URI[] peerUrls = flagValues.getUris("initial-advertise-peer-urls");
     if (!flagValues.isSet("initial-advertise-peer-urls")
         && defaultHost.isPresent()
         && Arrays.stream(listenPeerUrls).anyMatch(url -> "0.0.0.0".equals(url.getHost()))) {
@@ -35,11 +35,11 @@ final class UrlConfigParser {
       peerUrls[0] = URI.create(peerUrls[0].toString().replace("localhost", host));
     }
     builder
-        .advertiseClientUrls(flagValues.getUrls("advertise-client-urls"))
+        .advertiseClientUrls(flagValues.getUris("advertise-client-urls"))
         .initialAdvertisePeerUrls(peerUrls)
         .listenPeerUrls(listenPeerUrls)
-        .listenClientUrls(flagValues.getUrls("listen-client-urls"))
-        .listenClientHttpUrls(flagValues.getUrls("listen-client-http-urls"))
-        .listenMetricsUrls(flagValues.getUrls("listen-metrics-urls"));
+        .listenClientUrls(flagValues.getUris("listen-client-urls"))
+        .listenClientHttpUrls(flagValues.getUris("listen-client-http-urls"))
+        .listenMetricsUrls(flagValues.getUris("listen-metrics-urls"));
   }
 }

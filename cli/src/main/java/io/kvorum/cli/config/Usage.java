@@ -29,7 +29,7 @@ final class Usage {
 
   private Usage() {}
 
-  static String flags(FlagTable table) {
+  static String formatFlags(FlagTable table) {
     StringBuilder text = new StringBuilder();
     table
         .sections()
@@ -45,7 +45,7 @@ final class Usage {
   private static void append(StringBuilder text, Flag flag) {
     String note =
         switch (flag.policy()) {
-          case Flag.Policy.Effective effective -> "";
+          case Flag.Policy.Supported supported -> "";
           case Flag.Policy.Ignored(var reason) -> "No effect: " + reason + ".";
           case Flag.Policy.Unsupported(var reason) -> "Unsupported: " + reason + ".";
           case Flag.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";
@@ -61,7 +61,7 @@ final class Usage {
   }
 
   /// Returns the four-line version output. Tools parse the first line.
-  static String version(String etcdVersion) {
+  static String formatVersion(String etcdVersion) {
     return """
         etcd Version: %s
         Git SHA: %s

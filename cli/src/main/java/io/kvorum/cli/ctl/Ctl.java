@@ -28,7 +28,7 @@ public final class Ctl {
   /// Builds the command tree. Reflecting over every command takes longer than running one, so the
   /// tree holds only the requested command if the arguments name it unambiguously.
   static CommandLine commands(CommandContext context, List<String> arguments) {
-    List<Object> all =
+    List<Object> allCommands =
         List.of(
             new GetCommand(context),
             new PutCommand(context),
@@ -52,17 +52,17 @@ public final class Ctl {
             new RoleCommand(context),
             new VersionCommand(context),
             new CompletionCommand());
-    String requested =
+    String requestedName =
         arguments.stream()
             .dropWhile(argument -> argument.startsWith("--") && argument.contains("="))
             .findFirst()
             .orElse("");
-    List<Object> matching =
-        all.stream().filter(command -> nameOf(command).equals(requested)).toList();
-    boolean needsAll = matching.isEmpty() || matching.getFirst() instanceof CompletionCommand;
+    List<Object> matches =
+        allCommands.stream().filter(command -> commandName(command).equals(requestedName)).toList();
+    boolean needsAll = matches.isEmpty() || matches.getFirst() instanceof CompletionCommand;
 
     CommandLine root = new CommandLine(new Ctl());
-    for (Object command : needsAll ? all : matching) {
+    for (Object command : needsAll ? allCommands : matches) {
       CommandLine subcommand = new CommandLine(command);
       if (command instanceof SnapshotGroup) {
         subcommand.addSubcommand(new SaveCommand(context));
@@ -72,7 +72,7 @@ public final class Ctl {
     return root;
   }
 
-  private static String nameOf(Object command) {
+  private static String commandName(Object command) {
     return Objects.requireNonNull(command.getClass().getAnnotation(Command.class)).name();
   }
 

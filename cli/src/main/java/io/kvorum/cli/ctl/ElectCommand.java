@@ -40,7 +40,8 @@ final class ElectCommand implements Runnable {
     if (proposal == null) {
       observe();
     } else {
-      HeldLock.run(context, name, proposal, HeldLock.DEFAULT_TTL, HeldLock::hold);
+      LockHolder.run(
+          context, name, proposal, LockHolder.DEFAULT_TTL, LockHolder::holdUntilInterrupted);
     }
   }
 

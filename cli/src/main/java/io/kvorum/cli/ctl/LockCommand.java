@@ -33,16 +33,16 @@ final class LockCommand implements Runnable {
 
   @Override
   public void run() {
-    Duration ttl = ttlSeconds > 0 ? Duration.ofSeconds(ttlSeconds) : HeldLock.DEFAULT_TTL;
-    HeldLock.run(
+    Duration ttl = ttlSeconds > 0 ? Duration.ofSeconds(ttlSeconds) : LockHolder.DEFAULT_TTL;
+    LockHolder.run(
         context,
         name,
         ByteString.EMPTY,
         ttl,
-        command.isEmpty() ? HeldLock::hold : this::runCommand);
+        command.isEmpty() ? LockHolder::holdUntilInterrupted : this::runCommand);
   }
 
-  private void runCommand(HeldLock lock) {
+  private void runCommand(LockHolder lock) {
     int exitCode =
         ChildProcess.run(
             command,

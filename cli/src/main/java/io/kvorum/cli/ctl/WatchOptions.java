@@ -44,7 +44,7 @@ final class WatchOptions {
       throw CommandException.badArguments("expected a command after --");
     }
     List<String> keys = positionals.subList(0, Math.max(0, positionals.size() - command.size()));
-    WatchSpec spec = WatchSpec.of(range(orFromEnvironment(keys, environment)));
+    WatchSpec spec = WatchSpec.of(range(resolveKeys(keys, environment)));
     if (revision > 0) {
       spec = spec.from(revision);
     }
@@ -54,8 +54,7 @@ final class WatchOptions {
     return new Subscription(progressNotify ? spec.withProgressNotify() : spec, command);
   }
 
-  private static List<String> orFromEnvironment(
-      List<String> keys, Map<String, String> environment) {
+  private static List<String> resolveKeys(List<String> keys, Map<String, String> environment) {
     String key = environment.getOrDefault(KEY_VARIABLE, "");
     String end = environment.getOrDefault(RANGE_END_VARIABLE, "");
     if (key.isEmpty() && end.isEmpty()) {

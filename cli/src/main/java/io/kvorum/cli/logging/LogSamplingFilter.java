@@ -14,13 +14,13 @@ final class LogSamplingFilter extends Filter<ILoggingEvent> {
   private static final int MAX_MESSAGES = 1_000;
 
   private final ConcurrentHashMap<String, AtomicInteger> counts = new ConcurrentHashMap<>();
-  private volatile long second;
+  private volatile long currentSecond;
 
   @Override
   public FilterReply decide(ILoggingEvent event) {
     long now = event.getTimeStamp() / 1000;
-    if (now != second || counts.size() > MAX_MESSAGES) {
-      second = now;
+    if (now != currentSecond || counts.size() > MAX_MESSAGES) {
+      currentSecond = now;
       counts.clear();
     }
     int count =

@@ -49,7 +49,7 @@ public final class LogSetup {
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
     context.getLogger(GRPC_TRANSPORT_LOGGER).setLevel(Level.ERROR);
-    context.getLogger(KVORUM_LOGGER).setLevel(levelOf(logging.level()));
+    context.getLogger(KVORUM_LOGGER).setLevel(toLogbackLevel(logging.level()));
     LogSamplingFilter sampling = new LogSamplingFilter();
     sampling.start();
     for (LogOutput output : logging.outputs()) {
@@ -91,7 +91,7 @@ public final class LogSetup {
     PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
   }
 
-  private static Level levelOf(LogConfig.LogLevel level) {
+  private static Level toLogbackLevel(LogConfig.LogLevel level) {
     return switch (level) {
       case DEBUG -> Level.DEBUG;
       case INFO -> Level.INFO;

@@ -27,14 +27,14 @@ record DestinationValidator(
           "the destination mirrors cluster %x, but the source is cluster %x; use --overwrite to replace its keys"
               .formatted(marker.clusterId(), clusterId));
     }
-    Get modified =
+    Get modifiedKeysRequest =
         Get.of(range).minModRevision(marker.modRevision() + 1).keysOnly().limit(SAMPLE_KEYS);
-    Optional<ByteString> foreign =
-        destination.get(modified).getKvsList().stream()
+    Optional<ByteString> conflictingKey =
+        destination.get(modifiedKeysRequest).getKvsList().stream()
             .map(KeyValue::getKey)
             .filter(key -> !ProgressMarker.isMarkerKey(key))
             .findFirst();
-    if (foreign.isEmpty()) {
+    if (conflictingKey.isEmpty()) {
       return;
     }
     if (!ProgressMarker.read(destination, markerKey).value().equals(marker.value())) {
@@ -44,7 +44,7 @@ record DestinationValidator(
         marker.exists()
             ? "was modified on the destination after the mirror stopped; use --overwrite to replace it"
             : "already exists on the destination; use --overwrite to replace all keys, or --from-revision after a restore";
-    throw new CommandException("key " + quote(foreign.get()) + " " + problem);
+    throw new CommandException("key " + quote(conflictingKey.get()) + " " + problem);
   }
 
   /// Verifies that the destination matches the source at `revision`. Keys with a lease may be
@@ -70,10 +70,10 @@ record DestinationValidator(
   /// would replay its own writes forever. Comparing cluster IDs is not enough, because clusters
   /// with default settings have the same ID.
   void requireDistinctClusters() {
-    ByteString written = ProgressMarker.read(destination, markerKey).value();
+    ByteString markerValue = ProgressMarker.read(destination, markerKey).value();
     try {
       if (source.get(Get.of(markerKey)).getKvsList().stream()
-          .anyMatch(marker -> marker.getValue().equals(written))) {
+          .anyMatch(marker -> marker.getValue().equals(markerValue))) {
         throw new CommandException("the source and the destination are the same cluster");
       }
     } catch (ClientException e) {

@@ -22,25 +22,29 @@ record KeyDiff(RangeScanner source, RangeScanner destination) {
   void forEach(Consumer<KeyMismatch> action) {
     while (source.peek().isPresent() || destination.peek().isPresent()) {
       int order = compareHeads();
-      Optional<KeyValue> original = order <= 0 ? Optional.of(source.next()) : Optional.empty();
-      Optional<KeyValue> copy = order >= 0 ? Optional.of(destination.next()) : Optional.empty();
-      if (order != 0 || !matches(original.orElseThrow(), copy.orElseThrow())) {
-        action.accept(new KeyMismatch(original, copy));
+      Optional<KeyValue> sourceKv = order <= 0 ? Optional.of(source.next()) : Optional.empty();
+      Optional<KeyValue> destinationKv =
+          order >= 0 ? Optional.of(destination.next()) : Optional.empty();
+      if (order != 0 || !matches(sourceKv.orElseThrow(), destinationKv.orElseThrow())) {
+        action.accept(new KeyMismatch(sourceKv, destinationKv));
       }
     }
   }
 
   /// Compares the next key of each scan. An exhausted scan sorts last.
   private int compareHeads() {
-    Optional<KeyValue> original = source.peek();
-    Optional<KeyValue> copy = destination.peek();
-    if (original.isEmpty()) {
+    Optional<KeyValue> sourceKv = source.peek();
+    Optional<KeyValue> destinationKv = destination.peek();
+    if (sourceKv.isEmpty()) {
       return 1;
     }
-    return copy.isEmpty() ? -1 : KEY_ORDER.compare(original.get().getKey(), copy.get().getKey());
+    return destinationKv.isEmpty()
+        ? -1
+        : KEY_ORDER.compare(sourceKv.get().getKey(), destinationKv.get().getKey());
   }
 
-  private static boolean matches(KeyValue original, KeyValue copy) {
-    return original.getValue().equals(copy.getValue()) && original.getLease() == copy.getLease();
+  private static boolean matches(KeyValue sourceKv, KeyValue destinationKv) {
+    return sourceKv.getValue().equals(destinationKv.getValue())
+        && sourceKv.getLease() == destinationKv.getLease();
   }
 }

@@ -48,7 +48,7 @@ final class Mirror {
   private final RetryingClient source;
   private final RetryingClient destination;
   private final MirroredLeases leases;
-  private final CompletableFuture<Void> stop;
+  private final CompletableFuture<Void> stopSignal;
   private final StatusLog log;
 
   /// `--overwrite` applies only until the mirror has claimed the destination.
@@ -66,20 +66,20 @@ final class Mirror {
   record SyncPoint(long sourceRevision, long destinationRevision) {}
 
   /// @param output receives status messages
-  /// @param stop completes to request a graceful stop
+  /// @param stopSignal completes to request a graceful stop
   Mirror(
       Client source,
       Client destination,
       Config config,
       Consumer<String> output,
-      CompletableFuture<Void> stop) {
+      CompletableFuture<Void> stopSignal) {
     this.config = config;
     this.range = KeyRange.prefix(config.prefix());
     this.markerKey = ProgressMarker.key(config.prefix());
-    this.source = new RetryingClient("the source", source, output, stop);
-    this.destination = new RetryingClient("the destination", destination, output, stop);
+    this.source = new RetryingClient("the source", source, output, stopSignal);
+    this.destination = new RetryingClient("the destination", destination, output, stopSignal);
     this.leases = new MirroredLeases(this.source, this.destination);
-    this.stop = stop;
+    this.stopSignal = stopSignal;
     this.log = new StatusLog(output);
     this.mayOverwrite = config.overwrite();
   }
@@ -101,12 +101,14 @@ final class Mirror {
 
   private SyncPoint syncAndFollow() throws InterruptedException {
     ProgressMarker marker = ProgressMarker.read(destination, markerKey);
-    ResponseHeader current = sourceHeader();
+    ResponseHeader current = fetchSourceHeader();
     long clusterId = current.getClusterId();
-    boolean resuming = marker.exists() && marker.clusterId() == clusterId;
-    long preferred = resuming ? marker.sourceRevision() : config.restoredRevision();
+    boolean isResuming = marker.exists() && marker.clusterId() == clusterId;
+    long preferredRevision = isResuming ? marker.sourceRevision() : config.restoredRevision();
     long revision =
-        preferred > 0 && isRevisionAvailable(preferred) ? preferred : current.getRevision();
+        preferredRevision > 0 && isRevisionAvailable(preferredRevision)
+            ? preferredRevision
+            : current.getRevision();
 
     DestinationValidator validator =
         new DestinationValidator(source, destination, range, markerKey);
@@ -139,17 +141,17 @@ final class Mirror {
   }
 
   /// Returns a cheap linearizable read that stays within the range the user is permitted to access.
-  private Get probe() {
+  private Get probeRequest() {
     return Get.of(range).limit(1).keysOnly();
   }
 
-  private ResponseHeader sourceHeader() {
-    return source.get(probe()).getHeader();
+  private ResponseHeader fetchSourceHeader() {
+    return source.get(probeRequest()).getHeader();
   }
 
   private boolean isRevisionAvailable(long revision) {
     try {
-      source.get(probe().revision(revision));
+      source.get(probeRequest().revision(revision));
       return true;
     } catch (ClientException e) {
       if (e.code() == Status.Code.OUT_OF_RANGE) {
@@ -192,7 +194,7 @@ final class Mirror {
   }
 
   private void beforeSyncingPage(List<KeyValue> page) {
-    if (stop.isDone()) {
+    if (stopSignal.isDone()) {
       throw new CommandException(
           "stopped before the initial sync finished; rerun the command to resume");
     }
@@ -231,7 +233,7 @@ final class Mirror {
   private void follow(long clusterId, SourceEvents events, WritePipeline writes)
       throws InterruptedException {
     long lastCheckNanos = System.nanoTime();
-    while (!stop.isDone()) {
+    while (!stopSignal.isDone()) {
       leases.pruneIfDue();
       if (events.pollReconnect()) {
         verifyAfterReconnect(clusterId, events.revision(), writes);
@@ -239,9 +241,10 @@ final class Mirror {
       if (!replayNext(events, writes)
           && System.nanoTime() - lastCheckNanos > ROLLBACK_CHECK_INTERVAL_NANOS) {
         source
-            .tryCall(client -> client.kv().get(probe()))
+            .tryCall(client -> client.kv().get(probeRequest()))
             .ifPresent(
-                probed -> requireSameHistory(probed.getHeader(), clusterId, events.revision()));
+                probeResponse ->
+                    requireSameHistory(probeResponse.getHeader(), clusterId, events.revision()));
         lastCheckNanos = System.nanoTime();
       }
       log.printThrottled("replicated through revision " + events.revision() + " of the source");
@@ -251,7 +254,7 @@ final class Mirror {
   /// Catches up with the source's current revision and verifies the result.
   private SyncPoint finish(long clusterId, SourceEvents events, WritePipeline writes)
       throws InterruptedException {
-    ResponseHeader current = sourceHeader();
+    ResponseHeader current = fetchSourceHeader();
     requireSameHistory(current, clusterId, events.revision());
     drain(current.getRevision(), events, writes);
     writes.flush();
@@ -280,32 +283,34 @@ final class Mirror {
   }
 
   /// Forces a resync if the source was restored while the watch was disconnected. Comparing
-  /// revisions is not enough, because the source may have advanced past `replicated` again.
-  private void verifyAfterReconnect(long clusterId, long replicated, WritePipeline writes) {
+  /// revisions is not enough, because the source may have advanced past `replicatedRevision` again.
+  private void verifyAfterReconnect(long clusterId, long replicatedRevision, WritePipeline writes) {
     writes.flush();
-    requireSameHistory(sourceHeader(), clusterId, replicated);
-    verify(replicated, mismatch -> new ResyncException(mismatch + " after a reconnect"));
+    requireSameHistory(fetchSourceHeader(), clusterId, replicatedRevision);
+    verify(replicatedRevision, mismatch -> new ResyncException(mismatch + " after a reconnect"));
   }
 
   /// Forces a resync if the source was restored or replaced. The watch does not report that: it
-  /// just waits for the revision after `replicated`.
+  /// just waits for the revision after `replicatedRevision`.
   ///
-  /// @param current the header of a linearizable read that started after `replicated` was received
-  private static void requireSameHistory(ResponseHeader current, long clusterId, long replicated) {
+  /// @param current the header of a linearizable read that started after `replicatedRevision` was
+  ///   received
+  private static void requireSameHistory(
+      ResponseHeader current, long clusterId, long replicatedRevision) {
     if (current.getClusterId() != clusterId) {
       throw new ResyncException("the source is now cluster %x".formatted(current.getClusterId()));
     }
-    if (current.getRevision() < replicated) {
+    if (current.getRevision() < replicatedRevision) {
       throw new ResyncException(
           "the source was rolled back from revision %d to %d"
-              .formatted(replicated, current.getRevision()));
+              .formatted(replicatedRevision, current.getRevision()));
     }
   }
 
   /// Replays the next batch of events, and returns whether there were any.
   private boolean replayNext(SourceEvents events, WritePipeline writes)
       throws InterruptedException {
-    leases.requireNoneLost();
+    leases.checkForLostLeases();
     List<Event> batch =
         events.poll().stream()
             .filter(event -> !ProgressMarker.isMarkerKey(event.getKv().getKey()))
@@ -320,19 +325,19 @@ final class Mirror {
             Collectors.groupingBy(
                 event -> event.getKv().getModRevision(),
                 LinkedHashMap::new,
-                Collectors.mapping(this::operation, Collectors.toList())))
+                Collectors.mapping(this::toOperation, Collectors.toList())))
         .forEach((revision, operations) -> writes.write(operations, revision));
     return true;
   }
 
-  private Op operation(Event event) {
+  private Op toOperation(Event event) {
     return event.getType() == Event.EventType.PUT
         ? put(event.getKv())
         : delete(event.getKv().getKey());
   }
 
-  private Op put(KeyValue original) {
-    return Put.of(original.getKey(), original.getValue()).lease(leases.leaseFor(original));
+  private Op put(KeyValue sourceKv) {
+    return Put.of(sourceKv.getKey(), sourceKv.getValue()).lease(leases.leaseFor(sourceKv));
   }
 
   private static Op delete(ByteString key) {

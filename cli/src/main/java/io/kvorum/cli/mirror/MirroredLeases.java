@@ -30,7 +30,7 @@ final class MirroredLeases {
   private final RetryingClient source;
   private final RetryingClient destination;
   private final Map<Long, KeepAlive> keepAlives = new HashMap<>();
-  private final Set<Long> lost = ConcurrentHashMap.newKeySet();
+  private final Set<Long> lostLeaseIds = ConcurrentHashMap.newKeySet();
   private long lastPruneNanos = System.nanoTime();
 
   MirroredLeases(RetryingClient source, RetryingClient destination) {
@@ -40,13 +40,13 @@ final class MirroredLeases {
 
   /// Resumes renewing leases replicated by an earlier attempt or process, before they expire.
   void resume() {
-    Set<Long> existing = ids(destination.call(MirroredLeases::list));
+    Set<Long> existingIds = ids(destination.call(MirroredLeases::list));
     keepAlives.keySet().stream()
-        .filter(id -> !existing.contains(id))
+        .filter(id -> !existingIds.contains(id))
         .toList()
         .forEach(this::stopRenewing);
-    lost.clear();
-    replicate(ids(source.call(MirroredLeases::list)).stream().filter(existing::contains));
+    lostLeaseIds.clear();
+    replicate(ids(source.call(MirroredLeases::list)).stream().filter(existingIds::contains));
   }
 
   /// Replicates the leases that `keyValues` are attached to.
@@ -55,32 +55,32 @@ final class MirroredLeases {
   }
 
   private void replicate(Stream<Long> ids) {
-    List<Long> missing = ids.filter(id -> !keepAlives.containsKey(id)).toList();
-    List<LeaseTimeToLiveResponse> live =
-        lookUp(missing).stream().filter(MirroredLeases::exists).toList();
-    destination.callEach(live, MirroredLeases::grantIfAbsent);
-    for (LeaseTimeToLiveResponse lease : live) {
+    List<Long> missingIds = ids.filter(id -> !keepAlives.containsKey(id)).toList();
+    List<LeaseTimeToLiveResponse> liveLeases =
+        fetchTimeToLive(missingIds).stream().filter(MirroredLeases::exists).toList();
+    destination.callEach(liveLeases, MirroredLeases::grantIfAbsent);
+    for (LeaseTimeToLiveResponse lease : liveLeases) {
       long id = lease.getID();
       KeepAlive keepAlive = destination.client().lease().keepAlive(id, ttl(lease));
-      var _ = keepAlive.lost().thenRun(() -> lost.add(id));
+      var _ = keepAlive.lost().thenRun(() -> lostLeaseIds.add(id));
       keepAlives.put(id, keepAlive);
     }
   }
 
-  /// Returns the lease ID to use for `original` on the destination, or 0 if the lease has expired
+  /// Returns the lease ID to use for `sourceKv` on the destination, or 0 if the lease has expired
   /// on the source, in which case the key's delete event is about to arrive.
-  long leaseFor(KeyValue original) {
-    return keepAlives.containsKey(original.getLease()) ? original.getLease() : 0;
+  long leaseFor(KeyValue sourceKv) {
+    return keepAlives.containsKey(sourceKv.getLease()) ? sourceKv.getLease() : 0;
   }
 
-  /// Whether `original` is attached to a lease that has expired on the source.
-  boolean isExpired(KeyValue original) {
-    return leaseFor(original) != original.getLease();
+  /// Whether `sourceKv` is attached to a lease that has expired on the source.
+  boolean isExpired(KeyValue sourceKv) {
+    return leaseFor(sourceKv) != sourceKv.getLease();
   }
 
   /// Forces a resync if the destination has lost a lease, and with it the attached keys.
-  void requireNoneLost() {
-    if (!lost.isEmpty()) {
+  void checkForLostLeases() {
+    if (!lostLeaseIds.isEmpty()) {
       throw new ResyncException("a replicated lease expired on the destination");
     }
   }
@@ -96,11 +96,12 @@ final class MirroredLeases {
   /// leases from its list, so each missing one is confirmed individually. While the source is
   /// unreachable, all leases are kept.
   void prune() {
-    Optional<Set<Long>> listed = source.tryCall(MirroredLeases::list).map(MirroredLeases::ids);
-    if (listed.isPresent()) {
-      List<Long> missing =
-          keepAlives.keySet().stream().filter(id -> !listed.get().contains(id)).toList();
-      lookUp(missing).stream()
+    Optional<Set<Long>> sourceLeaseIds =
+        source.tryCall(MirroredLeases::list).map(MirroredLeases::ids);
+    if (sourceLeaseIds.isPresent()) {
+      List<Long> missingIds =
+          keepAlives.keySet().stream().filter(id -> !sourceLeaseIds.get().contains(id)).toList();
+      fetchTimeToLive(missingIds).stream()
           .filter(lease -> !exists(lease))
           .forEach(lease -> stopRenewing(lease.getID()));
     }
@@ -116,7 +117,7 @@ final class MirroredLeases {
     Optional.ofNullable(keepAlives.remove(id)).ifPresent(KeepAlive::close);
   }
 
-  private List<LeaseTimeToLiveResponse> lookUp(List<Long> ids) {
+  private List<LeaseTimeToLiveResponse> fetchTimeToLive(List<Long> ids) {
     return source.callEach(ids, (client, id) -> client.lease().timeToLive(id));
   }
 

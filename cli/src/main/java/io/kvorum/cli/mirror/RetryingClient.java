@@ -40,16 +40,16 @@ final class RetryingClient {
 
   private final String name;
   private final Client client;
-  private final CompletableFuture<Void> stop;
+  private final CompletableFuture<Void> stopSignal;
   private final StatusLog log;
   private boolean hasResponded;
 
   /// @param name identifies the cluster in messages
   RetryingClient(
-      String name, Client client, Consumer<String> output, CompletableFuture<Void> stop) {
+      String name, Client client, Consumer<String> output, CompletableFuture<Void> stopSignal) {
     this.name = name;
     this.client = client;
-    this.stop = stop;
+    this.stopSignal = stopSignal;
     this.log = new StatusLog(output);
   }
 
@@ -106,8 +106,8 @@ final class RetryingClient {
       throw new CommandException("cannot reach " + name + ": " + Rpcs.describe(error));
     }
     log.printThrottled("waiting for " + name + ": " + Rpcs.describe(error));
-    stop.copy().completeOnTimeout(null, BACKOFF_MILLIS, TimeUnit.MILLISECONDS).join();
-    if (stop.isDone()) {
+    stopSignal.copy().completeOnTimeout(null, BACKOFF_MILLIS, TimeUnit.MILLISECONDS).join();
+    if (stopSignal.isDone()) {
       throw new CommandException(
           "stopped while waiting for " + name + "; rerun the command to resume");
     }

@@ -50,17 +50,17 @@ final class WritePipeline {
 
   private record SentTxn(ChainedTxn chained, CompletableFuture<TxnResponse> response) {}
 
-  /// @param stored the marker that the destination currently holds
+  /// @param storedMarker the marker that the destination currently holds
   /// @param clusterId the source's cluster ID
   WritePipeline(
       RetryingClient destination,
       KeyRange markerKey,
-      ProgressMarker stored,
+      ProgressMarker storedMarker,
       long clusterId,
       int maxTxnOps) {
     this.destination = destination;
     this.markerKey = markerKey;
-    this.lastMarker = stored.value();
+    this.lastMarker = storedMarker.value();
     this.clusterId = clusterId;
     this.maxChangesPerTxn = Math.max(1, maxTxnOps - 1); // one operation writes the marker
   }
@@ -93,12 +93,13 @@ final class WritePipeline {
     ByteString marker = ProgressMarker.encode(clusterId, revision, writerId + "-" + ++sequence);
     List<Op> operations = new ArrayList<>(changes);
     operations.add(Put.of(markerKey.key(), marker));
-    Guard isNext =
+    Guard precondition =
         lastMarker.isEmpty()
             ? Guard.createRevision(markerKey, CompareResult.EQUAL, 0)
             : Guard.value(markerKey, CompareResult.EQUAL, lastMarker);
     queued.add(
-        new ChainedTxn(Txn.when(isNext).then(operations.toArray(Op[]::new)), lastMarker, marker));
+        new ChainedTxn(
+            Txn.when(precondition).then(operations.toArray(Op[]::new)), lastMarker, marker));
     lastMarker = marker;
     fillWindow();
     while (!queued.isEmpty()) {
@@ -114,7 +115,7 @@ final class WritePipeline {
   }
 
   private void awaitOldest() {
-    if (committed(inFlight.getFirst().response())) {
+    if (awaitCommit(inFlight.getFirst().response())) {
       inFlight.removeFirst();
       if (++commits % COMMITS_PER_WINDOW_INCREASE == 0) {
         window = Math.min(window + 1, MAX_IN_FLIGHT);
@@ -127,7 +128,7 @@ final class WritePipeline {
     fillWindow();
   }
 
-  private boolean committed(CompletableFuture<TxnResponse> response) {
+  private boolean awaitCommit(CompletableFuture<TxnResponse> response) {
     try {
       return await(response).getSucceeded();
     } catch (ClientException e) {
@@ -144,12 +145,12 @@ final class WritePipeline {
     for (SentTxn sent : inFlight) {
       sent.response().handle((_, _) -> true).join();
     }
-    ByteString stored = ProgressMarker.read(destination, markerKey).value();
-    if (!stored.equals(inFlight.getFirst().chained().expectedMarker())
-        && inFlight.stream().noneMatch(sent -> sent.chained().newMarker().equals(stored))) {
+    ByteString storedMarker = ProgressMarker.read(destination, markerKey).value();
+    if (!storedMarker.equals(inFlight.getFirst().chained().expectedMarker())
+        && inFlight.stream().noneMatch(sent -> sent.chained().newMarker().equals(storedMarker))) {
       throw new ResyncException("another mirror is writing the same keys");
     }
-    while (!inFlight.isEmpty() && !inFlight.getLast().chained().newMarker().equals(stored)) {
+    while (!inFlight.isEmpty() && !inFlight.getLast().chained().newMarker().equals(storedMarker)) {
       queued.addFirst(inFlight.removeLast().chained());
     }
     inFlight.clear();

@@ -51,44 +51,44 @@ record FieldsPrinter(PrintStream out, boolean hex) implements Printer {
     if (!isSupported(response)) {
       throw new UnsupportedFormatException();
     }
-    header(
+    printHeader(
         (ResponseHeader)
             response.getField(response.getDescriptorForType().findFieldByName("header")));
     switch (response) {
-      case PutResponse put when put.hasPrevKv() -> keyValue("Prev", put.getPrevKv());
+      case PutResponse put when put.hasPrevKv() -> printKeyValue("Prev", put.getPrevKv());
       case RangeResponse range -> {
-        range.getKvsList().forEach(keyValue -> keyValue("", keyValue));
-        field("More", range.getMore());
-        field("Count", range.getCount());
+        range.getKvsList().forEach(keyValue -> printKeyValue("", keyValue));
+        printField("More", range.getMore());
+        printField("Count", range.getCount());
       }
       case DeleteRangeResponse delete -> {
-        field("Deleted", delete.getDeleted());
-        delete.getPrevKvsList().forEach(keyValue -> keyValue("Prev", keyValue));
+        printField("Deleted", delete.getDeleted());
+        delete.getPrevKvsList().forEach(keyValue -> printKeyValue("Prev", keyValue));
       }
       case TxnResponse txn -> {
-        field("Succeeded", txn.getSucceeded());
-        txn.getResponsesList().forEach(this::operation);
+        printField("Succeeded", txn.getSucceeded());
+        txn.getResponsesList().forEach(this::printOperation);
       }
-      case WatchResponse watch -> watch.getEventsList().forEach(this::event);
+      case WatchResponse watch -> watch.getEventsList().forEach(this::printEvent);
       case LeaseGrantResponse grant -> {
-        leaseId("ID", grant.getID());
-        field("TTL", grant.getTTL());
+        printLeaseId("ID", grant.getID());
+        printField("TTL", grant.getTTL());
       }
       case LeaseKeepAliveResponse renewal -> {
-        leaseId("ID", renewal.getID());
-        field("TTL", renewal.getTTL());
+        printLeaseId("ID", renewal.getID());
+        printField("TTL", renewal.getTTL());
       }
       case LeaseTimeToLiveResponse lease -> {
-        leaseId("ID", lease.getID());
-        field("TTL", lease.getTTL());
-        field("GrantedTTL", lease.getGrantedTTL());
-        lease.getKeysList().forEach(key -> field("Key", quote(key)));
+        printLeaseId("ID", lease.getID());
+        printField("TTL", lease.getTTL());
+        printField("GrantedTTL", lease.getGrantedTTL());
+        lease.getKeysList().forEach(key -> printField("Key", quote(key)));
       }
       case LeaseLeasesResponse leases ->
-          leases.getLeasesList().forEach(lease -> leaseId("ID", lease.getID()));
-      case MemberListResponse members -> members.getMembersList().forEach(this::member);
-      case AlarmResponse alarms -> alarms.getAlarmsList().forEach(this::alarm);
-      case AuthRoleGetResponse role -> role.getPermList().forEach(this::permission);
+          leases.getLeasesList().forEach(lease -> printLeaseId("ID", lease.getID()));
+      case MemberListResponse members -> members.getMembersList().forEach(this::printMember);
+      case AlarmResponse alarms -> alarms.getAlarmsList().forEach(this::printAlarm);
+      case AuthRoleGetResponse role -> role.getPermList().forEach(this::printPermission);
       case AuthRoleListResponse roles ->
           out.println(
               "\"Roles\" :"
@@ -118,114 +118,114 @@ record FieldsPrinter(PrintStream out, boolean hex) implements Printer {
   @Override
   public void print(CommandReport report) {
     switch (report) {
-      case EndpointHealthReport(var endpoints) -> endpoints.forEach(this::health);
-      case EndpointStatusReport(var endpoints) -> endpoints.forEach(this::status);
-      case EndpointHashReport(var endpoints) -> endpoints.forEach(this::hash);
+      case EndpointHealthReport(var endpoints) -> endpoints.forEach(this::printHealth);
+      case EndpointStatusReport(var endpoints) -> endpoints.forEach(this::printStatus);
+      case EndpointHashReport(var endpoints) -> endpoints.forEach(this::printHash);
       case SnapshotReport snapshot -> {
-        field("Hash", Integer.toUnsignedString(snapshot.hash()));
-        field("Revision", snapshot.revision());
-        field("Keys", snapshot.keys());
-        field("Size", snapshot.sizeBytes());
-        field("Version", snapshot.version());
+        printField("Hash", Integer.toUnsignedString(snapshot.hash()));
+        printField("Revision", snapshot.revision());
+        printField("Keys", snapshot.keys());
+        printField("Size", snapshot.sizeBytes());
+        printField("Version", snapshot.version());
       }
     }
   }
 
-  private void header(ResponseHeader header) {
-    id("ClusterID", header.getClusterId());
-    id("MemberID", header.getMemberId());
+  private void printHeader(ResponseHeader header) {
+    printId("ClusterID", header.getClusterId());
+    printId("MemberID", header.getMemberId());
     if (header.getRevision() > 0) {
-      field("Revision", header.getRevision());
+      printField("Revision", header.getRevision());
     }
-    field("RaftTerm", header.getRaftTerm());
+    printField("RaftTerm", header.getRaftTerm());
   }
 
-  private void keyValue(String prefix, KeyValue keyValue) {
-    field(prefix + "Key", quote(keyValue.getKey()));
-    field(prefix + "CreateRevision", keyValue.getCreateRevision());
-    field(prefix + "ModRevision", keyValue.getModRevision());
-    field(prefix + "Version", keyValue.getVersion());
-    field(prefix + "Value", quote(keyValue.getValue()));
-    leaseId(prefix + "Lease", keyValue.getLease());
+  private void printKeyValue(String prefix, KeyValue keyValue) {
+    printField(prefix + "Key", quote(keyValue.getKey()));
+    printField(prefix + "CreateRevision", keyValue.getCreateRevision());
+    printField(prefix + "ModRevision", keyValue.getModRevision());
+    printField(prefix + "Version", keyValue.getVersion());
+    printField(prefix + "Value", quote(keyValue.getValue()));
+    printLeaseId(prefix + "Lease", keyValue.getLease());
   }
 
-  private void operation(ResponseOp operation) {
+  private void printOperation(ResponseOp operation) {
     operation.getAllFields().values().forEach(response -> print((Message) response));
   }
 
-  private void event(Event event) {
-    field("Type", event.getType());
+  private void printEvent(Event event) {
+    printField("Type", event.getType());
     if (event.hasPrevKv()) {
-      keyValue("Prev", event.getPrevKv());
+      printKeyValue("Prev", event.getPrevKv());
     }
-    keyValue("", event.getKv());
+    printKeyValue("", event.getKv());
   }
 
-  private void member(Member member) {
-    id("ID", member.getID());
-    field("Name", quote(member.getName()));
-    member.getPeerURLsList().forEach(url -> field("PeerURL", quote(url)));
-    member.getClientURLsList().forEach(url -> field("ClientURL", quote(url)));
-    field("IsLearner", member.getIsLearner());
+  private void printMember(Member member) {
+    printId("ID", member.getID());
+    printField("Name", quote(member.getName()));
+    member.getPeerURLsList().forEach(url -> printField("PeerURL", quote(url)));
+    member.getClientURLsList().forEach(url -> printField("ClientURL", quote(url)));
+    printField("IsLearner", member.getIsLearner());
     out.println();
   }
 
-  private void alarm(AlarmMember alarm) {
-    id("MemberID", alarm.getMemberID());
-    field("AlarmType", alarm.getAlarm());
+  private void printAlarm(AlarmMember alarm) {
+    printId("MemberID", alarm.getMemberID());
+    printField("AlarmType", alarm.getAlarm());
     out.println();
   }
 
-  private void permission(Permission permission) {
-    field("PermType", " " + permission.getPermType()); // etcdctl prints two spaces here
-    field("Key", quote(permission.getKey()));
-    field("RangeEnd", quote(permission.getRangeEnd()));
+  private void printPermission(Permission permission) {
+    printField("PermType", " " + permission.getPermType()); // etcdctl prints two spaces here
+    printField("Key", quote(permission.getKey()));
+    printField("RangeEnd", quote(permission.getRangeEnd()));
   }
 
-  private void health(EndpointHealth health) {
-    field("Endpoint", quote(health.endpoint()));
-    field("Health", health.isHealthy());
-    field("Took", health.took());
-    field("Error", health.error());
+  private void printHealth(EndpointHealth health) {
+    printField("Endpoint", quote(health.endpoint()));
+    printField("Health", health.isHealthy());
+    printField("Took", health.took());
+    printField("Error", health.error());
     out.println();
   }
 
-  private void status(EndpointResponse<StatusResponse> result) {
+  private void printStatus(EndpointResponse<StatusResponse> result) {
     StatusResponse status = result.response();
-    header(status.getHeader());
-    field("Version", quote(status.getVersion()));
-    field("StorageVersion", quote(status.getStorageVersion()));
-    field("DBSize", status.getDbSize());
-    field("DBSizeInUse", status.getDbSizeInUse());
-    field("DBSizeQuota", status.getDbSizeQuota());
-    field("Leader", Long.toUnsignedString(status.getLeader()));
-    field("IsLearner", status.getIsLearner());
-    field("RaftIndex", status.getRaftIndex());
-    field("RaftAppliedIndex", status.getRaftAppliedIndex());
-    field("Errors", "[" + String.join(" ", status.getErrorsList()) + "]");
-    field("Endpoint", quote(result.endpoint()));
-    field("DowngradeTargetVersion", quote(status.getDowngradeInfo().getTargetVersion()));
-    field("DowngradeEnabled", status.getDowngradeInfo().getEnabled());
+    printHeader(status.getHeader());
+    printField("Version", quote(status.getVersion()));
+    printField("StorageVersion", quote(status.getStorageVersion()));
+    printField("DBSize", status.getDbSize());
+    printField("DBSizeInUse", status.getDbSizeInUse());
+    printField("DBSizeQuota", status.getDbSizeQuota());
+    printField("Leader", Long.toUnsignedString(status.getLeader()));
+    printField("IsLearner", status.getIsLearner());
+    printField("RaftIndex", status.getRaftIndex());
+    printField("RaftAppliedIndex", status.getRaftAppliedIndex());
+    printField("Errors", "[" + String.join(" ", status.getErrorsList()) + "]");
+    printField("Endpoint", quote(result.endpoint()));
+    printField("DowngradeTargetVersion", quote(status.getDowngradeInfo().getTargetVersion()));
+    printField("DowngradeEnabled", status.getDowngradeInfo().getEnabled());
     out.println();
   }
 
-  private void hash(EndpointResponse<HashKVResponse> result) {
-    header(result.response().getHeader());
-    field("Endpoint", quote(result.endpoint()));
-    field("Hash", Integer.toUnsignedString(result.response().getHash()));
-    field("HashRevision", result.response().getHashRevision());
+  private void printHash(EndpointResponse<HashKVResponse> result) {
+    printHeader(result.response().getHeader());
+    printField("Endpoint", quote(result.endpoint()));
+    printField("Hash", Integer.toUnsignedString(result.response().getHash()));
+    printField("HashRevision", result.response().getHashRevision());
     out.println();
   }
 
-  private void id(String name, long id) {
-    field(name, Long.toUnsignedString(id, hex ? 16 : 10));
+  private void printId(String name, long id) {
+    printField(name, Long.toUnsignedString(id, hex ? 16 : 10));
   }
 
-  private void leaseId(String name, long id) {
-    field(name, hex ? Formatting.leaseId(id) : Long.toString(id));
+  private void printLeaseId(String name, long id) {
+    printField(name, hex ? Formatting.leaseId(id) : Long.toString(id));
   }
 
-  private void field(String name, Object value) {
+  private void printField(String name, Object value) {
     out.println("\"" + name + "\" : " + value);
   }
 }

@@ -63,25 +63,27 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
                   .with("Created", watch.getCreated())
                   .with("CancelReason", watch.getCancelReason());
           case LeaseGrantResponse grant ->
-              struct(grant.getHeader())
+              toStruct(grant.getHeader())
                   .with("ID", grant.getID())
                   .with("TTL", grant.getTTL())
                   .with("Error", grant.getError());
           case LeaseKeepAliveResponse renewal ->
-              struct(renewal.getHeader()).with("ID", renewal.getID()).with("TTL", renewal.getTTL());
+              toStruct(renewal.getHeader())
+                  .with("ID", renewal.getID())
+                  .with("TTL", renewal.getTTL());
           case LeaseTimeToLiveResponse lease ->
-              struct(lease.getHeader())
+              toStruct(lease.getHeader())
                   .with("id", lease.getID())
                   .with("ttl", lease.getTTL())
                   .with("granted-ttl", lease.getGrantedTTL())
                   .with("keys", nullIfEmpty(lease.getKeysList()));
           case LeaseLeasesResponse leases ->
-              struct(leases.getHeader())
+              toStruct(leases.getHeader())
                   .with(
                       "leases",
                       map(leases.getLeasesList(), lease -> new Struct().with("id", lease.getID())));
           default ->
-              struct(
+              toStruct(
                   response,
                   hex && response.getDescriptorForType().findFieldByName("members") != null);
         });
@@ -92,8 +94,8 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
     println(
         switch (report) {
           case EndpointHealthReport(var endpoints) -> map(endpoints, JsonPrinter::health);
-          case EndpointStatusReport(var endpoints) -> perEndpoint("Status", endpoints);
-          case EndpointHashReport(var endpoints) -> perEndpoint("HashKV", endpoints);
+          case EndpointStatusReport(var endpoints) -> toEndpointList("Status", endpoints);
+          case EndpointHashReport(var endpoints) -> toEndpointList("HashKV", endpoints);
           case SnapshotReport snapshot ->
               new Struct()
                   .with("hash", Integer.toUnsignedLong(snapshot.hash()))
@@ -113,7 +115,7 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
     return health.isHealthy() ? struct : struct.with("error", health.error());
   }
 
-  private static @Nullable List<?> perEndpoint(
+  private static @Nullable List<?> toEndpointList(
       String name, List<? extends EndpointResponse<?>> results) {
     return nullIfEmpty(
         map(
@@ -122,16 +124,16 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
                 new Struct().with("Endpoint", result.endpoint()).with(name, result.response())));
   }
 
-  private static Struct struct(Message message) {
-    return struct(message, false);
+  private static Struct toStruct(Message message) {
+    return toStruct(message, false);
   }
 
   /// Converts the populated fields of a message, in declaration order.
-  private static Struct struct(Message message, boolean hexIds) {
+  private static Struct toStruct(Message message, boolean hexIds) {
     Struct struct = new Struct();
-    Map<FieldDescriptor, Object> populated = message.getAllFields();
+    Map<FieldDescriptor, Object> setFields = message.getAllFields();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      Object value = populated.get(field);
+      Object value = setFields.get(field);
       if (value != null) {
         struct.with(field.getName(), convert(field, value, hexIds));
       }
@@ -142,7 +144,7 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
   private static Object convert(FieldDescriptor field, Object value, boolean hexIds) {
     return switch (value) {
       case List<?> elements -> map(elements, element -> convert(field, element, hexIds));
-      case Message nested -> struct(nested, hexIds);
+      case Message nested -> toStruct(nested, hexIds);
       case EnumValueDescriptor constant -> constant.getNumber();
       case Long id when hexIds && ID_FIELDS.contains(field.getName()) -> Long.toHexString(id);
       case Long number when field.getType() == FieldDescriptor.Type.UINT64 ->
@@ -189,7 +191,7 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
         }
         json.writeEndArray();
       }
-      case Message message -> write(json, struct(message));
+      case Message message -> write(json, toStruct(message));
       case ByteString bytes -> json.writeBinary(bytes.toByteArray());
       case null, default -> json.writeObject(value);
     }

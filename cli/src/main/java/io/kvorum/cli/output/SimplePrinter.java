@@ -39,59 +39,60 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
   public void print(Message response) {
     switch (response) {
       case PutResponse put -> {
-        line("OK");
+        printLine("OK");
         if (put.hasPrevKv()) {
-          keyValue(put.getPrevKv());
+          printKeyValue(put.getPrevKv());
         }
       }
-      case RangeResponse range -> range.getKvsList().forEach(this::keyValue);
+      case RangeResponse range -> range.getKvsList().forEach(this::printKeyValue);
       case DeleteRangeResponse delete -> {
-        line(delete.getDeleted());
-        delete.getPrevKvsList().forEach(this::keyValue);
+        printLine(delete.getDeleted());
+        delete.getPrevKvsList().forEach(this::printKeyValue);
       }
       case TxnResponse txn -> {
-        line(txn.getSucceeded() ? "SUCCESS" : "FAILURE");
-        txn.getResponsesList().forEach(this::operation);
+        printLine(txn.getSucceeded() ? "SUCCESS" : "FAILURE");
+        txn.getResponsesList().forEach(this::printOperation);
       }
-      case WatchResponse watch -> watch.getEventsList().forEach(this::event);
+      case WatchResponse watch -> watch.getEventsList().forEach(this::printEvent);
       case LeaseGrantResponse grant ->
-          line("lease ", leaseId(grant.getID()), " granted with TTL(", grant.getTTL(), "s)");
+          printLine("lease ", leaseId(grant.getID()), " granted with TTL(", grant.getTTL(), "s)");
       case LeaseKeepAliveResponse renewal ->
-          line("lease ", leaseId(renewal.getID()), " keepalived with TTL(", renewal.getTTL(), ")");
-      case LeaseTimeToLiveResponse lease -> timeToLive(lease, ByteString.EMPTY);
+          printLine(
+              "lease ", leaseId(renewal.getID()), " keepalived with TTL(", renewal.getTTL(), ")");
+      case LeaseTimeToLiveResponse lease -> printTimeToLive(lease, ByteString.EMPTY);
       case LeaseLeasesResponse leases -> {
-        line("found ", leases.getLeasesCount(), " leases");
-        leases.getLeasesList().forEach(lease -> line(leaseId(lease.getID())));
+        printLine("found ", leases.getLeasesCount(), " leases");
+        leases.getLeasesList().forEach(lease -> printLine(leaseId(lease.getID())));
       }
-      case MemberListResponse members -> rows(Table.of(members));
-      case AlarmResponse alarms -> alarms.getAlarmsList().forEach(this::alarm);
+      case MemberListResponse members -> printRows(Table.of(members));
+      case AlarmResponse alarms -> alarms.getAlarmsList().forEach(this::printAlarm);
       case AuthStatusResponse auth -> {
-        line("Authentication Status: ", auth.getEnabled());
-        line("AuthRevision: ", auth.getAuthRevision());
+        printLine("Authentication Status: ", auth.getEnabled());
+        printLine("AuthRevision: ", auth.getAuthRevision());
       }
-      case AuthUserListResponse users -> users.getUsersList().forEach(this::line);
-      case AuthRoleListResponse roles -> roles.getRolesList().forEach(this::line);
+      case AuthUserListResponse users -> users.getUsersList().forEach(this::printLine);
+      case AuthRoleListResponse roles -> roles.getRolesList().forEach(this::printLine);
       default -> throw new UnsupportedFormatException();
     }
   }
 
   @Override
   public void print(Message response, String summary) {
-    line(summary);
+    printLine(summary);
     if (response instanceof AuthRoleGetResponse role) {
-      line("KV Read:");
-      permissions(role, Permission.Type.READ);
-      line("KV Write:");
-      permissions(role, Permission.Type.WRITE);
+      printLine("KV Read:");
+      printPermissions(role, Permission.Type.READ);
+      printLine("KV Write:");
+      printPermissions(role, Permission.Type.WRITE);
     }
   }
 
   @Override
   public void print(CommandReport report) {
     if (report instanceof EndpointHealthReport(var endpoints)) {
-      endpoints.forEach(this::health);
+      endpoints.forEach(this::printHealth);
     } else {
-      rows(Table.of(report));
+      printRows(Table.of(report));
     }
   }
 
@@ -102,60 +103,60 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
         lease.getKeysList().stream()
             .reduce((left, right) -> concat(left, space, right))
             .orElse(ByteString.EMPTY);
-    timeToLive(lease, concat(", attached keys([", keys, "])"));
+    printTimeToLive(lease, concat(", attached keys([", keys, "])"));
   }
 
   @Override
   public void printValues(RangeResponse range) {
-    range.getKvsList().forEach(keyValue -> data(keyValue.getValue()));
+    range.getKvsList().forEach(keyValue -> printBytes(keyValue.getValue()));
   }
 
-  private void operation(ResponseOp operation) {
-    line();
+  private void printOperation(ResponseOp operation) {
+    printLine();
     operation.getAllFields().values().forEach(response -> print((Message) response));
   }
 
-  private void event(Event event) {
-    line(event.getType());
+  private void printEvent(Event event) {
+    printLine(event.getType());
     if (event.hasPrevKv()) {
-      keyValue(event.getPrevKv());
+      printKeyValue(event.getPrevKv());
     }
-    keyValue(event.getKv());
+    printKeyValue(event.getKv());
   }
 
-  private void keyValue(KeyValue keyValue) {
-    data(keyValue.getKey());
-    data(keyValue.getValue());
+  private void printKeyValue(KeyValue keyValue) {
+    printBytes(keyValue.getKey());
+    printBytes(keyValue.getValue());
   }
 
-  private void data(ByteString bytes) {
-    line(hex ? HexFormat.of().withPrefix("\\x").formatHex(bytes.toByteArray()) : bytes);
+  private void printBytes(ByteString bytes) {
+    printLine(hex ? HexFormat.of().withPrefix("\\x").formatHex(bytes.toByteArray()) : bytes);
   }
 
-  private void timeToLive(LeaseTimeToLiveResponse lease, ByteString suffix) {
+  private void printTimeToLive(LeaseTimeToLiveResponse lease, ByteString suffix) {
     String name = "lease " + leaseId(lease.getID());
     if (lease.getGrantedTTL() == 0 && lease.getTTL() == -1) {
-      line(name, " already expired");
+      printLine(name, " already expired");
     } else {
       String ttl = "TTL(" + lease.getGrantedTTL() + "s), remaining(" + lease.getTTL() + "s)";
-      line(name, " granted with ", ttl, suffix);
+      printLine(name, " granted with ", ttl, suffix);
     }
   }
 
-  private void alarm(AlarmMember alarm) {
-    line("memberID:", Long.toUnsignedString(alarm.getMemberID()), " alarm:", alarm.getAlarm());
+  private void printAlarm(AlarmMember alarm) {
+    printLine("memberID:", Long.toUnsignedString(alarm.getMemberID()), " alarm:", alarm.getAlarm());
   }
 
-  private void permissions(AuthRoleGetResponse role, Permission.Type type) {
+  private void printPermissions(AuthRoleGetResponse role, Permission.Type type) {
     for (Permission permission : role.getPermList()) {
       if (permission.getPermType() == type
           || permission.getPermType() == Permission.Type.READWRITE) {
-        line("\t", range(new KeyRange(permission.getKey(), permission.getRangeEnd())));
+        printLine("\t", formatRange(new KeyRange(permission.getKey(), permission.getRangeEnd())));
       }
     }
   }
 
-  private static ByteString range(KeyRange range) {
+  private static ByteString formatRange(KeyRange range) {
     if (range.end().isEmpty()) {
       return range.key();
     }
@@ -168,9 +169,9 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
         : bounds;
   }
 
-  private void health(EndpointHealth health) {
+  private void printHealth(EndpointHealth health) {
     if (health.isHealthy()) {
-      line(
+      printLine(
           health.endpoint(),
           " is healthy: successfully committed proposal: took = ",
           health.took());
@@ -180,11 +181,11 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
     }
   }
 
-  private void rows(Table table) {
-    table.rows().forEach(row -> line(String.join(", ", row)));
+  private void printRows(Table table) {
+    table.rows().forEach(row -> printLine(String.join(", ", row)));
   }
 
-  private void line(Object... parts) {
+  private void printLine(Object... parts) {
     out.writeBytes(concat(parts).toByteArray());
     out.println();
   }

@@ -30,14 +30,14 @@ record TablePrinter(PrintStream out) implements Printer {
     for (List<String> row : table.rows()) {
       Arrays.setAll(widths, column -> Math.max(widths[column], row.get(column).length()));
     }
-    border(widths, "┌", "┬", "┐");
-    row(widths, table.header(), padding -> padding / 2);
-    border(widths, "├", "┼", "┤");
-    table.rows().forEach(cells -> row(widths, cells, padding -> padding));
-    border(widths, "└", "┴", "┘");
+    printBorder(widths, "┌", "┬", "┐");
+    printRow(widths, table.header(), padding -> padding / 2);
+    printBorder(widths, "├", "┼", "┤");
+    table.rows().forEach(cells -> printRow(widths, cells, padding -> padding));
+    printBorder(widths, "└", "┴", "┘");
   }
 
-  private void border(int[] widths, String left, String middle, String right) {
+  private void printBorder(int[] widths, String left, String middle, String right) {
     out.println(
         IntStream.of(widths)
             .mapToObj(width -> "─".repeat(width + 2))
@@ -45,7 +45,7 @@ record TablePrinter(PrintStream out) implements Printer {
   }
 
   /// @param leftPadding computes a cell's left padding from its total padding
-  private void row(int[] widths, List<String> cells, IntUnaryOperator leftPadding) {
+  private void printRow(int[] widths, List<String> cells, IntUnaryOperator leftPadding) {
     for (int column = 0; column < widths.length; column++) {
       String cell = cells.get(column);
       int padding = widths[column] - cell.length();

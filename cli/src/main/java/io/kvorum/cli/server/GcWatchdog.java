@@ -27,12 +27,12 @@ final class GcWatchdog {
   private static final double FULL_HEAP_RATIO = 0.75;
 
   /// The process is halted once bad samples outnumber good ones by this many.
-  private static final int MAX_STRIKES = 10;
+  private static final int BAD_SAMPLE_THRESHOLD = 10;
 
   /// Heap headroom, released just before logging so that the log call can allocate.
   private static final int RESERVE_BYTES = 1 << 20;
 
-  private int strikes;
+  private int badSampleCount;
 
   /// Starts the watchdog thread.
   ///
@@ -103,7 +103,7 @@ final class GcWatchdog {
   /// @param heapRatio the fraction of the maximum heap in use
   boolean sample(double gcRatio, double heapRatio) {
     boolean isBad = gcRatio >= MAX_GC_RATIO && heapRatio >= FULL_HEAP_RATIO;
-    strikes = isBad ? strikes + 1 : Math.max(0, strikes - 1);
-    return strikes >= MAX_STRIKES;
+    badSampleCount = isBad ? badSampleCount + 1 : Math.max(0, badSampleCount - 1);
+    return badSampleCount >= BAD_SAMPLE_THRESHOLD;
   }
 }

@@ -27,7 +27,7 @@ public final class ServerCommand {
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
   /// Extra time allowed for shutdown, in addition to the request timeout used for draining calls.
-  private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
+  private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofSeconds(10);
 
   private ServerCommand() {}
 
@@ -102,7 +102,7 @@ public final class ServerCommand {
                             .addKeyValue("signal", "terminated")
                             .log("received signal; shutting down");
                       }
-                      close(server, server.requestTimeout().plus(SHUTDOWN_GRACE));
+                      close(server, server.requestTimeout().plus(SHUTDOWN_GRACE_PERIOD));
                     }));
     SystemdNotifier.notifyReady(System.getenv());
   }

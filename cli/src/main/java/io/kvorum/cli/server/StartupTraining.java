@@ -50,7 +50,7 @@ public final class StartupTraining {
     Thread.currentThread().setUncaughtExceptionHandler(FatalErrorHandler.forProcess());
     Path directory = Path.of(args[0]);
     MemberSpec first = MemberSpec.create(directory, "first");
-    String httpsUrl = "https://127.0.0.1:" + freePort();
+    String httpsUrl = "https://127.0.0.1:" + findFreePort();
     List<String> flags = new ArrayList<>(first.flags("new", first.initialClusterEntry()));
     flags.add("--listen-client-urls=" + first.url() + "," + httpsUrl);
     flags.add("--auto-tls");
@@ -116,8 +116,8 @@ public final class StartupTraining {
       return new MemberSpec(
           name,
           directory.resolve(name),
-          "http://127.0.0.1:" + freePort(),
-          "http://127.0.0.1:" + freePort());
+          "http://127.0.0.1:" + findFreePort(),
+          "http://127.0.0.1:" + findFreePort());
     }
 
     String initialClusterEntry() {
@@ -138,7 +138,7 @@ public final class StartupTraining {
     }
   }
 
-  private static int freePort() throws IOException {
+  private static int findFreePort() throws IOException {
     try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return probe.getLocalPort();
     }

@@ -29,7 +29,7 @@ final class TrainingLoad {
   private static final int VALUE_BYTES = 256;
   private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;
-  private static final int REVOKES = 3;
+  private static final int REVOKE_ITERATIONS = 3;
   private static final int PUTS_PER_TXN = 100;
 
   private TrainingLoad() {}
@@ -51,7 +51,7 @@ final class TrainingLoad {
     putAndGet(args[0]);
     ManagedChannel channel =
         Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();
-    for (int i = 0; i < REVOKES; i++) {
+    for (int i = 0; i < REVOKE_ITERATIONS; i++) {
       revoke(channel);
     }
   }

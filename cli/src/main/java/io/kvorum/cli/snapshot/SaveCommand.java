@@ -84,14 +84,15 @@ public final class SaveCommand implements Callable<Integer> {
       throw new CommandException(
           ExitCode.INTERRUPTED, "--endpoints must specify exactly one member");
     }
-    Path partial = Path.of(file + ".part");
-    Files.deleteIfExists(partial); // a leftover file could have different permissions or hard links
+    Path tempFile = Path.of(file + ".part");
+    Files.deleteIfExists(
+        tempFile); // a leftover file could have different permissions or hard links
     String version;
     try {
-      version = download(partial);
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      version = download(tempFile);
+      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(partial);
+      Files.deleteIfExists(tempFile);
     }
     context.println("Snapshot saved at " + file);
     if (!version.isEmpty()) {

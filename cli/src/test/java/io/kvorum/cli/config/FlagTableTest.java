@@ -69,7 +69,7 @@ class FlagTableTest {
     String initial = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";
     String fate =
         switch (flag.policy()) {
-          case Policy.Effective _ -> "yes";
+          case Policy.Supported _ -> "yes";
           case Policy.Ignored(var why) -> "no effect: " + why;
           case Policy.Unsupported(var why) -> "unsupported: " + why;
           case Policy.RenamedTo(var name) -> "means `--" + name + "`";
@@ -81,7 +81,7 @@ class FlagTableTest {
 
   @Test
   void help_printed_describesEveryFlag() {
-    String help = Usage.flags(FlagTable.SERVER);
+    String help = Usage.formatFlags(FlagTable.SERVER);
 
     for (Flag flag : FlagTable.SERVER.all()) {
       assertThat(help)

@@ -84,6 +84,7 @@ class MirroredLeasesTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .untilAsserted(
-            () -> assertThatThrownBy(leases::requireNoneLost).isInstanceOf(ResyncException.class));
+            () ->
+                assertThatThrownBy(leases::checkForLostLeases).isInstanceOf(ResyncException.class));
   }
 }

@@ -75,7 +75,7 @@ public final class LeaderObserver {
   private void read(
       long revision, RequestSequencer sequencer, CompletableFuture<RangeResponse> result) {
     sequencer.submit(
-        store -> store.get(QueuedKey.getFirst(name).revision(revision)),
+        store -> store.get(QueuedKey.firstKeyRequest(name).revision(revision)),
         response -> {
           long readRevision =
               revision == CURRENT_REVISION ? response.getHeader().getRevision() : revision;

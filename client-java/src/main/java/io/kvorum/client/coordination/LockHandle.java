@@ -24,7 +24,7 @@ public final class LockHandle implements AutoCloseable {
   private final CompletableFuture<LockHandle> acquired;
   private final CompletableFuture<LockLostException> lost = new CompletableFuture<>();
   private final RequestSequencer sequencer;
-  private volatile @Nullable QueuedKey queued; // null until the key is enqueued
+  private volatile @Nullable QueuedKey currentKey; // null until the key is enqueued
   private volatile boolean released;
   private int enqueueAttempts;
 
@@ -49,7 +49,7 @@ public final class LockHandle implements AutoCloseable {
 
   /// The fencing token, which is greater than that of every previous holder.
   public long fencingToken() {
-    return requireQueued().createRevision();
+    return requireQueuedKey().createRevision();
   }
 
   /// The key that exists while the lock is held.
@@ -59,11 +59,11 @@ public final class LockHandle implements AutoCloseable {
 
   /// Returns a guard for transactions that must take effect only while the lock is held.
   public Guard guard() {
-    return requireQueued().guard();
+    return requireQueuedKey().guard();
   }
 
-  private QueuedKey requireQueued() {
-    return Objects.requireNonNull(queued, "lock has not been acquired yet");
+  private QueuedKey requireQueuedKey() {
+    return Objects.requireNonNull(currentKey, "lock has not been acquired yet");
   }
 
   /// Whether the lock is currently guaranteed to be held.
@@ -82,7 +82,7 @@ public final class LockHandle implements AutoCloseable {
   public CompletableFuture<Void> proclaim(ByteString value) {
     return session
         .store()
-        .txn(requireQueued().updateTxn(value, session.lease()))
+        .txn(requireQueuedKey().updateTxn(value, session.lease()))
         .thenAccept(
             response -> {
               if (!response.getSucceeded()) {
@@ -114,7 +114,7 @@ public final class LockHandle implements AutoCloseable {
 
   private void onEnqueued(TxnResponse response) {
     QueuedKey queuedKey = QueuedKey.fromEnqueueResponse(name, response);
-    queued = queuedKey;
+    currentKey = queuedKey;
     if (released) {
       dequeue();
     } else {
@@ -135,13 +135,13 @@ public final class LockHandle implements AutoCloseable {
   }
 
   private void dequeue() {
-    if (queued != null) { // otherwise [#onEnqueued] calls this again
+    if (currentKey != null) { // otherwise [#onEnqueued] calls this again
       deleteKey();
     }
   }
 
   private void deleteKey() {
-    QueuedKey queuedKey = queued;
+    QueuedKey queuedKey = currentKey;
     Txn deleteTxn =
         queuedKey == null || mayHavePendingEnqueue()
             ? Txn.when().then(Delete.of(KeyRange.key(key)))
@@ -171,7 +171,7 @@ public final class LockHandle implements AutoCloseable {
   }
 
   private void onFailure(Throwable reason) {
-    if (queued == null && !mayHavePendingEnqueue()) {
+    if (currentKey == null && !mayHavePendingEnqueue()) {
       session.unregister(this);
     } else {
       deleteKey();

@@ -40,12 +40,12 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   }
 
   /// Returns the key that etcd uses for a lease. A lease has one key per queue.
-  public static ByteString keyOf(ByteString name, long lease) {
+  public static ByteString keyForLease(ByteString name, long lease) {
     return name.concat(SLASH).concat(ByteString.copyFromUtf8(Long.toString(lease, HEX_RADIX)));
   }
 
   /// Builds a request for the current holder or leader. The response is empty if there is none.
-  public static Get getFirst(ByteString name) {
+  public static Get firstKeyRequest(ByteString name) {
     return Get.of(queueRange(name)).sorted(SortTarget.CREATE, SortOrder.ASCEND).limit(1);
   }
 

@@ -41,27 +41,27 @@ final class RemoteCoordinationStore implements CoordinationStore {
 
   @Override
   public CompletableFuture<Long> awaitChange(List<WatchSpec> watches) {
-    CompletableFuture<Long> first = new CompletableFuture<>();
+    CompletableFuture<Long> firstChange = new CompletableFuture<>();
     WatchListener listener =
         new WatchListener() {
           @Override
           public void onEvents(List<Event> events) {
-            first.complete(events.get(0).getKv().getModRevision());
+            firstChange.complete(events.get(0).getKv().getModRevision());
           }
 
           @Override
           public void onError(ClientException reason) {
             if (reason instanceof CompactedException) {
-              first.complete(0L);
+              firstChange.complete(0L);
             } else {
-              first.completeExceptionally(reason);
+              firstChange.completeExceptionally(reason);
             }
           }
         };
     List<Watcher> watchers =
         watches.stream().map(spec -> client.watch().watch(spec, listener)).toList();
-    var unused = first.whenComplete((revision, failure) -> watchers.forEach(Watcher::close));
-    return first;
+    var unused = firstChange.whenComplete((revision, failure) -> watchers.forEach(Watcher::close));
+    return firstChange;
   }
 
   /// The client has already retried the request until its deadline, if that was safe.

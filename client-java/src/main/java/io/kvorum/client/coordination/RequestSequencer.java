@@ -34,7 +34,7 @@ public final class RequestSequencer {
     generation++;
     CompletableFuture<T> attempt = request.apply(coordinationStore);
     current = attempt;
-    Executor executor = unlessSuperseded(coordinationStore.serialExecutor());
+    Executor executor = currentGenerationExecutor(coordinationStore.serialExecutor());
     var unused =
         attempt.whenComplete(
             (response, failure) ->
@@ -53,7 +53,7 @@ public final class RequestSequencer {
   }
 
   /// Returns an executor that drops its tasks once the current request is superseded.
-  private Executor unlessSuperseded(Executor executor) {
+  private Executor currentGenerationExecutor(Executor executor) {
     long expectedGeneration = generation;
     return task ->
         executor.execute(

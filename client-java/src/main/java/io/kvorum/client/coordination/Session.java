@@ -114,7 +114,7 @@ public final class Session implements AutoCloseable {
               acquired.completeExceptionally(new LockLostException("the session has terminated")));
       return;
     }
-    ByteString key = QueuedKey.keyOf(name, lease());
+    ByteString key = QueuedKey.keyForLease(name, lease());
     if (handles.containsKey(key)) {
       keySuffix++;
       key = key.concat(ByteString.copyFromUtf8("-" + keySuffix));

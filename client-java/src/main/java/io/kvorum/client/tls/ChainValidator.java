@@ -90,11 +90,11 @@ final class ChainValidator {
   }
 
   private static Instant nearestValidTime(List<X509Certificate> chain, Instant now) {
-    List<Instant> starts = new ArrayList<>(List.of(now));
-    chain.forEach(certificate -> starts.add(certificate.getNotBefore().toInstant()));
-    List<Instant> ends = new ArrayList<>(List.of(Collections.max(starts)));
-    chain.forEach(certificate -> ends.add(certificate.getNotAfter().toInstant()));
-    return Collections.min(ends);
+    List<Instant> notBeforeTimes = new ArrayList<>(List.of(now));
+    chain.forEach(certificate -> notBeforeTimes.add(certificate.getNotBefore().toInstant()));
+    List<Instant> notAfterTimes = new ArrayList<>(List.of(Collections.max(notBeforeTimes)));
+    chain.forEach(certificate -> notAfterTimes.add(certificate.getNotAfter().toInstant()));
+    return Collections.min(notAfterTimes);
   }
 
   /// Returns a path from the leaf to one of the roots.
@@ -130,11 +130,11 @@ final class ChainValidator {
   private static void checkPath(List<X509Certificate> path, String usage)
       throws CertificateException {
     X509Certificate root = path.get(path.size() - 1);
-    List<X509Certificate> issued = path.subList(0, path.size() - 1);
+    List<X509Certificate> issuedCertificates = path.subList(0, path.size() - 1);
     if (root.hasUnsupportedCriticalExtension()) {
       throw validationError(root, "has an unsupported critical extension");
     }
-    for (X509Certificate certificate : issued) {
+    for (X509Certificate certificate : issuedCertificates) {
       if (!hasSupportedSignature(certificate)) {
         throw validationError(
             certificate,
@@ -145,8 +145,8 @@ final class ChainValidator {
     for (int i = 1; i < path.size(); i++) {
       checkWildcards(path.get(i), path.subList(0, i));
     }
-    if (!issued.isEmpty()) {
-      checkCanIssue(root, issued.size() - 1);
+    if (!issuedCertificates.isEmpty()) {
+      checkCanIssue(root, issuedCertificates.size() - 1);
     }
     for (X509Certificate certificate : path) {
       List<String> usages = certificate.getExtendedKeyUsage();
@@ -204,20 +204,20 @@ final class ChainValidator {
   }
 
   /// Rejects a wildcard that matches a DNS name excluded by `ca`. The JDK treats `*` as a literal.
-  private static void checkWildcards(X509Certificate ca, List<X509Certificate> issued)
+  private static void checkWildcards(X509Certificate ca, List<X509Certificate> issuedCertificates)
       throws CertificateException {
     List<String> excluded = excludedDnsNames(ca);
     if (excluded.isEmpty()) {
       return;
     }
-    for (X509Certificate certificate : issued) {
+    for (X509Certificate certificate : issuedCertificates) {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
       for (List<?> name : names == null ? List.<List<?>>of() : names) {
         if (name.get(0).equals(DNS_NAME)
             && name.get(1) instanceof String host
             && host.startsWith("*")
             && excluded.stream()
-                .anyMatch(other -> parentOf(other).equalsIgnoreCase(parentOf(host)))) {
+                .anyMatch(other -> parentDomain(other).equalsIgnoreCase(parentDomain(host)))) {
           throw validationError(ca, "has name constraints that do not permit " + host);
         }
       }
@@ -225,7 +225,7 @@ final class ChainValidator {
   }
 
   /// Returns a DNS name without its first label.
-  private static String parentOf(String name) {
+  private static String parentDomain(String name) {
     return name.substring(name.indexOf('.') + 1);
   }
 
@@ -237,14 +237,14 @@ final class ChainValidator {
       return names;
     }
     try {
-      ByteBuffer fields = Pem.content(Pem.content(ByteBuffer.wrap(extension)));
+      ByteBuffer fields = Pem.readContent(Pem.readContent(ByteBuffer.wrap(extension)));
       while (fields.hasRemaining()) {
         boolean isExcluded = fields.get(fields.position()) == EXCLUDED_SUBTREES_TAG;
-        ByteBuffer subtrees = Pem.content(fields);
+        ByteBuffer subtrees = Pem.readContent(fields);
         while (isExcluded && subtrees.hasRemaining()) {
-          ByteBuffer subtree = Pem.content(subtrees);
+          ByteBuffer subtree = Pem.readContent(subtrees);
           if (subtree.get(0) == DNS_NAME_TAG) {
-            names.add(StandardCharsets.US_ASCII.decode(Pem.content(subtree)).toString());
+            names.add(StandardCharsets.US_ASCII.decode(Pem.readContent(subtree)).toString());
           }
         }
       }

@@ -82,14 +82,14 @@ public final class HostnameTrustManager extends X509ExtendedTrustManager
       return host.equals(address);
     }
     try {
-      return ipv6(host).equals(ipv6(address));
+      return parseIpv6(host).equals(parseIpv6(address));
     } catch (UnknownHostException e) {
       return false;
     }
   }
 
   /// Parses an IPv6 literal, ignoring its zone. The brackets prevent a DNS lookup.
-  private static InetAddress ipv6(String literal) throws UnknownHostException {
+  private static InetAddress parseIpv6(String literal) throws UnknownHostException {
     return InetAddress.getByName("[" + literal.replaceAll("%.*|[\\[\\]]", "") + "]");
   }
 

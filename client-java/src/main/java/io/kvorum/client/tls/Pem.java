@@ -115,10 +115,10 @@ public final class Pem {
         Signature.getInstance(
             key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : key.getAlgorithm());
     signature.initSign(key);
-    byte[] signed = signature.sign();
+    byte[] signatureBytes = signature.sign();
     signature.initVerify(certificateKey);
     try {
-      return signature.verify(signed);
+      return signature.verify(signatureBytes);
     } catch (SignatureException e) {
       return false; // wrong signature length: the keys use different curves
     }
@@ -186,10 +186,10 @@ public final class Pem {
   /// Returns the named curve of an `EC PRIVATE KEY`.
   private static byte[] readCurve(byte[] key) throws InvalidKeyException {
     try {
-      ByteBuffer fields = content(ByteBuffer.wrap(key));
+      ByteBuffer fields = readContent(ByteBuffer.wrap(key));
       while (fields.hasRemaining()) {
         boolean isCurve = (fields.get(fields.position()) & 0xff) == CURVE_TAG;
-        ByteBuffer field = content(fields);
+        ByteBuffer field = readContent(fields);
         if (isCurve) {
           byte[] curve = new byte[field.remaining()];
           field.get(curve);
@@ -203,7 +203,7 @@ public final class Pem {
   }
 
   /// Reads the next DER value and returns its content.
-  static ByteBuffer content(ByteBuffer in) {
+  static ByteBuffer readContent(ByteBuffer in) {
     in.get(); // the tag
     int length = in.get() & 0xff;
     if (length > 0x7f) {

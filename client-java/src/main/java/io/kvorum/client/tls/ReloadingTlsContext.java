@@ -37,8 +37,8 @@ public final class ReloadingTlsContext {
   private final AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
   private final SslContext context;
   private volatile List<X509Certificate> roots = List.of();
-  private Map<Path, ByteString> installed;
-  private Map<Path, ByteString> lastSeen;
+  private Map<Path, ByteString> installedContents;
+  private Map<Path, ByteString> lastReadContents;
   private String lastError = "";
 
   /// TLS options. All files are in PEM format.
@@ -73,9 +73,9 @@ public final class ReloadingTlsContext {
   public ReloadingTlsContext(Options options) {
     this.options = options;
     try {
-      installed = read();
-      lastSeen = installed;
-      install(installed);
+      installedContents = read();
+      lastReadContents = installedContents;
+      install(installedContents);
       // BoringSSL rejects some certificates that etcd's clients accept (decision 44).
       context =
           GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
@@ -117,11 +117,11 @@ public final class ReloadingTlsContext {
     try {
       Map<Path, ByteString> contents = read();
       boolean isStable =
-          contents.equals(lastSeen); // the files are not replaced atomically as a group
-      lastSeen = contents;
-      if (isStable && !contents.equals(installed)) {
+          contents.equals(lastReadContents); // the files are not replaced atomically as a group
+      lastReadContents = contents;
+      if (isStable && !contents.equals(installedContents)) {
         install(contents);
-        installed = contents;
+        installedContents = contents;
         log.log(Level.INFO, "reloaded TLS certificates");
       }
       lastError = "";

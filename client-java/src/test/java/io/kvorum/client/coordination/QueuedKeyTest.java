@@ -101,9 +101,9 @@ class QueuedKeyTest {
   /// Matches etcd's lease ID format.
   @Test
   void leaseKeys_areSignedHexadecimal() {
-    assertThat(QueuedKey.keyOf(NAME, 0x1fL).toStringUtf8()).isEqualTo("n/1f");
-    assertThat(QueuedKey.keyOf(NAME, -31).toStringUtf8()).isEqualTo("n/-1f");
-    assertThat(QueuedKey.keyOf(NAME, Long.MIN_VALUE).toStringUtf8())
+    assertThat(QueuedKey.keyForLease(NAME, 0x1fL).toStringUtf8()).isEqualTo("n/1f");
+    assertThat(QueuedKey.keyForLease(NAME, -31).toStringUtf8()).isEqualTo("n/-1f");
+    assertThat(QueuedKey.keyForLease(NAME, Long.MIN_VALUE).toStringUtf8())
         .isEqualTo("n/-8000000000000000");
   }
 

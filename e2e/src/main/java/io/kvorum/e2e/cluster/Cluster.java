@@ -166,7 +166,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   private Optional<ClusterMember> findLeader() {
-    return members.stream().filter(ClusterMember::respondsAsLeader).findFirst();
+    return members.stream().filter(ClusterMember::isResponsiveLeader).findFirst();
   }
 
   /// Waits for a leader, and returns all other members.
@@ -207,7 +207,7 @@ public final class Cluster implements AutoCloseable {
             .until(() -> leader().cluster().memberAdd(request), Objects::nonNull)
             .getMembersList()
             .stream()
-            .flatMap(listed -> listed.getPeerURLsList().stream())
+            .flatMap(memberInfo -> memberInfo.getPeerURLsList().stream())
             .toList();
     members.add(member);
     members.removeIf(existing -> !peerUrls.contains(existing.peerUrl()));
@@ -218,11 +218,11 @@ public final class Cluster implements AutoCloseable {
   /// Removes a member from the membership without stopping its process or deleting its data.
   public void removeMember(ClusterMember member) {
     ClusterMember leader = leader();
-    for (Member listed :
+    for (Member memberInfo :
         leader.cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList()) {
-      if (listed.getPeerURLsList().contains(member.peerUrl())) {
+      if (memberInfo.getPeerURLsList().contains(member.peerUrl())) {
         MemberRemoveRequest request =
-            MemberRemoveRequest.newBuilder().setID(listed.getID()).build();
+            MemberRemoveRequest.newBuilder().setID(memberInfo.getID()).build();
         var _ = leader.cluster().memberRemove(request);
       }
     }

@@ -327,7 +327,7 @@ public final class ClusterMember implements AutoCloseable {
   }
 
   /// Like [#isLeader()], but returns false if the member is down or does not respond promptly.
-  boolean respondsAsLeader() {
+  boolean isResponsiveLeader() {
     try {
       return isRunning()
           && isLeader(

@@ -53,9 +53,9 @@ final class PeerListener implements AutoCloseable {
       return false;
     }
     if (shouldListen && serverSocket == null) {
-      ServerSocket opened = new ServerSocket(port, BACKLOG, InetAddress.getLoopbackAddress());
-      serverSocket = opened;
-      Thread.ofVirtual().name("peer-listener-accept").start(() -> accept(opened));
+      ServerSocket newSocket = new ServerSocket(port, BACKLOG, InetAddress.getLoopbackAddress());
+      serverSocket = newSocket;
+      Thread.ofVirtual().name("peer-listener-accept").start(() -> accept(newSocket));
     } else if (!shouldListen && serverSocket != null) {
       serverSocket.close();
       serverSocket = null;

@@ -49,7 +49,7 @@ public final class PeerNetwork implements AutoCloseable {
       int member = i;
       listeners.add(
           new PeerListener(
-              Ports.allocate(), () -> isRunning(member), accepted -> connect(accepted, member)));
+              Ports.allocate(), () -> isRunning(member), socket -> connect(socket, member)));
     }
   }
 
@@ -92,8 +92,8 @@ public final class PeerNetwork implements AutoCloseable {
   }
 
   private boolean isRunning(int member) {
-    List<OptionalLong> running = pids.get();
-    return member < running.size() && running.get(member).isPresent();
+    List<OptionalLong> memberPids = pids.get();
+    return member < memberPids.size() && memberPids.get(member).isPresent();
   }
 
   private Link link(Route route) {
@@ -104,18 +104,18 @@ public final class PeerNetwork implements AutoCloseable {
     return Objects.requireNonNull(relays.get(route));
   }
 
-  private void connect(Socket accepted, int member) {
+  private void connect(Socket socket, int member) {
     try {
-      List<OptionalLong> running = pids.get();
+      List<OptionalLong> memberPids = pids.get();
       OptionalLong owner =
-          SocketOwner.of(
-              accepted.getPort(),
-              accepted.getLocalPort(),
-              running.stream().flatMapToLong(OptionalLong::stream).toArray());
+          SocketOwner.find(
+              socket.getPort(),
+              socket.getLocalPort(),
+              memberPids.stream().flatMapToLong(OptionalLong::stream).toArray());
       if (owner.isPresent()) {
-        relay(new Route(running.indexOf(owner), member)).connect(accepted);
+        relay(new Route(memberPids.indexOf(owner), member)).connect(socket);
       } else {
-        accepted.close(); // The peer has already disconnected or exited.
+        socket.close(); // The peer has already disconnected or exited.
       }
     } catch (IOException e) {
       throw new UncheckedIOException(

@@ -28,7 +28,8 @@ public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockFaults cl
     for (Map<String, String> variables :
         List.of(power.environment(), syncs.environment(), clock.environment())) {
       variables.forEach(
-          (name, value) -> environment.merge(name, value, (before, next) -> before + ":" + next));
+          (name, value) ->
+              environment.merge(name, value, (previous, next) -> previous + ":" + next));
     }
     return environment;
   }

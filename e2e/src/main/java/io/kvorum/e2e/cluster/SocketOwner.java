@@ -22,7 +22,7 @@ final class SocketOwner {
 
   /// Returns which of `pids` owns the socket from `localPort` to `remotePort`, or empty if none
   /// does, for example because it was just closed.
-  static OptionalLong of(int localPort, int remotePort, long... pids) throws IOException {
+  static OptionalLong find(int localPort, int remotePort, long... pids) throws IOException {
     Optional<String> inode = inode(localPort, remotePort);
     if (inode.isPresent()) {
       Path socket = Path.of("socket:[" + inode.get() + "]");

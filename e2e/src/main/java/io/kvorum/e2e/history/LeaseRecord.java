@@ -28,20 +28,20 @@ public final class LeaseRecord {
   }
 
   /// Records an acknowledged grant or keep-alive.
-  public LeaseRecord renewed(long invokedNanos, long returnedNanos) {
+  public LeaseRecord recordRenewal(long invokedNanos, long returnedNanos) {
     renewals.add(new Renewal(invokedNanos, returnedNanos));
     return this;
   }
 
   /// Records that the owner revoked the lease.
-  public LeaseRecord revoked() {
+  public LeaseRecord recordRevocation() {
     isRevoked = true;
     return this;
   }
 
   /// Records evidence that the lease no longer exists: a keep-alive did not find it, or one of its
   /// keys was deleted. The earliest observation wins.
-  public LeaseRecord absentAt(long nanos) {
+  public LeaseRecord recordAbsent(long nanos) {
     firstAbsentNanos = OptionalLong.of(Math.min(nanos, firstAbsentNanos.orElse(nanos)));
     return this;
   }
@@ -52,7 +52,7 @@ public final class LeaseRecord {
 
   /// Records the latest evidence that the lease existed: a read invoked at this time found one of
   /// its keys.
-  public LeaseRecord presentAt(long nanos) {
+  public LeaseRecord recordPresent(long nanos) {
     lastPresentNanos = OptionalLong.of(nanos);
     return this;
   }

@@ -45,12 +45,12 @@ public final class LinearizabilityChecker {
   /// revocation. [LeaseChecker] verifies their timing.
   public static List<String> violations(
       List<Operation> history, CommittedHistory committed, List<LeaseRecord> leases) {
-    LinearizabilityChecker check = new LinearizabilityChecker(committed, leases);
-    check.checkNoGaps();
-    check.checkWrites(history);
-    check.checkRealTimeOrder(history);
-    check.checkResponses(history);
-    return check.violations;
+    LinearizabilityChecker checker = new LinearizabilityChecker(committed, leases);
+    checker.checkNoGaps();
+    checker.checkWrites(history);
+    checker.checkRealTimeOrder(history);
+    checker.checkResponses(history);
+    return checker.violations;
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // The annotation would add a dependency.
@@ -86,12 +86,12 @@ public final class LinearizabilityChecker {
                                         .computeIfAbsent(value, _ -> new ArrayList<>())
                                         .add(revision))));
     for (Operation operation : history) {
-      Optional<String> value = valueOf(operation.request());
+      Optional<String> value = writtenValue(operation.request());
       if (value.isPresent()) {
         List<Long> actualRevisions = revisionsByValue.getOrDefault(value.get(), List.of());
         checkOccurrences(operation, actualRevisions);
       } else if (isAcknowledgedWrite(operation)) {
-        attribute(operation, revisionOf(operation));
+        assignRevision(operation, responseRevision(operation));
       }
     }
     matchUnknownDeletes(history);
@@ -116,10 +116,10 @@ public final class LinearizabilityChecker {
         }
       }
     }
-    actualRevisions.stream().limit(1).forEach(revision -> attribute(operation, revision));
+    actualRevisions.stream().limit(1).forEach(revision -> assignRevision(operation, revision));
   }
 
-  private void attribute(Operation operation, long revision) {
+  private void assignRevision(Operation operation, long revision) {
     Operation other = writers.put(revision, operation);
     if (other != null && !other.equals(operation)) {
       fail("revision %d is claimed by two operations: %s and %s", revision, other, operation);
@@ -154,7 +154,7 @@ public final class LinearizabilityChecker {
                 Change first = changes.getFirst();
                 List<Operation> candidates = pendingDeletes.getOrDefault(first.key(), List.of());
                 if (first.value().isEmpty() && !candidates.isEmpty()) {
-                  attribute(candidates.removeFirst(), revision);
+                  assignRevision(candidates.removeFirst(), revision);
                 } else {
                   fail("no operation explains revision %d: %s", revision, changes);
                 }
@@ -182,19 +182,19 @@ public final class LinearizabilityChecker {
             .toList();
     List<Operation> byInvocation =
         byReturn.stream().sorted(Comparator.comparingLong(Operation::invokedNanos)).toList();
-    int returned = 0;
+    int returnedCount = 0;
     Optional<Operation> maxRevisionOperation = Optional.empty();
     for (Operation operation : byInvocation) {
-      while (byReturn.get(returned).returnedNanos() < operation.invokedNanos()) {
-        Operation before = byReturn.get(returned++);
+      while (byReturn.get(returnedCount).returnedNanos() < operation.invokedNanos()) {
+        Operation before = byReturn.get(returnedCount++);
         if (maxRevisionOperation.isEmpty()
-            || revisionOf(before) > revisionOf(maxRevisionOperation.get())) {
+            || responseRevision(before) > responseRevision(maxRevisionOperation.get())) {
           maxRevisionOperation = Optional.of(before);
         }
       }
-      long floor = maxRevisionOperation.map(LinearizabilityChecker::revisionOf).orElse(0L);
+      long floor = maxRevisionOperation.map(LinearizabilityChecker::responseRevision).orElse(0L);
       long minRevision = isAcknowledgedWrite(operation) ? floor + 1 : floor;
-      if (revisionOf(operation) < minRevision) {
+      if (responseRevision(operation) < minRevision) {
         fail(
             "real-time order violated: %s is not ordered after %s, which returned before it was invoked",
             operation, maxRevisionOperation.orElseThrow());
@@ -210,7 +210,7 @@ public final class LinearizabilityChecker {
       latestInvocation.put(write.getKey(), latest);
     }
     for (Operation operation : completed) {
-      var seen = latestInvocation.floorEntry(revisionOf(operation));
+      var seen = latestInvocation.floorEntry(responseRevision(operation));
       if (seen != null && seen.getValue() > operation.returnedNanos()) {
         fail("future read: %s observed a write that was invoked after it returned", operation);
       }
@@ -269,10 +269,12 @@ public final class LinearizabilityChecker {
     if (operation.request() instanceof HistoricalRange(_, _, var revision)) {
       return revision;
     }
-    return isAcknowledgedWrite(operation) ? revisionOf(operation) - 1 : revisionOf(operation);
+    return isAcknowledgedWrite(operation)
+        ? responseRevision(operation) - 1
+        : responseRevision(operation);
   }
 
-  private static long revisionOf(Operation operation) {
+  private static long responseRevision(Operation operation) {
     return operation.outcome() instanceof Completed completed ? completed.revision() : 0;
   }
 
@@ -286,7 +288,7 @@ public final class LinearizabilityChecker {
     return !(operation.request() instanceof Range(_, _, var isSerializable) && isSerializable);
   }
 
-  private static Optional<String> valueOf(Request request) {
+  private static Optional<String> writtenValue(Request request) {
     return switch (request) {
       case Put(_, var value) -> Optional.of(value);
       case CompareAndPut(_, _, var value) -> Optional.of(value);

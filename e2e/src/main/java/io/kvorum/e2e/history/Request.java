@@ -48,7 +48,7 @@ public sealed interface Request {
   ///
   /// @param isSerializable whether the response may be stale
   record Range(String from, String to, boolean isSerializable) implements Request {
-    public static Range ofKey(String key) {
+    public static Range singleKey(String key) {
       return new Range(key, key + "\0", false);
     }
   }

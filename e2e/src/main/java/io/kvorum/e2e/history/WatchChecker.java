@@ -21,10 +21,10 @@ public final class WatchChecker {
   /// @param expectedRevision the revision that the watcher is expected to have caught up to
   public static List<String> violations(
       WatchRecord record, CommittedHistory committed, long expectedRevision) {
-    WatchChecker check = new WatchChecker(record);
-    List<Event> received = check.checkOrder();
-    check.checkAgainstHistory(received, committed, expectedRevision);
-    return check.violations;
+    WatchChecker checker = new WatchChecker(record);
+    List<Event> received = checker.checkOrder();
+    checker.checkAgainstHistory(received, committed, expectedRevision);
+    return checker.violations;
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // The annotation would add a dependency.

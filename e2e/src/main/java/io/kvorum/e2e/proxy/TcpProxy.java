@@ -33,7 +33,7 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /// Starts a proxy to `target` on a free loopback port.
-  public static TcpProxy to(InetSocketAddress target) throws IOException {
+  public static TcpProxy start(InetSocketAddress target) throws IOException {
     TcpProxy proxy =
         new TcpProxy(new ServerSocket(0, 128, InetAddress.getLoopbackAddress()), target);
     Thread.ofVirtual().name("proxy-accept").start(proxy::accept);
@@ -60,7 +60,7 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /// Resets new connections as soon as they are accepted.
-  public void refuse() {
+  public void refuseConnections() {
     isRefusing = true;
   }
 

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /// `-Dkvorum.fuzz.seconds=900` sets the duration, `-Dkvorum.seed=…` reproduces the inputs of a run,
 /// and `-Dkvorum.ledger=FILE` appends the result to a file.
 final class FuzzRun {
-  static final long SEED = Seeds.forThisRun();
+  static final long SEED = Seeds.current();
 
   private static final int SAMPLE_MILLIS = 100;
 

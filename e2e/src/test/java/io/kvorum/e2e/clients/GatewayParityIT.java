@@ -54,7 +54,7 @@ class GatewayParityIT {
         .flatMap(file -> file.getServices().stream())
         .flatMap(service -> service.getMethods().stream())
         .map(method -> method.getService().getFullName() + "/" + method.getName())
-        .flatMap(method -> Gateway.pathsOf(method).stream())
+        .flatMap(method -> Gateway.pathsForMethod(method).stream())
         .toList();
   }
 

@@ -69,7 +69,7 @@ class MirrorIT {
   }
 
   private static TcpProxy proxyFor(ServerProcess server) throws IOException {
-    return TcpProxy.to(
+    return TcpProxy.start(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.clientPort()));
   }
 
@@ -99,7 +99,7 @@ class MirrorIT {
       destination.kill();
       destination = destination.restart();
       load.awaitMore(3000);
-      toSource.refuse();
+      toSource.refuseConnections();
       toSource.reset();
       load.awaitMore(2000);
       toSource.heal();
@@ -320,7 +320,7 @@ class MirrorIT {
                 "--endpoints=" + destination.endpoint())) {
       var _ = mirror.awaitFollowing();
 
-      toSource.refuse();
+      toSource.refuseConnections();
       restoreSource();
       try (Client client = Client.of(source.endpoint())) {
         var _ = client.kv().put("missed", "2").join();

@@ -18,9 +18,10 @@ class SocketOwnerIT {
         Socket accepted = server.accept()) {
       int dialing = accepted.getPort();
 
-      assertThat(SocketOwner.of(dialing, server.getLocalPort(), SELF))
+      assertThat(SocketOwner.find(dialing, server.getLocalPort(), SELF))
           .isEqualTo(OptionalLong.of(SELF));
-      assertThat(SocketOwner.of(client.getPort(), dialing, SELF)).isEqualTo(OptionalLong.of(SELF));
+      assertThat(SocketOwner.find(client.getPort(), dialing, SELF))
+          .isEqualTo(OptionalLong.of(SELF));
     }
   }
 
@@ -28,8 +29,8 @@ class SocketOwnerIT {
   void connectionOfUnlistedProcess_hasNoOwner() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket client = new Socket(server.getInetAddress(), server.getLocalPort())) {
-      assertThat(SocketOwner.of(client.getLocalPort(), client.getPort())).isEmpty();
-      assertThat(SocketOwner.of(client.getPort(), 1, SELF)).isEmpty();
+      assertThat(SocketOwner.find(client.getLocalPort(), client.getPort())).isEmpty();
+      assertThat(SocketOwner.find(client.getPort(), 1, SELF)).isEmpty();
     }
   }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
 class CrashIT {
   private static final int KILLS = Integer.getInteger("kvorum.kills", 4);
-  private static final long SEED = Seeds.forThisRun();
+  private static final long SEED = Seeds.current();
   private static final int WRITERS = 6;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
@@ -63,10 +63,10 @@ class CrashIT {
       loadThenKill(server, "k" + kill);
       boolean losesPower = kill % 2 == 0;
       if (losesPower) {
-        PowerFailure.Loss loss = power.simulate(random.split());
+        PowerFailure.DataLoss dataLoss = power.simulate(random.split());
         powerFailures++;
-        lostSectors += loss.sectors();
-        lostGrowthBytes += loss.truncatedBytes();
+        lostSectors += dataLoss.sectors();
+        lostGrowthBytes += dataLoss.truncatedBytes();
       }
       server = restartAndCheckHash(data, power, restartAndVerify(data, power, kill));
     }

@@ -80,8 +80,7 @@ class DifferentialIT {
   @Test
   void newSeed_fullScript_matchesEtcd() throws Exception {
     try (ServerPair servers = ServerPair.start()) {
-      DifferentialRun run =
-          new DifferentialRun(Seeds.forThisRun(), IdAssignment.BY_CLIENT, servers);
+      DifferentialRun run = new DifferentialRun(Seeds.current(), IdAssignment.BY_CLIENT, servers);
 
       int requests = Integer.getInteger("kvorum.requests", 2_500);
       OutcomeCounts _ = run.run(requests);
@@ -114,8 +113,7 @@ class DifferentialIT {
   @Tag("slow")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
     try (ServerPair servers = ServerPair.start(Implementation.ETCD, Implementation.ETCD)) {
-      DifferentialRun run =
-          new DifferentialRun(Seeds.forThisRun(), IdAssignment.BY_CLIENT, servers);
+      DifferentialRun run = new DifferentialRun(Seeds.current(), IdAssignment.BY_CLIENT, servers);
 
       OutcomeCounts _ = run.run(1_000);
 

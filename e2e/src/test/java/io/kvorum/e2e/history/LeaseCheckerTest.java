@@ -15,7 +15,7 @@ class LeaseCheckerTest {
 
   @Test
   void expiresAfterTtl_allKeysTogether_isAllowed() {
-    lease.renewed(0, 10).renewed(500, 520).presentAt(1_600).absentAt(1_700);
+    lease.recordRenewal(0, 10).recordRenewal(500, 520).recordPresent(1_600).recordAbsent(1_700);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 
     assertThat(violations()).isEmpty();
@@ -23,28 +23,28 @@ class LeaseCheckerTest {
 
   @Test
   void expiresTooSoonAfterLastKeepAlive_isDetected() {
-    lease.renewed(0, 10).renewed(500, 520).absentAt(1_400);
+    lease.recordRenewal(0, 10).recordRenewal(500, 520).recordAbsent(1_400);
 
     assertThat(violations()).singleElement().asString().contains("expired 100 ns too early");
   }
 
   @Test
   void revokedBeforeTtl_isAllowed() {
-    lease.renewed(0, 10).revoked().absentAt(50);
+    lease.recordRenewal(0, 10).recordRevocation().recordAbsent(50);
 
     assertThat(violations()).isEmpty();
   }
 
   @Test
   void outlivesGracePeriod_isDetected() {
-    lease.renewed(0, 10).presentAt(1_311);
+    lease.recordRenewal(0, 10).recordPresent(1_311);
 
     assertThat(violations()).singleElement().asString().contains("lived 1 ns too long");
   }
 
   @Test
   void renewedAfterExpiry_isDetected() {
-    lease.renewed(0, 10).absentAt(1_200).renewed(1_201, 1_210);
+    lease.recordRenewal(0, 10).recordAbsent(1_200).recordRenewal(1_201, 1_210);
 
     assertThat(violations())
         .anySatisfy(it -> assertThat(it).contains("after it had expired or been revoked"));
@@ -52,7 +52,7 @@ class LeaseCheckerTest {
 
   @Test
   void keysDeletedInTwoRevisions_isDetected() {
-    lease.renewed(0, 10).absentAt(1_100);
+    lease.recordRenewal(0, 10).recordAbsent(1_100);
     committed.add(2, List.of(Change.delete("a"))).add(3, List.of(Change.delete("b")));
 
     assertThat(violations()).singleElement().asString().contains("[2, 3]");
@@ -60,7 +60,7 @@ class LeaseCheckerTest {
 
   @Test
   void oneKeyRemains_isDetected() {
-    lease.renewed(0, 10).absentAt(1_100);
+    lease.recordRenewal(0, 10).recordAbsent(1_100);
     committed.add(2, List.of(Change.delete("a")));
 
     assertThat(violations()).singleElement().asString().contains("deleted [a]");
@@ -68,7 +68,7 @@ class LeaseCheckerTest {
 
   @Test
   void keyNeverWritten_isIgnored() {
-    LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).renewed(0, 10);
+    LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).recordRenewal(0, 10);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 
     assertThat(LeaseChecker.atomicityViolations(third, committed)).isEmpty();

@@ -47,7 +47,7 @@ class HostileSoakIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
 
-  private final long seed = Seeds.forThisRun();
+  private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<Attack> attacks = selected("kvorum.hostile.attacks", Attack.values());
   private final List<User> users =

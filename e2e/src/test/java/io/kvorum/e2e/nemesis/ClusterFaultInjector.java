@@ -29,7 +29,7 @@ final class ClusterFaultInjector {
   private final NetworkFaults network;
   private final SplittableRandom random;
   private Optional<ClusterMember> replaced = Optional.empty();
-  private PowerFailure.Loss dataLoss = new PowerFailure.Loss(0, 0);
+  private PowerFailure.DataLoss dataLoss = new PowerFailure.DataLoss(0, 0);
 
   ClusterFaultInjector(
       Cluster cluster,
@@ -68,7 +68,7 @@ final class ClusterFaultInjector {
   }
 
   /// Returns the total data lost to power failures.
-  PowerFailure.Loss dataLoss() {
+  PowerFailure.DataLoss dataLoss() {
     return dataLoss;
   }
 
@@ -105,9 +105,9 @@ final class ClusterFaultInjector {
   private Fault injectPowerLoss(int count) throws IOException {
     Fault killed = kill(FaultKind.POWER_LOSS, pickMembers(count));
     for (ClusterMember victim : killed.victims()) {
-      PowerFailure.Loss loss = victim.processFaults().orElseThrow().power().simulate(random);
+      PowerFailure.DataLoss loss = victim.processFaults().orElseThrow().power().simulate(random);
       dataLoss =
-          new PowerFailure.Loss(
+          new PowerFailure.DataLoss(
               dataLoss.sectors() + loss.sectors(),
               dataLoss.truncatedBytes() + loss.truncatedBytes());
     }

@@ -75,7 +75,7 @@ final class KvWorker {
     } else if (roll < 62) {
       readHistorical(key);
     } else if (roll < 87) {
-      read(random.nextInt(3) == 0 ? allKeys(false) : Request.Range.ofKey(key));
+      read(random.nextInt(3) == 0 ? allKeys(false) : Request.Range.singleKey(key));
     } else {
       read(allKeys(true));
     }
@@ -108,7 +108,7 @@ final class KvWorker {
   /// that the compare usually succeeds.
   private void compareAndPut(String key) {
     if (random.nextInt(3) > 0) {
-      read(Request.Range.ofKey(key));
+      read(Request.Range.singleKey(key));
     }
     String value = value();
     long expected = lastSeen.getOrDefault(key, 0L);

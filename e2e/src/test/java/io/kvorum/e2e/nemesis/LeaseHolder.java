@@ -76,7 +76,7 @@ final class LeaseHolder implements AutoCloseable {
     List<String> keys = keys();
     LeaseRecord lease =
         new LeaseRecord(id, TimeUnit.SECONDS.toNanos(granted.get().getTTL()), keys)
-            .renewed(invokedNanos, System.nanoTime());
+            .recordRenewal(invokedNanos, System.nanoTime());
     leases.add(lease);
     keys.forEach(key -> put(key, id));
     int renewals = random.nextInt(8);
@@ -87,7 +87,7 @@ final class LeaseHolder implements AutoCloseable {
       }
     }
     if (random.nextBoolean()) {
-      lease.revoked();
+      lease.recordRevocation();
       var _ = recorder.callUnrecorded("revoke", () -> client.lease().revoke(id));
     }
   }
@@ -126,11 +126,11 @@ final class LeaseHolder implements AutoCloseable {
       return true;
     }
     if (renewed.get().getTTL() > 0) {
-      lease.renewed(invokedNanos, returnedNanos);
+      lease.recordRenewal(invokedNanos, returnedNanos);
       recorder.count("keep-alive", "done");
       return true;
     }
-    lease.absentAt(returnedNanos);
+    lease.recordAbsent(returnedNanos);
     recorder.count("keep-alive", "not done");
     return false;
   }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class LocksUnderFaultsIT {
   private static final int SECONDS = Integer.getInteger("kvorum.locks.seconds", 10);
-  private static final long SEED = Seeds.forThisRun();
+  private static final long SEED = Seeds.current();
   private static final int CONTENDERS = 50;
 
   /// Every fifth contender uses the server's Lock service.
@@ -75,7 +75,7 @@ class LocksUnderFaultsIT {
       List<TcpProxy> proxies = new ArrayList<>();
       for (String endpoint : cluster.endpoints()) {
         int port = Integer.parseInt(endpoint.substring(endpoint.lastIndexOf(':') + 1));
-        proxies.add(TcpProxy.to(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
+        proxies.add(TcpProxy.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
       }
       try {
         run(cluster, proxies);
@@ -182,7 +182,7 @@ class LocksUnderFaultsIT {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(1_500));
       TcpProxy proxy = proxies.get(random.nextInt(proxies.size()));
       switch (random.nextInt(4)) {
-        case 0 -> proxy.refuse();
+        case 0 -> proxy.refuseConnections();
         case 1 -> proxy.block(Direction.FORWARD);
         case 2 -> proxy.block(Direction.BACKWARD);
         default -> {}

@@ -49,7 +49,7 @@ class NemesisIT {
     List<Report> reports = new ArrayList<>();
     Deque<FaultKind> upcoming = new ArrayDeque<>();
     for (int i = 0; i < runs; i++) {
-      long seed = Seeds.forThisRun() + i;
+      long seed = Seeds.current() + i;
       int members = i % 2 == 0 ? 3 : 5;
       Duration duration = Duration.ofSeconds(seconds);
       Report report =

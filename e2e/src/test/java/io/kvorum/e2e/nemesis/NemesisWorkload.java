@@ -139,7 +139,7 @@ final class NemesisWorkload implements AutoCloseable {
     List<LeaseRecord> leases =
         holders.stream().flatMap(holder -> holder.leases().stream()).toList();
     for (LeaseRecord lease : leases) {
-      lease.keys().forEach(key -> changeArchive.deletedNanos(key).ifPresent(lease::absentAt));
+      lease.keys().forEach(key -> changeArchive.deletedNanos(key).ifPresent(lease::recordAbsent));
     }
     return leases;
   }

@@ -23,7 +23,7 @@ record Report(
     Map<String, Long> calls,
     Set<FaultKind> supportedFaults,
     Map<FaultKind, Integer> faults,
-    PowerFailure.Loss dataLoss,
+    PowerFailure.DataLoss dataLoss,
     int termsWithLeader,
     long snapshots,
     Unavailability unavailability,

@@ -111,7 +111,7 @@ class TcpProxyIT {
     try (Socket old = connect()) {
       old.getOutputStream().write(1);
       assertThat(old.getInputStream().read()).isEqualTo(1);
-      proxy.refuse();
+      proxy.refuseConnections();
 
       try (Socket client = connect()) {
         assertThatThrownBy(
@@ -146,7 +146,7 @@ class TcpProxyIT {
 
   private TcpProxy start() {
     try {
-      return TcpProxy.to(
+      return TcpProxy.start(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), echo.getLocalPort()));
     } catch (IOException e) {
       throw new AssertionError(e);

@@ -60,7 +60,7 @@ class RestoreFromEtcdIT {
   private static final int KILLS = 6;
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
-  private final long seed = Seeds.forThisRun();
+  private final long seed = Seeds.current();
 
   @Test
   void currentEtcd_restoredIntoThreeMembers_responsesMatch(@TempDir Path directory)

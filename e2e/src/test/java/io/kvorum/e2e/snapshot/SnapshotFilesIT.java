@@ -40,7 +40,7 @@ class SnapshotFilesIT {
   @Test
   void kvorumWithHistory_savedAndRestoredIntoBoth_responsesMatch() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
-    long seed = Seeds.forThisRun();
+    long seed = Seeds.current();
     Path file = directory.resolve("backup.db");
     Path etcdDir = Files.createDirectory(directory.resolve("etcd"));
     Path kvorumDir = Files.createDirectory(directory.resolve("kvorum"));

@@ -55,8 +55,8 @@ public final class ClientBudget {
 
   private static final class Slots {
     long lastId;
-    int open;
-    int authenticated;
+    int openCount;
+    int authenticatedCount;
   }
 
   /// One tenant's usage. `bytes` includes closed connections that still have queued work.
@@ -98,15 +98,15 @@ public final class ClientBudget {
     ConnectionAccount account;
     List<Eviction> evicted = new ArrayList<>(0);
     synchronized (lock) {
-      if (shares.size() > 2 * slots.open) {
+      if (shares.size() > 2 * slots.openCount) {
         shares.values().removeIf(share -> share.connections.isEmpty() && share.bytes.get() == 0);
       }
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account =
           new ConnectionAccount(this, new ClientId(tenant, ++slots.lastId), share, disconnect);
       attach(share, account);
-      if (slots.open > maxConnections) {
-        evicted.add(freeSlotFor(account));
+      if (slots.openCount > maxConnections) {
+        evicted.add(evictForConnection(account));
       }
     }
     evicted.forEach(Eviction::execute);
@@ -123,8 +123,8 @@ public final class ClientBudget {
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account.moveTo(tenant, share);
       attach(share, account);
-      if (slots.authenticated > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
-        evicted.add(freeSlotFor(account));
+      if (slots.authenticatedCount > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
+        evicted.add(evictForConnection(account));
       }
     }
     evicted.forEach(Eviction::execute);
@@ -142,26 +142,26 @@ public final class ClientBudget {
   @GuardedBy("lock")
   private void attach(Share share, ConnectionAccount account) {
     share.connections.add(account);
-    slots.open++;
-    slots.authenticated += share.isAnonymous ? 0 : 1;
+    slots.openCount++;
+    slots.authenticatedCount += share.isAnonymous ? 0 : 1;
   }
 
   @GuardedBy("lock")
   private void detach(ConnectionAccount account) {
     Share share = account.share();
     share.connections.remove(account);
-    slots.open--;
-    slots.authenticated -= share.isAnonymous ? 0 : 1;
+    slots.openCount--;
+    slots.authenticatedCount -= share.isAnonymous ? 0 : 1;
   }
 
   /// Anonymous and authenticated connections only evict connections of the same kind.
   @GuardedBy("lock")
-  private Eviction freeSlotFor(ConnectionAccount newConnection) {
+  private Eviction evictForConnection(ConnectionAccount newConnection) {
     Share newShare = newConnection.share();
     ToLongFunction<Share> otherConnections =
         share -> share.connections.size() - (share.equals(newShare) ? 1 : 0);
     return evict(
-        heaviest(newShare.isAnonymous, otherConnections).stream()
+        findHeaviest(newShare.isAnonymous, otherConnections).stream()
             .flatMap(share -> share.connections.stream())
             .filter(account -> !account.equals(newConnection))
             .min(Comparator.comparingLong(ConnectionAccount::retentionPriority))
@@ -194,10 +194,10 @@ public final class ClientBudget {
     }
     synchronized (lock) {
       Share share = account.share();
-      long heaviestBytes = selectVictim(share, each -> each.bytes.get()).bytes.get();
+      long heaviestBytes = selectVictim(share, candidate -> candidate.bytes.get()).bytes.get();
       long largestBytes = share.largestConnection().map(ConnectionAccount::chargedBytes).orElse(0L);
       boolean isOverShare =
-          share.isAnonymous == shouldShedAnonymous(share, each -> each.bytes.get())
+          share.isAnonymous == shouldShedAnonymous(share, candidate -> candidate.bytes.get())
               && share.bytes.get() + bytes >= heaviestBytes / 2
               && projectedBytes >= largestBytes / 2;
       if (isOverShare) {
@@ -243,7 +243,7 @@ public final class ClientBudget {
   /// Returns the tenant to reclaim memory from on behalf of `requester`.
   @GuardedBy("lock")
   private Share selectVictim(Share requester, ToLongFunction<Share> bytes) {
-    return heaviest(shouldShedAnonymous(requester, bytes), bytes).orElse(requester);
+    return findHeaviest(shouldShedAnonymous(requester, bytes), bytes).orElse(requester);
   }
 
   @GuardedBy("lock")
@@ -265,7 +265,7 @@ public final class ClientBudget {
   }
 
   @GuardedBy("lock")
-  private Optional<Share> heaviest(boolean isAnonymous, ToLongFunction<Share> weight) {
+  private Optional<Share> findHeaviest(boolean isAnonymous, ToLongFunction<Share> weight) {
     return shares.values().stream()
         .filter(share -> share.isAnonymous == isAnonymous)
         .max(Comparator.comparingLong(weight));

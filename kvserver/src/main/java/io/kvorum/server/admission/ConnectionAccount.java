@@ -94,7 +94,7 @@ public final class ConnectionAccount {
   }
 
   /// Returns whether a request of this size could be admitted on an otherwise idle member.
-  public boolean canEverAllocate(long bytes) {
+  public boolean fitsWithinSoftLimit(long bytes) {
     return bytes <= budget.softLimitBytes();
   }
 
@@ -112,7 +112,7 @@ public final class ConnectionAccount {
       usage.heapBytes += bytes;
       reportUsage(before);
     }
-    reclaimAfter(bytes);
+    maybeReclaim(bytes);
   }
 
   /// Charges or refunds a network buffer. This can evict a connection.
@@ -123,7 +123,7 @@ public final class ConnectionAccount {
       usage.freedBufferBytes += Math.max(0, -bytes);
       reportUsage(before);
     }
-    reclaimAfter(bytes);
+    maybeReclaim(bytes);
   }
 
   /// Records buffer memory reserved from another budget, or releases it if `bytes` is negative.
@@ -141,7 +141,7 @@ public final class ConnectionAccount {
     }
   }
 
-  private void reclaimAfter(long bytes) {
+  private void maybeReclaim(long bytes) {
     if (bytes > 0) {
       budget.reclaim(this);
     }

@@ -69,7 +69,7 @@ public final class FairQueue<T> {
   }
 
   /// Returns the last entry of the client with the longest backlog. The queue must not be empty.
-  public Entry lastOfLongestBacklog() {
+  public Entry peekTailOfLongestQueue() {
     return root.mostBacklogged().mostBacklogged().entries.getLast();
   }
 
@@ -146,14 +146,14 @@ public final class FairQueue<T> {
     /// Idle children are retained until the others catch up. Otherwise a client could shed its debt
     /// by sending one expensive request at a time.
     Flow leastServed() {
-      Iterator<Flow> ordered = byService.iterator();
-      Flow child = ordered.next();
+      Iterator<Flow> iterator = byService.iterator();
+      Flow child = iterator.next();
       while (child.waiting == 0) {
         if (child.isIdle()) {
-          ordered.remove();
+          iterator.remove();
           children.remove(child.key);
         }
-        child = ordered.next();
+        child = iterator.next();
       }
       virtualTime = Math.max(virtualTime, child.service);
       return child;

@@ -116,9 +116,9 @@ public final class ReadBudget {
     /// Returns the limits for watches, which are never rejected: each call has at most one queue
     /// entry, and its events stay in the store while it waits. Larger responses get no extra time.
     public static Limits forWatches(long budgetBytes) {
-      Duration forever = Duration.ofNanos(Long.MAX_VALUE);
+      Duration noTimeout = Duration.ofNanos(Long.MAX_VALUE);
       return new Limits(
-          budgetBytes, 0, Integer.MAX_VALUE, forever, WATCH_SEND_TIMEOUT, Long.MAX_VALUE);
+          budgetBytes, 0, Integer.MAX_VALUE, noTimeout, WATCH_SEND_TIMEOUT, Long.MAX_VALUE);
     }
 
     long maxHoldNanos(long bytes) {
@@ -189,7 +189,7 @@ public final class ReadBudget {
       waiting.put(reservation, queue.add(reservation.client, reservation));
       granted = grantWaiting();
       if (waiting.size() > limits.maxWaiting()) {
-        overflow = List.of(queue.lastOfLongestBacklog().item());
+        overflow = List.of(queue.peekTailOfLongestQueue().item());
         overflow.forEach(this::dequeue);
       }
     }
@@ -211,10 +211,10 @@ public final class ReadBudget {
       timedOut.forEach(this::dequeue);
       granted = grantWaiting();
       granted.addAll(backfill(now));
-      Set<Tenant> waiters =
+      Set<Tenant> waitingTenants =
           waiting.keySet().stream().map(each -> each.client.tenant()).collect(toSet());
       for (Reservation reservation : activeReservations) {
-        if (reservation.isStalledAndBlocking(waiters, now)
+        if (reservation.isStalledAndBlocking(waitingTenants, now)
             || now - reservation.startNanos >= limits.maxHoldNanos(reservation.size.bytes())) {
           toPreempt.add(reservation);
         }
@@ -259,17 +259,18 @@ public final class ReadBudget {
       return Optional.empty();
     }
     Set<ClientId> holders = activeReservations.stream().map(each -> each.client).collect(toSet());
-    Optional<Tenant> starved =
+    Optional<Tenant> starvedTenant =
         waiting.keySet().stream()
             .takeWhile(oldest -> now - oldest.startNanos >= STARVATION_TIMEOUT_NANOS)
             .filter(each -> !holders.contains(each.client))
             .findFirst()
             .map(each -> each.client.tenant());
-    if (starved.isEmpty()) {
+    if (starvedTenant.isEmpty()) {
       return Optional.empty();
     }
     Function<Reservation, Object> owner =
-        each -> each.client.tenant().equals(starved.get()) ? each.client : each.client.tenant();
+        each ->
+            each.client.tenant().equals(starvedTenant.get()) ? each.client : each.client.tenant();
     return activeReservations.stream().collect(groupingBy(owner)).values().stream()
         .filter(group -> group.size() > 1 || group.getFirst().bytes > limits.budgetBytes() / 2)
         .max(Comparator.comparingLong(group -> group.stream().mapToLong(each -> each.bytes).sum()))
@@ -356,7 +357,7 @@ public final class ReadBudget {
     private final Callback callback;
     private long startNanos = nanoClock.getAsLong(); // when it was queued or granted
     private long lastProgressNanos;
-    private long freedBytesAtProgress;
+    private long freedBytesAtLastProgress;
 
     private Reservation(CallAccount call, Size size, long bytes, Callback callback) {
       this.client = call.client();
@@ -367,21 +368,21 @@ public final class ReadBudget {
     }
 
     /// A connection with almost nothing buffered is waiting for the server, not stalled.
-    private boolean isStalledAndBlocking(Set<Tenant> waiters, long now) {
+    private boolean isStalledAndBlocking(Set<Tenant> waitingTenants, long now) {
       if (connection.bufferBytes() < MIN_PROGRESS_BYTES
-          || connection.freedBufferBytes() - freedBytesAtProgress >= MIN_PROGRESS_BYTES) {
+          || connection.freedBufferBytes() - freedBytesAtLastProgress >= MIN_PROGRESS_BYTES) {
         recordProgress(now);
       }
       long extraSeconds =
-          waiters.equals(Set.of(client.tenant())) ? bytes / STALL_GRACE_BYTES_PER_SECOND : 0;
-      return !waiters.isEmpty()
+          waitingTenants.equals(Set.of(client.tenant())) ? bytes / STALL_GRACE_BYTES_PER_SECOND : 0;
+      return !waitingTenants.isEmpty()
           && now - lastProgressNanos
               >= STALL_TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(extraSeconds);
     }
 
     private void recordProgress(long now) {
       lastProgressNanos = now;
-      freedBytesAtProgress = connection.freedBufferBytes();
+      freedBytesAtLastProgress = connection.freedBufferBytes();
     }
 
     /// Releases the memory, or cancels the request if it is still queued. Idempotent.

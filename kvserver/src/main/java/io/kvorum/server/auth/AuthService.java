@@ -119,7 +119,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     Reply<AuthUserAddResponse> reply = Reply.to(observer);
     AuthUserAddRequest.Builder sanitized =
         request.toBuilder().clearPassword().clearHashedPassword();
-    withHash(
+    hashPassword(
         request.getOptions().getNoPassword()
             ? Optional.empty()
             : Optional.of(request.getPassword()),
@@ -139,7 +139,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     Reply<AuthUserChangePasswordResponse> reply = Reply.to(observer);
     AuthUserChangePasswordRequest.Builder sanitized =
         request.toBuilder().clearPassword().clearHashedPassword();
-    withHash(
+    hashPassword(
         Optional.of(request.getPassword()).filter(password -> !password.isEmpty()),
         reply,
         hash ->
@@ -151,7 +151,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   /// Passes the Base64-encoded hash of the password to `callback`, or an empty string if there is
   /// no password. Hashing is expensive, so the caller is also authorized beforehand.
-  private void withHash(Optional<String> password, Reply<?> reply, Consumer<String> callback) {
+  private void hashPassword(Optional<String> password, Reply<?> reply, Consumer<String> callback) {
     if (password.isEmpty()) {
       callback.accept("");
       return;
@@ -304,7 +304,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                                 .setHeader(currentHeader())
                                 .addAllRoles(roles)
                                 .build()),
-                    () -> reply.fail(GrpcErrors.statusOf(AuthError.USER_NOT_FOUND))));
+                    () -> reply.fail(GrpcErrors.toStatus(AuthError.USER_NOT_FOUND))));
   }
 
   @Override
@@ -339,7 +339,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                                 .setHeader(currentHeader())
                                 .addAllPerm(permissions)
                                 .build()),
-                    () -> reply.fail(GrpcErrors.statusOf(AuthError.ROLE_NOT_FOUND))));
+                    () -> reply.fail(GrpcErrors.toStatus(AuthError.ROLE_NOT_FOUND))));
   }
 
   private ResponseHeader currentHeader() {
@@ -348,15 +348,15 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   /// Performs a linearizable read of the auth state and passes it to `action` if the caller is
   /// authorized.
-  private void read(RequiredAccess required, Reply<?> reply, Consumer<AuthState> action) {
+  private void read(RequiredAccess requiredAccess, Reply<?> reply, Consumer<AuthState> action) {
     readBarrier.runLinearizable(
         reply,
         () -> {
           AuthState state = access.state();
           access
-              .authorize(state, required)
+              .authorize(state, requiredAccess)
               .ifPresentOrElse(
-                  reason -> reply.fail(GrpcErrors.statusOf(reason)), () -> action.accept(state));
+                  reason -> reply.fail(GrpcErrors.toStatus(reason)), () -> action.accept(state));
         });
   }
 }

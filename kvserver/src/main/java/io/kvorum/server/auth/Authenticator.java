@@ -93,9 +93,9 @@ final class Authenticator {
     AuthState state = access.state();
     Optional<User> user = state.user(request.getName());
     if (!state.isEnabled()) {
-      reply.fail(GrpcErrors.statusOf(AuthError.NOT_ENABLED));
+      reply.fail(GrpcErrors.toStatus(AuthError.NOT_ENABLED));
     } else if (user.isPresent() && user.get().getOptions().getNoPassword()) {
-      reply.fail(GrpcErrors.statusOf(AuthError.NO_PASSWORD));
+      reply.fail(GrpcErrors.toStatus(AuthError.NO_PASSWORD));
     } else {
       continueWith(
           passwordHasher.matches(
@@ -110,7 +110,7 @@ final class Authenticator {
               log.atWarn()
                   .addKeyValue("user", request.getName())
                   .log("rejected authentication attempt");
-              reply.fail(GrpcErrors.statusOf(AuthError.AUTH_FAILED));
+              reply.fail(GrpcErrors.toStatus(AuthError.AUTH_FAILED));
             }
           });
     }
@@ -129,7 +129,7 @@ final class Authenticator {
           .get()
           .issue(new Principal.User(request.getName(), authRevision))
           .ifPresentOrElse(
-              token -> reply.send(response(token, access.currentRevision())),
+              token -> reply.send(buildResponse(token, access.currentRevision())),
               () -> reply.fail(CANNOT_SIGN));
     }
   }
@@ -137,34 +137,34 @@ final class Authenticator {
   private void issueSimpleToken(
       AuthenticateRequest request, long authRevision, Reply<AuthenticateResponse> reply) {
     String secret = SimpleTokenProvider.newSecret(random);
-    Context call = Context.current();
+    Context callContext = Context.current();
     writeExecutor.submitInternal(
         LogCommand.newBuilder()
             .setLogin(
                 Login.newBuilder()
                     .setName(request.getName())
                     .setAuthRevision(authRevision)
-                    .setSecretHash(SimpleTokenProvider.hashOf(secret))),
+                    .setSecretHash(SimpleTokenProvider.hashSecret(secret))),
         outcome -> {
           switch (outcome) {
             case Outcome.Completed(ApplyResult.Applied applied) -> {
               String suffix = ((AuthenticateResponse) applied.response()).getToken();
-              reply.send(response(secret + suffix, applied.revision()));
+              reply.send(buildResponse(secret + suffix, applied.revision()));
             }
             case Outcome.Completed(ApplyResult.Rejected(Rejection.Auth(var reason)))
                 when reason == AuthError.OLD_REVISION -> {
               if (!reply.isCancelled()) {
-                call.run(() -> authenticate(request, reply));
+                callContext.run(() -> authenticate(request, reply));
               }
             }
             case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
-                reply.fail(GrpcErrors.statusOf(rejection));
-            case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
+                reply.fail(GrpcErrors.toStatus(rejection));
+            case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.toStatus(failure));
           }
         });
   }
 
-  private AuthenticateResponse response(String token, long revision) {
+  private AuthenticateResponse buildResponse(String token, long revision) {
     return AuthenticateResponse.newBuilder()
         .setHeader(headers.at(revision))
         .setToken(token)

@@ -50,7 +50,7 @@ final class JwtTokenProvider implements TokenProvider {
       Pattern.compile("[\\w-]{1,1024}+\\.[\\w-]++\\.[\\w-]++");
 
   /// How long a token is considered recently issued. Allows for some clock skew between members.
-  private static final Duration JUST_ISSUED_WINDOW = Duration.ofSeconds(10);
+  private static final Duration RECENT_TOKEN_WINDOW = Duration.ofSeconds(10);
 
   private static final String USERNAME_CLAIM = "username";
   private static final String REVISION_CLAIM = "revision";
@@ -58,7 +58,7 @@ final class JwtTokenProvider implements TokenProvider {
   private final TokenKind.Jwt options;
   private final SecureDigestAlgorithm<Key, ?> algorithm;
   private final Keys keys;
-  private final LongSupplier unixSeconds;
+  private final LongSupplier epochSeconds;
   private final JwtParser parser;
   private final Map<String, VerifiedToken> cache = new ConcurrentHashMap<>();
 
@@ -69,11 +69,11 @@ final class JwtTokenProvider implements TokenProvider {
   private record Keys(Optional<Key> signing, Key verification) {}
 
   @SuppressWarnings("unchecked") // the library rejects a key of the wrong type
-  private JwtTokenProvider(TokenKind.Jwt options, Keys keys, LongSupplier unixSeconds) {
+  private JwtTokenProvider(TokenKind.Jwt options, Keys keys, LongSupplier epochSeconds) {
     this.options = options;
     this.algorithm = (SecureDigestAlgorithm<Key, ?>) Jwts.SIG.get().forKey(options.algorithm());
     this.keys = keys;
-    this.unixSeconds = unixSeconds;
+    this.epochSeconds = epochSeconds;
     this.parser =
         Jwts.parser()
             .sig()
@@ -88,12 +88,12 @@ final class JwtTokenProvider implements TokenProvider {
   /// Loads the keys and creates a provider.
   ///
   /// @throws IOException if the keys are unusable
-  static JwtTokenProvider create(TokenKind.Jwt options, LongSupplier unixSeconds)
+  static JwtTokenProvider create(TokenKind.Jwt options, LongSupplier epochSeconds)
       throws IOException {
     try {
-      JwtTokenProvider tokens = new JwtTokenProvider(options, loadKeys(options), unixSeconds);
-      tokens.checkKeys();
-      return tokens;
+      JwtTokenProvider provider = new JwtTokenProvider(options, loadKeys(options), epochSeconds);
+      provider.checkKeys();
+      return provider;
     } catch (GeneralSecurityException | JwtException e) {
       throw new IOException("cannot load the JWT keys: " + e.getMessage(), e);
     }
@@ -106,17 +106,17 @@ final class JwtTokenProvider implements TokenProvider {
           hmacKey(Files.readAllBytes(file), Integer.parseInt(options.algorithm().substring(2)));
       return new Keys(Optional.of(secret), secret);
     }
-    Optional<Key> local = Optional.empty();
+    Optional<Key> signingKey = Optional.empty();
     Optional<Key> verificationKey = Optional.empty();
     if (options.privateKey().isPresent()) {
       PrivateKey key = Pem.privateKey(Files.readAllBytes(options.privateKey().get()));
-      local = Optional.of(key);
+      signingKey = Optional.of(key);
       verificationKey = Optional.of(Jwks.builder().key(key).build().toPublicJwk().toKey());
     }
     if (options.publicKey().isPresent()) {
       verificationKey = Optional.of(Pem.publicKey(Files.readAllBytes(options.publicKey().get())));
     }
-    return new Keys(local, verificationKey.orElseThrow(JwtTokenProvider::missingKey));
+    return new Keys(signingKey, verificationKey.orElseThrow(JwtTokenProvider::missingKey));
   }
 
   /// Returns an HMAC key. Unlike etcd, the library rejects short keys, so they are padded with
@@ -132,11 +132,11 @@ final class JwtTokenProvider implements TokenProvider {
 
   /// Checks that the keys match each other and the algorithm.
   private void checkKeys() throws InvalidKeyException {
-    Optional<String> local = issue(new Principal.User(AuthState.ROOT, 0));
+    Optional<String> token = issue(new Principal.User(AuthState.ROOT, 0));
     try {
-      parser.parseSignedClaims(local.orElseGet(this::tokenWithInvalidSignature));
+      parser.parseSignedClaims(token.orElseGet(this::tokenWithInvalidSignature));
     } catch (SignatureException e) {
-      if (local.isPresent()) {
+      if (token.isPresent()) {
         throw new InvalidKeyException("auth: public and private keys don't match", e);
       }
     }
@@ -150,7 +150,7 @@ final class JwtTokenProvider implements TokenProvider {
   }
 
   private Instant now() {
-    return Instant.ofEpochSecond(unixSeconds.getAsLong());
+    return Instant.ofEpochSecond(epochSeconds.getAsLong());
   }
 
   /// Returns a new token, or empty if this member has no private key.
@@ -198,8 +198,8 @@ final class JwtTokenProvider implements TokenProvider {
     Instant expiry = now().plus(options.timeToLive());
     return Optional.ofNullable(cache.get(token))
         .or(() -> verify(token))
-        .filter(verified -> verified.expiry().isAfter(expiry.minus(JUST_ISSUED_WINDOW)))
-        .filter(verified -> verified.expiry().isBefore(expiry.plus(JUST_ISSUED_WINDOW)))
+        .filter(verified -> verified.expiry().isAfter(expiry.minus(RECENT_TOKEN_WINDOW)))
+        .filter(verified -> verified.expiry().isBefore(expiry.plus(RECENT_TOKEN_WINDOW)))
         .isPresent();
   }
 

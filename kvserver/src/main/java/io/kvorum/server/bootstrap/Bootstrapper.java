@@ -38,7 +38,7 @@ public final class Bootstrapper {
   public static MemberStorage open(MemberConfig config, LogOptions logOptions)
       throws DataDirectoryException {
     MemberConfig.Identity identity = config.identity();
-    ApiVersion version = ApiVersion.of(config.reportedVersion()).orElseThrow();
+    ApiVersion version = ApiVersion.parse(config.reportedVersion()).orElseThrow();
     Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
     Optional<Path> wal =
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
@@ -63,10 +63,10 @@ public final class Bootstrapper {
   /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
   /// restart to them.
   ///
-  /// @param ownUrls this member's peer URLs, which this process has not bound yet
+  /// @param localUrls this member's peer URLs, which this process has not bound yet
   public static Optional<String> findDuplicate(
-      MemberConfig config, MemberId self, long clusterId, List<String> ownUrls) {
-    return RemoteClusterClient.findDuplicate(self, clusterId, ownUrls, config.tls().peers());
+      MemberConfig config, MemberId self, long clusterId, List<String> localUrls) {
+    return RemoteClusterClient.findDuplicate(self, clusterId, localUrls, config.tls().peers());
   }
 
   /// Completes a join: requests promotion to voter in the background until the leader accepts it or
@@ -110,7 +110,7 @@ public final class Bootstrapper {
     checkCompatible(RemoteClusterClient.of(cluster.members(), tls), version);
     if (new RemoteClusterClient.ClusterInfo(cluster.clusterId(), cluster.members())
         .hasStarted(cluster.self())) {
-      throw alreadyStarted(cluster.self());
+      throw alreadyBootstrappedError(cluster.self());
     }
     return new BootstrapInfo(
         cluster.clusterId(),
@@ -167,9 +167,9 @@ public final class Bootstrapper {
     BootstrapInfo bootstrap =
         BootstrapInfo.forNewCluster(
             identity.name(), identity.cluster().members(), identity.cluster().token());
-    if (RemoteClusterClient.forPeersOf(identity.name(), identity.cluster(), tls)
+    if (RemoteClusterClient.forPeers(identity.name(), identity.cluster(), tls)
         .hasStarted(bootstrap.self())) {
-      throw alreadyStarted(bootstrap.self());
+      throw alreadyBootstrappedError(bootstrap.self());
     }
     return bootstrap;
   }
@@ -178,7 +178,7 @@ public final class Bootstrapper {
       MemberConfig.Identity identity, ApiVersion version, TlsConfig tls)
       throws DataDirectoryException {
     RemoteClusterClient remote =
-        RemoteClusterClient.forPeersOf(identity.name(), identity.cluster(), tls);
+        RemoteClusterClient.forPeers(identity.name(), identity.cluster(), tls);
     RemoteClusterClient.ClusterInfo info =
         remote
             .fetchClusterInfo()
@@ -195,7 +195,7 @@ public final class Bootstrapper {
     MemberId self =
         BootstrapInfo.findMemberId(identity.name(), identity.cluster().members(), info.members());
     if (info.hasStarted(self)) {
-      throw alreadyStarted(self);
+      throw alreadyBootstrappedError(self);
     }
     return new BootstrapInfo(
         info.clusterId(), self, info.members(), BootstrapInfo.Kind.EXISTING_CLUSTER);
@@ -214,7 +214,7 @@ public final class Bootstrapper {
 
   /// Returns the error for a member that is bootstrapped twice. A member that lost its data has
   /// also lost its votes (raft-M12).
-  private static DataDirectoryException alreadyStarted(MemberId self) {
+  private static DataDirectoryException alreadyBootstrappedError(MemberId self) {
     return new DataDirectoryException(
         "member "
             + self
@@ -225,13 +225,14 @@ public final class Bootstrapper {
   /// Describes how the initial cluster differs from the running one, or returns empty if their
   /// members match.
   private static Optional<String> describeMismatch(
-      Map<String, List<ListenUrl>> initial, List<Member> running) {
-    String prefix = "{" + RemoteClusterClient.describe(running) + "}: ";
-    if (initial.size() != running.size()) {
+      Map<String, List<ListenUrl>> initialMembers, List<Member> runningMembers) {
+    String prefix = "{" + RemoteClusterClient.describe(runningMembers) + "}: ";
+    if (initialMembers.size() != runningMembers.size()) {
       return Optional.of(prefix + "member count is unequal");
     }
-    List<List<String>> configured = initial.values().stream().map(MemberIds::sortedUrls).toList();
-    return running.stream()
+    List<List<String>> configured =
+        initialMembers.values().stream().map(MemberIds::sortedUrls).toList();
+    return runningMembers.stream()
         .filter(member -> !configured.contains(member.getPeerUrlsList().stream().sorted().toList()))
         .findFirst()
         .map(

@@ -49,7 +49,7 @@ final class ClusterJoiner {
   /// @throws DiscoveryException if the cluster rejects the member with a non-retryable error
   static JoinResult joinCluster(Identity identity, Discovery.Join join, TlsConfig tls)
       throws DiscoveryException {
-    StartupWait wait = StartupWait.begin("the cluster to add this member");
+    StartupProgressLogger wait = StartupProgressLogger.begin("the cluster to add this member");
     try (wait;
         Client client = DiscoveryClientFactory.create(join.cluster())) {
       return new ClusterJoiner(

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class DnsDiscovery {
   private static final Logger log = LoggerFactory.getLogger(DnsDiscovery.class);
 
-  private final String self;
+  private final String localName;
   private final SrvResolver resolver;
   private final Map<InetSocketAddress, ListenUrl> localUrls = new HashMap<>();
   private final NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
@@ -38,11 +38,11 @@ final class DnsDiscovery {
 
   /// Looks up SRV records by fully qualified name.
   interface SrvResolver {
-    NavigableSet<SrvRecord> lookUp(String name) throws NamingException;
+    NavigableSet<SrvRecord> lookup(String name) throws NamingException;
   }
 
   private DnsDiscovery(Identity identity, SrvResolver resolver) throws DiscoveryException {
-    this.self = identity.name();
+    this.localName = identity.name();
     this.resolver = resolver;
     for (ListenUrl url : identity.advertisedUrls().peerUrls()) {
       InetSocketAddress address = new InetSocketAddress(url.host(), url.port());
@@ -60,7 +60,8 @@ final class DnsDiscovery {
   ///
   /// @throws DiscoveryException if they list no members or do not include this one
   static InitialCluster discover(Identity identity, Discovery.Dns dns) throws DiscoveryException {
-    StartupWait wait = StartupWait.begin("the DNS SRV records of " + dns.domain());
+    StartupProgressLogger wait =
+        StartupProgressLogger.begin("the DNS SRV records of " + dns.domain());
     try (wait) {
       return discover(identity, dns, SrvRecord::lookup);
     }
@@ -78,7 +79,7 @@ final class DnsDiscovery {
     String label = dns.suffix().isEmpty() ? service : service + "-" + dns.suffix();
     String name = label + "._tcp." + dns.domain();
     try {
-      for (SrvRecord record : resolver.lookUp(name)) {
+      for (SrvRecord record : resolver.lookup(name)) {
         collect(scheme, label, record);
       }
     } catch (NamingException e) {
@@ -88,7 +89,7 @@ final class DnsDiscovery {
   }
 
   private void collect(Scheme scheme, String label, SrvRecord record) {
-    ListenUrl url = urlOf(scheme, record);
+    ListenUrl url = toUrl(scheme, record);
     InetSocketAddress address = new InetSocketAddress(record.host(), record.port());
     if (address.isUnresolved()) {
       errors.add("cannot resolve " + url);
@@ -98,7 +99,7 @@ final class DnsDiscovery {
     if (localUrl == null) {
       members.put(nextName(), List.of(url));
     } else if (localUrl.scheme() == scheme) {
-      members.computeIfAbsent(self, key -> new ArrayList<>()).add(url);
+      members.computeIfAbsent(localName, key -> new ArrayList<>()).add(url);
     } else {
       errors.add(
           "bootstrap at "
@@ -110,14 +111,14 @@ final class DnsDiscovery {
     }
   }
 
-  private static ListenUrl urlOf(Scheme scheme, SrvRecord record) {
-    String text = scheme + "://" + record.host() + ":" + record.port();
-    return new ListenUrl(scheme, record.host(), record.port(), text);
+  private static ListenUrl toUrl(Scheme scheme, SrvRecord record) {
+    String value = scheme + "://" + record.host() + ":" + record.port();
+    return new ListenUrl(scheme, record.host(), record.port(), value);
   }
 
   private String nextName() {
     String name = Integer.toString(nextNumber++);
-    return name.equals(self) ? Integer.toString(nextNumber++) : name;
+    return name.equals(localName) ? Integer.toString(nextNumber++) : name;
   }
 
   private NavigableMap<String, List<ListenUrl>> validatedMembers() throws DiscoveryException {
@@ -134,10 +135,10 @@ final class DnsDiscovery {
             log.atInfo()
                 .addKeyValue("node", name + "=" + urls)
                 .log("got bootstrap from DNS for etcd-server"));
-    if (!members.containsKey(self)) {
+    if (!members.containsKey(localName)) {
       throw new DiscoveryException(
           "error setting up initial cluster: cannot find local etcd member \""
-              + self
+              + localName
               + "\" in SRV records"
               + (errors.isEmpty() ? "" : ": " + String.join("; ", errors)));
     }

@@ -40,11 +40,11 @@ final class RemoteClusterClient {
   private static final String CLUSTER_ID_HEADER = "x-etcd-cluster-id";
   private static final String MEMBER_ID_HEADER = "x-kvorum-member-id";
 
-  private final List<String> peers;
+  private final List<String> peerUrls;
   private final TlsConfig tls;
 
-  private RemoteClusterClient(List<String> peers, TlsConfig tls) {
-    this.peers = List.copyOf(peers);
+  private RemoteClusterClient(List<String> peerUrls, TlsConfig tls) {
+    this.peerUrls = List.copyOf(peerUrls);
     this.tls = tls;
   }
 
@@ -66,17 +66,17 @@ final class RemoteClusterClient {
   ///
   /// @param name the name of the local member, which is skipped
   /// @param tls the peer TLS settings
-  static RemoteClusterClient forPeersOf(String name, InitialCluster cluster, TlsConfig tls) {
-    List<String> peers = new ArrayList<>();
+  static RemoteClusterClient forPeers(String name, InitialCluster cluster, TlsConfig tls) {
+    List<String> peerUrls = new ArrayList<>();
     cluster
         .members()
         .forEach(
             (member, urls) -> {
               if (!member.equals(name)) {
-                peers.addAll(MemberIds.sortedUrls(urls));
+                peerUrls.addAll(MemberIds.sortedUrls(urls));
               }
             });
-    return new RemoteClusterClient(peers, tls);
+    return new RemoteClusterClient(peerUrls, tls);
   }
 
   /// Returns a client for the given members. The list may include the local member, which is not
@@ -96,7 +96,7 @@ final class RemoteClusterClient {
   /// Returns the first of `localUrls` at which another process responds as `self`.
   static Optional<String> findDuplicate(
       MemberId self, long clusterId, List<String> localUrls, TlsConfig tls) {
-    return firstResponse(
+    return hedgedRequest(
         localUrls,
         tls,
         url -> Optional.of(url).filter(ignored -> isServedBy(url, self, clusterId, tls)));
@@ -127,28 +127,29 @@ final class RemoteClusterClient {
   /// Returns the first valid response to a GET of `path`.
   private <T> Optional<T> get(
       Duration timeout, String path, Function<PeerHttpResponse, Optional<T>> parser) {
-    return firstResponse(
-        peers, tls, url -> PeerHttpResponse.get(url, path, timeout, tls).flatMap(parser));
+    return hedgedRequest(
+        peerUrls, tls, url -> PeerHttpResponse.get(url, path, timeout, tls).flatMap(parser));
   }
 
   /// Sends hedged requests and returns the first valid response. The next URL is tried as soon as a
   /// request fails or [#HEDGING_DELAY] elapses, so that an unresponsive peer does not delay the
   /// rest.
-  private static <T> Optional<T> firstResponse(
+  private static <T> Optional<T> hedgedRequest(
       List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
     try {
       Tls.generateCertificate(
           tls); // done up front, because concurrent requests would race to generate it and can be
-                // interrupted
+      // interrupted
     } catch (IOException e) {
       log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
       return Optional.empty();
     }
-    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(threads);
+    ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(executor);
     Iterator<String> remaining = urls.iterator();
     int inFlight = 0;
-    StartupWait wait = StartupWait.begin("a response from " + String.join(" or ", urls));
+    StartupProgressLogger wait =
+        StartupProgressLogger.begin("a response from " + String.join(" or ", urls));
     try (wait) {
       while (remaining.hasNext() || inFlight > 0) {
         if (remaining.hasNext()) {
@@ -171,7 +172,7 @@ final class RemoteClusterClient {
     } catch (InterruptedException ex) {
       Thread.currentThread().interrupt();
     } finally {
-      threads.shutdownNow();
+      executor.shutdownNow();
     }
     return Optional.empty();
   }

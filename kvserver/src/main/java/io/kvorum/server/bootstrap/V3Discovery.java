@@ -42,7 +42,7 @@ final class V3Discovery {
 
   private V3Discovery(Identity identity, Discovery.Registry registry, Client client) {
     MemberId self =
-        MemberIds.ofInitialMember(
+        MemberIds.computeMemberId(
             MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()), registry.token());
     this.identity = identity;
     this.root = "/_etcd/registry/" + registry.token();

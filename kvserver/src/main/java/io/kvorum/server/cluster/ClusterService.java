@@ -38,17 +38,17 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final WriteExecutor writeExecutor;
   private final ReadIndexBarrier readBarrier;
   private final ResponseHeaders headers;
-  private final LongSupplier unixSeconds;
+  private final LongSupplier epochSeconds;
 
-  /// @param unixSeconds supplies the current time, used to derive new member IDs
+  /// @param epochSeconds supplies the current time, used to derive new member IDs
   public ClusterService(
-      ServiceContext context, ReconfigurationValidator validator, LongSupplier unixSeconds) {
+      ServiceContext context, ReconfigurationValidator validator, LongSupplier epochSeconds) {
     this.clusterState = context.clusterState();
     this.validator = validator;
     this.writeExecutor = context.writes();
     this.readBarrier = context.reads();
     this.headers = context.headers();
-    this.unixSeconds = unixSeconds;
+    this.epochSeconds = epochSeconds;
   }
 
   @Override
@@ -57,13 +57,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     Optional<MembershipError> error =
         ReconfigurationValidator.validateUrls(request.getPeerURLsList());
     if (error.isPresent()) {
-      reply.fail(GrpcErrors.statusOf(error.get()));
+      reply.fail(GrpcErrors.toStatus(error.get()));
       return;
     }
     MemberChange change =
         validator.newAddChange(
-            request.getPeerURLsList(), request.getIsLearner(), unixSeconds.getAsLong());
-    Member added =
+            request.getPeerURLsList(), request.getIsLearner(), epochSeconds.getAsLong());
+    Member newMember =
         Member.newBuilder()
             .setID(change.getAdded().getId())
             .addAllPeerURLs(change.getAdded().getPeerUrlsList())
@@ -75,7 +75,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         () ->
             MemberAddResponse.newBuilder()
                 .setHeader(headers.withoutRevision())
-                .setMember(added)
+                .setMember(newMember)
                 .addAllMembers(members())
                 .build());
   }
@@ -113,7 +113,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     Optional<MembershipError> error =
         ReconfigurationValidator.validateUrls(request.getPeerURLsList());
     if (error.isPresent()) {
-      reply.fail(GrpcErrors.statusOf(error.get()));
+      reply.fail(GrpcErrors.toStatus(error.get()));
       return;
     }
     submit(
@@ -150,7 +150,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private <RespT> void propose(MemberChange change, Reply<RespT> reply, Supplier<RespT> response) {
     Optional<MembershipError> rejection = validator.validate(change);
     if (rejection.isPresent()) {
-      reply.fail(GrpcErrors.statusOf(rejection.get()));
+      reply.fail(GrpcErrors.toStatus(rejection.get()));
     } else {
       submit(LogCommand.newBuilder().setMemberChange(change), reply, response);
     }
@@ -158,7 +158,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private <RespT> void submit(
       LogCommand.Builder command, Reply<RespT> reply, Supplier<RespT> response) {
-    writeExecutor.proposeThen(command, 0, reply, (applied, header) -> reply.send(response.get()));
+    writeExecutor.proposeAndHandle(
+        command, 0, reply, (applied, header) -> reply.send(response.get()));
   }
 
   /// Returns the current members, ordered by ID.

@@ -195,19 +195,19 @@ public record MemberConfig(
     /// Certificate verification settings.
     ///
     /// @param caFile a PEM CA bundle; if empty, the JDK's trust store is used
-    /// @param requiresClientCert whether a client certificate is required
+    /// @param requireClientCert whether a client certificate is required
     /// @param crlFile a certificate revocation list
     /// @param allowedCommonNames if non-empty, the certificate's CN must be one of these
     /// @param allowedHostnames if non-empty, the certificate must be valid for one of these
-    /// @param verifiesClientSan whether the remote address must match the client certificate's
-    ///   SANs; applies only to peers
+    /// @param verifyClientSan whether the remote address must match the client certificate's SANs;
+    ///   applies only to peers
     public record Trust(
         Optional<Path> caFile,
-        boolean requiresClientCert,
+        boolean requireClientCert,
         Optional<Path> crlFile,
         List<String> allowedCommonNames,
         List<String> allowedHostnames,
-        boolean verifiesClientSan) {
+        boolean verifyClientSan) {
       public Trust {
         allowedCommonNames = List.copyOf(allowedCommonNames);
         allowedHostnames = List.copyOf(allowedHostnames);
@@ -416,7 +416,7 @@ public record MemberConfig(
     }
 
     /// Returns the gate's maturity stage as etcd reports it: `ALPHA` or `BETA`.
-    public static String stageOf(String name) {
+    public static String stage(String name) {
       return BETA.contains(name) || name.equals(ALL_BETA) ? "BETA" : "ALPHA";
     }
 
@@ -432,13 +432,13 @@ public record MemberConfig(
     /// Returns a copy with the given overrides. `AllAlpha` and `AllBeta` set all gates of that
     /// stage that are not explicitly overridden.
     public FeatureGates with(Map<String, Boolean> overrides) {
-      NavigableMap<String, Boolean> next = new TreeMap<>();
+      NavigableMap<String, Boolean> merged = new TreeMap<>();
       states.forEach(
-          (name, before) -> {
-            String group = stageOf(name).equals("BETA") ? ALL_BETA : ALL_ALPHA;
-            next.put(name, overrides.getOrDefault(name, overrides.getOrDefault(group, before)));
+          (name, current) -> {
+            String group = stage(name).equals("BETA") ? ALL_BETA : ALL_ALPHA;
+            merged.put(name, overrides.getOrDefault(name, overrides.getOrDefault(group, current)));
           });
-      return new FeatureGates(next);
+      return new FeatureGates(merged);
     }
   }
 }

@@ -26,7 +26,7 @@ record CallHeaders(Metadata metadata, Optional<Duration> timeout) {
   private static final Pattern TIMEOUT = Pattern.compile("(\\d{1,8})([HMSmun])");
 
   /// @throws StatusException if the timeout is malformed
-  static CallHeaders of(RequestHead request) throws StatusException {
+  static CallHeaders parse(RequestHead request) throws StatusException {
     Metadata metadata = new Metadata();
     request
         .headers()

@@ -29,9 +29,9 @@ final class ChunkSizer {
   }
 
   /// Counts the next bytes of the encoded message.
-  void count(byte[] bytes, int from, int length) throws IOException {
+  void count(byte[] bytes, int offset, int length) throws IOException {
     uncountedBytes -= length;
-    InputStream in = new ByteArrayInputStream(bytes, from, length);
+    InputStream in = new ByteArrayInputStream(bytes, offset, length);
     while (in.available() > 0) {
       jsonBytes += transcoder.convert(in).size();
     }

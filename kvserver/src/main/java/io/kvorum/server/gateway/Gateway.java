@@ -37,7 +37,7 @@ public final class Gateway implements HttpExchange.Handler {
     this.isCertAuthEnabled = isCertAuthEnabled;
     for (ServerServiceDefinition service : grpcServices.services()) {
       for (ServerMethodDefinition<?, ?> method : grpcServices.intercept(service).getMethods()) {
-        GatewayPaths.of(method.getMethodDescriptor().getFullMethodName())
+        GatewayPaths.forMethod(method.getMethodDescriptor().getFullMethodName())
             .forEach(path -> methods.put(path, method));
       }
     }
@@ -46,8 +46,8 @@ public final class Gateway implements HttpExchange.Handler {
   /// Returns the paths of a gRPC method, or an empty list if it is available only over gRPC.
   ///
   /// @param method the full method name, such as `etcdserverpb.KV/Range`
-  public static List<String> pathsOf(String method) {
-    return GatewayPaths.of(method);
+  public static List<String> pathsForMethod(String method) {
+    return GatewayPaths.forMethod(method);
   }
 
   /// Returns whether the gateway handles `path`.
@@ -84,13 +84,13 @@ public final class Gateway implements HttpExchange.Handler {
       HttpExchange exchange, ServerMethodDefinition<ReqT, RespT> method) {
     CallHeaders headers;
     try {
-      headers = CallHeaders.of(exchange.request());
+      headers = CallHeaders.parse(exchange.request());
     } catch (StatusException e) {
       reject(exchange, e.getStatus());
       return;
     }
     if (exchange.request().isWebSocketUpgrade()
-        && !exchange.openWebSocket(CallHeaders.SUBPROTOCOL)) {
+        && !exchange.upgradeToWebSocket(CallHeaders.SUBPROTOCOL)) {
       reject(exchange, Status.INVALID_ARGUMENT.withDescription("invalid WebSocket handshake"));
       return;
     }
@@ -102,11 +102,11 @@ public final class Gateway implements HttpExchange.Handler {
                     tracer.newServerStreamTracer(
                         descriptor.getFullMethodName(), headers.metadata()))
             .toList();
-    new GatewayCall<>(method, schemaOf(descriptor), exchange, callTracers, headers.timeout())
+    new GatewayCall<>(method, protoDescriptor(descriptor), exchange, callTracers, headers.timeout())
         .start(headers.metadata());
   }
 
-  private static Descriptors.MethodDescriptor schemaOf(MethodDescriptor<?, ?> method) {
+  private static Descriptors.MethodDescriptor protoDescriptor(MethodDescriptor<?, ?> method) {
     if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
       return schema.getMethodDescriptor();
     }

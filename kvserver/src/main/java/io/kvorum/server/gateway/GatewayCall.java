@@ -44,7 +44,7 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
   private final Descriptors.MethodDescriptor schema;
   private final HttpExchange exchange;
   private final List<ServerStreamTracer> tracers;
-  private final GatewayResponseWriter responses;
+  private final GatewayResponseWriter responseWriter;
   private final Context.CancellableContext context;
   private final JsonObjectSplitter splitter = new JsonObjectSplitter();
   private Listener<ReqT> handler = new Listener<>() {};
@@ -64,27 +64,28 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     this.schema = schema;
     this.exchange = exchange;
     this.tracers = tracers;
-    this.responses = new GatewayResponseWriter(exchange, schema, () -> dispatch(Listener::onReady));
-    Context traced = tracedContext(tracers, responses);
+    this.responseWriter =
+        new GatewayResponseWriter(exchange, schema, () -> dispatch(Listener::onReady));
+    Context filteredContext = filterContext(tracers, responseWriter);
     this.context =
         timeout.isPresent()
-            ? traced.withDeadlineAfter(
+            ? filteredContext.withDeadlineAfter(
                 TimeUnit.NANOSECONDS.convert(timeout.get()), TimeUnit.NANOSECONDS, exchange.loop())
-            : traced.withCancellation();
+            : filteredContext.withCancellation();
   }
 
   /// Returns the context after applying each tracer's filter, as grpc-java does.
-  private static Context tracedContext(List<ServerStreamTracer> tracers, CallStream body) {
-    Context opening = Context.ROOT.withValue(CallStream.CONTEXT_KEY, body);
-    Context previous = opening.attach();
+  private static Context filterContext(List<ServerStreamTracer> tracers, CallStream body) {
+    Context streamContext = Context.ROOT.withValue(CallStream.CONTEXT_KEY, body);
+    Context previous = streamContext.attach();
     try {
-      Context traced = Context.ROOT;
+      Context filteredContext = Context.ROOT;
       for (ServerStreamTracer tracer : tracers) {
-        traced = tracer.filterContext(traced);
+        filteredContext = tracer.filterContext(filteredContext);
       }
-      return traced;
+      return filteredContext;
     } finally {
-      opening.detach(previous);
+      streamContext.detach(previous);
     }
   }
 
@@ -95,7 +96,7 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     context.addListener(this::onContextCancelled, exchange.loop());
     exchange.onCancel(
         () -> {
-          responses.discard();
+          responseWriter.discard();
           terminate(Status.CANCELLED, Listener::onCancel);
         });
   }
@@ -110,12 +111,12 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
   /// Dispatches an event to the listener unless the call is closed.
   private void dispatch(Consumer<Listener<ReqT>> event) {
     if (!isClosed) {
-      run(() -> event.accept(handler));
+      runInContext(() -> event.accept(handler));
     }
   }
 
   /// Runs a task in the call's context. An unexpected exception fails the call.
-  private void run(Runnable task) {
+  private void runInContext(Runnable task) {
     context.run(
         () -> {
           try {
@@ -140,7 +141,7 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
 
   private void readMore() {
     if (demand > 0) {
-      exchange.body().read(body -> run(() -> onBody(body)));
+      exchange.body().read(body -> runInContext(() -> onBody(body)));
     }
   }
 
@@ -193,26 +194,26 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     try (InputStream encoded = method.getMethodDescriptor().streamResponse(message)) {
       int bytes = encoded.available();
       tracers.forEach(tracer -> tracer.outboundWireSize(bytes));
-      responses.add(encoded);
+      responseWriter.add(encoded);
     } catch (IOException e) { // network memory is exhausted
-      responses.reset();
+      responseWriter.reset();
     }
   }
 
   @Override
   public boolean isReady() {
-    return !isClosed && responses.isReady();
+    return !isClosed && responseWriter.isReady();
   }
 
   @Override
   public void close(Status status, Metadata trailers) {
-    responses.complete(status, () -> terminate(status, Listener::onComplete));
+    responseWriter.complete(status, () -> terminate(status, Listener::onComplete));
   }
 
   /// Fails the call because of invalid client input or a timeout.
   private void fail(Status status) {
     if (!isClosed) {
-      responses.fail(status);
+      responseWriter.fail(status);
       terminate(status, Listener::onCancel);
     }
   }
@@ -222,7 +223,7 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
       isClosed = true;
       exchange.body().discard();
       tracers.forEach(tracer -> tracer.streamClosed(status));
-      run(() -> event.accept(handler));
+      runInContext(() -> event.accept(handler));
       context.cancel(null);
     }
   }

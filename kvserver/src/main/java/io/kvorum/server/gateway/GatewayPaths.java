@@ -9,7 +9,7 @@ final class GatewayPaths {
   /// Returns a method's paths, or an empty list if etcd exposes it only over gRPC.
   ///
   /// @param method the full method name, such as `etcdserverpb.KV/Range`
-  static List<String> of(String method) {
+  static List<String> forMethod(String method) {
     return switch (method) {
       case "etcdserverpb.KV/Range" -> List.of("/v3/kv/range");
       case "etcdserverpb.KV/Put" -> List.of("/v3/kv/put");

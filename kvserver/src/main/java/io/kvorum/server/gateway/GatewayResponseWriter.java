@@ -56,7 +56,7 @@ final class GatewayResponseWriter implements CallStream {
   private final Runnable onReady;
   private final AtomicLong queuedBytes = new AtomicLong();
   private final Queue<Segment> segments = new ArrayDeque<>();
-  private Optional<Completion> end = Optional.empty();
+  private Optional<Completion> completion = Optional.empty();
   private Runnable cancelTicker = () -> {};
   private boolean headersSent;
   private boolean isPadding;
@@ -115,7 +115,7 @@ final class GatewayResponseWriter implements CallStream {
       buffered.forEach(GatewayResponseWriter::release);
       throw e;
     }
-    long chunkBytes = sizer.map(counted -> counted.chunkBytes(pendingKeyValues)).orElse(0L);
+    long chunkBytes = sizer.map(chunkSizer -> chunkSizer.chunkBytes(pendingKeyValues)).orElse(0L);
     buffered.forEach(segment -> enqueue(segment.withChunkBytes(chunkBytes)));
   }
 
@@ -146,12 +146,12 @@ final class GatewayResponseWriter implements CallStream {
     }
 
     @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
+    public void write(byte[] bytes, int offset, int length) throws IOException {
       buffered.add(
           new Segment(
-              exchange.copyToNetworkMemory(bytes, from, length), length, () -> {}, () -> {}, 0));
+              exchange.copyToDirectBuffer(bytes, offset, length), length, () -> {}, () -> {}, 0));
       if (sizer.isPresent()) {
-        sizer.get().count(bytes, from, length);
+        sizer.get().count(bytes, offset, length);
       }
     }
   }
@@ -182,7 +182,7 @@ final class GatewayResponseWriter implements CallStream {
         .loop()
         .execute(
             () -> {
-              end = end.or(() -> Optional.of(new Completion(status, onSent)));
+              completion = completion.or(() -> Optional.of(new Completion(status, onSent)));
               send();
             });
   }
@@ -220,9 +220,9 @@ final class GatewayResponseWriter implements CallStream {
   @Override
   public void onTick(Runnable action) {
     long millis = TICK_INTERVAL.toMillis();
-    Future<?> ticks =
+    Future<?> tickTask =
         exchange.loop().scheduleWithFixedDelay(action, millis, millis, TimeUnit.MILLISECONDS);
-    cancelTicker = () -> ticks.cancel(false);
+    cancelTicker = () -> tickTask.cancel(false);
   }
 
   @Override
@@ -237,26 +237,26 @@ final class GatewayResponseWriter implements CallStream {
 
   /// Writes queued data while the connection is writable.
   private void send() {
-    while (!isClosed && hasUnsent() && (!headersSent || exchange.isReady())) {
+    while (!isClosed && hasPendingData() && (!headersSent || exchange.isReady())) {
       try {
         if (isPadding) {
           pad();
         } else {
-          sendFrom(segments.element());
+          sendSegment(segments.element());
         }
       } catch (IOException e) {
         throw new UncheckedIOException("unexpected I/O error transcoding a message", e);
       }
     }
-    if (!isClosed && !hasUnsent() && end.isPresent()) {
+    if (!isClosed && !hasPendingData() && completion.isPresent()) {
       isClosed = true;
       cancelTicker.run();
-      finish(end.get().status());
-      end.get().onSent().run();
+      finish(completion.get().status());
+      completion.get().onSent().run();
     }
   }
 
-  private boolean hasUnsent() {
+  private boolean hasPendingData() {
     return isPadding || !segments.isEmpty();
   }
 
@@ -272,7 +272,7 @@ final class GatewayResponseWriter implements CallStream {
     exchange.write(ByteString.copyFrom(spaces));
   }
 
-  private void sendFrom(Segment segment) throws IOException {
+  private void sendSegment(Segment segment) throws IOException {
     if (segment.chunkBytes() > 0 && transcoder.isAtMessageBoundary()) {
       sendHeaders();
       exchange.beginChunk(segment.chunkBytes());

@@ -72,8 +72,9 @@ final class RequestTranscoder {
   }
 
   /// Returns a variant that accepts both padded and unpadded input.
-  private static Base64Variant base64(String lastTwo) {
-    return new Base64Variant("Base64", LETTERS_AND_DIGITS + lastTwo, true, '=', Integer.MAX_VALUE)
+  private static Base64Variant base64(String lastTwoChars) {
+    return new Base64Variant(
+            "Base64", LETTERS_AND_DIGITS + lastTwoChars, true, '=', Integer.MAX_VALUE)
         .withPaddingAllowed();
   }
 
@@ -86,10 +87,10 @@ final class RequestTranscoder {
   static ByteArrayInputStream transcode(ByteBuffer object, Descriptor type, int maxBytes)
       throws StatusException {
     try (JsonParser json = JSON.createParser(UnsafeByteOperations.unsafeWrap(object).newInput())) {
-      RequestTranscoder reader = new RequestTranscoder(object, json, maxBytes);
+      RequestTranscoder transcoder = new RequestTranscoder(object, json, maxBytes);
       json.nextToken();
-      reader.readMessage(type);
-      return reader.request.encoded();
+      transcoder.readMessage(type);
+      return transcoder.request.encoded();
     } catch (JsonProcessingException e) {
       throw GatewayErrors.malformed(e.getOriginalMessage());
     } catch (IOException ex) { // the only possible failure for in-memory input
@@ -100,7 +101,7 @@ final class RequestTranscoder {
   /// Reads the object at the current token, ignoring unknown fields.
   private void readMessage(Descriptor type) throws IOException, StatusException {
     expect(JsonToken.START_OBJECT, type.getName());
-    long seen = 0; // one bit per field
+    long seenFields = 0; // one bit per field
     while (json.nextToken() != JsonToken.END_OBJECT) {
       String name = json.currentName();
       FieldDescriptor field = findField(type, name);
@@ -108,12 +109,12 @@ final class RequestTranscoder {
         json.skipChildren();
         continue;
       }
-      long bit = 1L << oneofSlot(field).getIndex();
-      if ((seen & bit) != 0) {
+      long bit = 1L << firstFieldOfOneof(field).getIndex();
+      if ((seenFields & bit) != 0) {
         throw GatewayErrors.malformed(
             name + " is a duplicate or conflicts with another oneof field");
       }
-      seen |= bit;
+      seenFields |= bit;
       if (field.isRepeated()) {
         expect(JsonToken.START_ARRAY, name);
         while (json.nextToken() != JsonToken.END_ARRAY) {
@@ -127,11 +128,11 @@ final class RequestTranscoder {
 
   private void expect(JsonToken token, String name) throws StatusException {
     if (json.currentToken() != token) {
-      throw invalid(name);
+      throw invalidValue(name);
     }
   }
 
-  private static StatusException invalid(String name) {
+  private static StatusException invalidValue(String name) {
     return GatewayErrors.malformed("invalid value for " + name);
   }
 
@@ -150,7 +151,7 @@ final class RequestTranscoder {
   }
 
   /// Returns the first field of the enclosing oneof, or the field itself if it is not in one.
-  private static FieldDescriptor oneofSlot(FieldDescriptor field) {
+  private static FieldDescriptor firstFieldOfOneof(FieldDescriptor field) {
     OneofDescriptor oneof = field.getContainingOneof();
     return oneof == null ? field : oneof.getField(0);
   }
@@ -177,7 +178,7 @@ final class RequestTranscoder {
       }
       case BOOL -> {
         if (!json.currentToken().isBoolean()) {
-          throw invalid(field.getName());
+          throw invalidValue(field.getName());
         }
         request.writeVarintField(number, json.getBooleanValue() ? 1 : 0);
       }
@@ -203,7 +204,7 @@ final class RequestTranscoder {
     int offset = (int) json.currentTokenLocation().getByteOffset() + 1; // skip the opening quote
     for (byte next = object.get(offset); next != '"'; next = object.get(++offset)) {
       if (next <= ' ') {
-        throw invalid(field.getName());
+        throw invalidValue(field.getName());
       }
       if (next == '-' || next == '_') {
         variant = BASE64_URL;
@@ -212,7 +213,7 @@ final class RequestTranscoder {
     try {
       json.readBinaryValue(variant, request);
     } catch (IllegalArgumentException e) {
-      throw invalid(field.getName());
+      throw invalidValue(field.getName());
     }
   }
 
@@ -237,18 +238,18 @@ final class RequestTranscoder {
     }
     String text = json.getText();
     if (text.length() > MAX_NUMBER_CHARS || !NUMBER.matcher(text).matches()) {
-      throw invalid(field.getName());
+      throw invalidValue(field.getName());
     }
     BigDecimal value;
     try {
       value = new BigDecimal(text).stripTrailingZeros();
     } catch (NumberFormatException | ArithmeticException e) { // the exponent can overflow
-      throw invalid(field.getName());
+      throw invalidValue(field.getName());
     }
     if (value.scale() > 0
         || value.compareTo(new BigDecimal(min)) < 0
         || value.compareTo(new BigDecimal(end)) >= 0) {
-      throw invalid(field.getName());
+      throw invalidValue(field.getName());
     }
     return value.toBigInteger().longValue(); // signed and unsigned values have the same bits
   }

@@ -126,16 +126,16 @@ final class ResponseTranscoder {
 
   /// Closes all completed messages. Returns whether the top-level response is complete.
   private boolean endMessages() {
-    boolean hasEnded = false;
+    boolean isResponseComplete = false;
     while (!stack.isEmpty() && stack.element().end == position) {
       endArray(stack.pop());
       write("}");
-      hasEnded = stack.isEmpty();
+      isResponseComplete = stack.isEmpty();
     }
-    if (hasEnded && isStream) {
+    if (isResponseComplete && isStream) {
       write("}\n");
     }
-    return hasEnded;
+    return isResponseComplete;
   }
 
   private FieldDescriptor beginField(Frame frame, int fieldNumber) {

@@ -19,7 +19,7 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
   private final BiConsumer<String, Boolean> listener;
 
   /// A named check. It reports an error message, or empty on success.
-  record Check(String name, Consumer<Consumer<Optional<String>>> run) {}
+  record Check(String name, Consumer<Consumer<Optional<String>>> probe) {}
 
   HealthCheckEndpoint(String path, List<Check> checks, BiConsumer<String, Boolean> listener) {
     this.path = path;
@@ -71,9 +71,9 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
     List<Check> selected = new ArrayList<>();
     for (Check check : checks) {
       boolean isRequestedByName = request.path().equals(path + "/" + check.name());
-      boolean isAllRequested = request.path().equals(path) || request.path().equals(path + "/");
+      boolean isBasePath = request.path().equals(path) || request.path().equals(path + "/");
       if (isRequestedByName
-          || (isAllRequested && !request.parameters("exclude").contains(check.name()))) {
+          || (isBasePath && !request.parameters("exclude").contains(check.name()))) {
         selected.add(check);
       }
     }
@@ -102,7 +102,7 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
       }
       for (int i = 0; i < selected.size(); i++) {
         int index = i;
-        selected.get(i).run().accept(error -> onCheckComplete(index, error));
+        selected.get(i).probe().accept(error -> onCheckComplete(index, error));
       }
     }
 
@@ -123,7 +123,7 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
         String name = selected.get(i).name();
         lines.append(
             error
-                .map(text -> "[-]" + name + " failed: " + text + "\n")
+                .map(message -> "[-]" + name + " failed: " + message + "\n")
                 .orElse("[+]" + name + " ok\n"));
       }
       if (healthy) {

@@ -25,9 +25,9 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   /// Supplies the response bodies of the informational endpoints.
   ///
   /// @param versionJson the body of `/version`
-  /// @param variablesJson the body of `/debug/vars`
+  /// @param debugVarsJson the body of `/debug/vars`
   public record BodySuppliers(
-      Supplier<String> versionJson, Supplier<String> variablesJson, Supplier<String> metricsText) {}
+      Supplier<String> versionJson, Supplier<String> debugVarsJson, Supplier<String> metricsText) {}
 
   /// Creates the endpoints for a client URL.
   ///
@@ -53,7 +53,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
         new MetricsEndpoint(bodies.metricsText(), renderExecutor, metrics::recordScrape));
     handlersByPath.put("/version", exchange -> exchange.send(json(bodies.versionJson().get())));
     handlersByPath.put(
-        "/debug/vars", exchange -> exchange.send(json(bodies.variablesJson().get())));
+        "/debug/vars", exchange -> exchange.send(json(bodies.debugVarsJson().get())));
   }
 
   private HttpEndpoints(
@@ -67,10 +67,10 @@ public final class HttpEndpoints implements HttpExchange.Handler {
 
   /// Returns the endpoints for a metrics URL, which serves only metrics and health
   /// (spec/operations.md §2).
-  public static HttpEndpoints forMetricsUrl(HttpEndpoints clientUrl) {
-    Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientUrl.handlersByPath);
+  public static HttpEndpoints forMetricsUrl(HttpEndpoints clientEndpoints) {
+    Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientEndpoints.handlersByPath);
     handlers.keySet().removeAll(List.of("/version", "/debug/vars"));
-    return new HttpEndpoints(clientUrl.access, handlers, Optional.empty());
+    return new HttpEndpoints(clientEndpoints.access, handlers, Optional.empty());
   }
 
   @Override
@@ -106,19 +106,19 @@ public final class HttpEndpoints implements HttpExchange.Handler {
       return true;
     }
     String host = request.header("host").orElse("");
-    int port = host.lastIndexOf(':');
-    return access.hostWhitelist().contains(port > 0 ? host.substring(0, port) : host);
+    int colonIndex = host.lastIndexOf(':');
+    return access.hostWhitelist().contains(colonIndex > 0 ? host.substring(0, colonIndex) : host);
   }
 
   private List<Header> corsHeaders(RequestHead request) {
-    List<String> allowed = access.corsOrigins();
+    List<String> allowedOrigins = access.corsOrigins();
     String origin = request.header("origin").orElse("");
-    if (!allowed.contains("*") && !allowed.contains(origin)) {
+    if (!allowedOrigins.contains("*") && !allowedOrigins.contains(origin)) {
       return List.of();
     }
     return List.of(
         new Header("access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE"),
-        new Header("access-control-allow-origin", allowed.contains("*") ? "*" : origin),
+        new Header("access-control-allow-origin", allowedOrigins.contains("*") ? "*" : origin),
         new Header("access-control-allow-headers", "accept, content-type, authorization"));
   }
 

@@ -82,7 +82,7 @@ public record MemberProbes(
 
           @Override
           public void onFailure(ReadFailure failure) {
-            callback.accept(Optional.ofNullable(GrpcErrors.statusOf(failure).getDescription()));
+            callback.accept(Optional.ofNullable(GrpcErrors.toStatus(failure).getDescription()));
           }
         });
   }

@@ -14,7 +14,7 @@ final class CallOutputStream extends OutputStream {
 
   private final CallStream stream;
   private byte[] slice = new byte[SLICE_BYTES];
-  private int filled;
+  private int position;
   private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
 
   CallOutputStream(CallStream stream) {
@@ -27,14 +27,14 @@ final class CallOutputStream extends OutputStream {
   }
 
   @Override
-  public void write(byte[] bytes, int from, int length) {
+  public void write(byte[] bytes, int offset, int length) {
     int written = 0;
     while (written < length) {
-      int count = Math.min(length - written, slice.length - filled);
-      System.arraycopy(bytes, from + written, slice, filled, count);
+      int count = Math.min(length - written, slice.length - position);
+      System.arraycopy(bytes, offset + written, slice, position, count);
       written += count;
-      filled += count;
-      if (filled == slice.length) {
+      position += count;
+      if (position == slice.length) {
         send(slice);
         slice = new byte[SLICE_BYTES];
       }
@@ -49,7 +49,7 @@ final class CallOutputStream extends OutputStream {
         () -> next.complete(null),
         () -> next.completeExceptionally(new CallClosedException()));
     lastWrite = next;
-    filled = 0;
+    position = 0;
   }
 
   private void awaitLastWrite() {
@@ -66,8 +66,8 @@ final class CallOutputStream extends OutputStream {
   /// Sends any buffered bytes and blocks until all writes have completed.
   @Override
   public void flush() {
-    if (filled > 0) {
-      send(Arrays.copyOf(slice, filled));
+    if (position > 0) {
+      send(Arrays.copyOf(slice, position));
     }
     awaitLastWrite();
   }

@@ -83,8 +83,8 @@ final class CompactionHandler {
       case Outcome.Completed(ApplyResult.Applied(var response, var revision, var deferredReads)) ->
           reply.send(CompactionResponse.newBuilder().setHeader(headers.at(revision)).build());
       case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
-          reply.fail(GrpcErrors.statusOf(rejection));
-      case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
+          reply.fail(GrpcErrors.toStatus(rejection));
+      case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.toStatus(failure));
     }
   }
 }

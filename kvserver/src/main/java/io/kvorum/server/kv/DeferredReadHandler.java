@@ -46,7 +46,7 @@ final class DeferredReadHandler {
     Size size = Size.ZERO;
     for (DeferredRead deferred : deferredReads) {
       SizedRange range = read.size(read.txn().before(deferred.end()), deferred.query());
-      ranges.put(deferred.operation(), range);
+      ranges.put(deferred.operationIndex(), range);
       long messageBytes = range.size().bytes() + range.rows() * PinnedRead.KV_OVERHEAD_BYTES;
       size = size.plus(range.size()).plus(new Size(0, messageBytes));
     }

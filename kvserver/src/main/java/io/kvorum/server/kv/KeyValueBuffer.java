@@ -85,7 +85,7 @@ final class KeyValueBuffer implements AutoCloseable {
 
   /// Appends the encoder's output to the pooled buffers.
   private final class PooledOutputStream extends OutputStream {
-    private long stored;
+    private long bytesWritten;
 
     @Override
     public void write(int b) {
@@ -96,16 +96,16 @@ final class KeyValueBuffer implements AutoCloseable {
     public void write(byte[] bytes, int from, int length) {
       int remaining = length;
       while (remaining > 0 && ensureCapacity()) {
-        int offset = offset(stored);
+        int offset = offset(bytesWritten);
         int count = Math.min(remaining, ReadBufferPool.BUFFER_BYTES - offset);
         System.arraycopy(bytes, from + length - remaining, buffers.getLast(), offset, count);
-        stored += count;
+        bytesWritten += count;
         remaining -= count;
       }
     }
 
     private boolean ensureCapacity() {
-      if (complete && offset(stored) == 0) {
+      if (complete && offset(bytesWritten) == 0) {
         pool.tryAcquire().ifPresentOrElse(buffers::add, KeyValueBuffer.this::close);
       }
       return complete;

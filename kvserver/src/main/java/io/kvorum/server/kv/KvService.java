@@ -56,7 +56,7 @@ public final class KvService implements BindableService {
   private final WriteExecutor writeExecutor;
   private final KvReadHandler reads;
   private final CompactionHandler compactionHandler;
-  private final LeaseKeyReader leaseKeys;
+  private final LeaseKeyReader leaseKeyReader;
 
   /// @param maxTxnOperations see [RequestValidator]
   /// @param rangeCounter receives the number of ranges that each read looks up; may be called from
@@ -64,7 +64,7 @@ public final class KvService implements BindableService {
   public KvService(
       ServiceContext context, RequestSizes sizes, int maxTxnOperations, IntConsumer rangeCounter) {
     MvccStore store = context.store();
-    ReadExecutor largeReads =
+    ReadExecutor readExecutor =
         new ReadExecutor(context.access(), context.pools(), context.readBudget(), buffers);
     RangeStreamFactory streams =
         new RangeStreamFactory(
@@ -77,21 +77,21 @@ public final class KvService implements BindableService {
     this.validator = new RequestValidator(maxTxnOperations);
     this.writeExecutor = context.writes();
     this.reads =
-        new KvReadHandler(context.reads(), context.headers(), largeReads, streams, rangeCounter);
+        new KvReadHandler(context.reads(), context.headers(), readExecutor, streams, rangeCounter);
     this.compactionHandler =
         new CompactionHandler(
             context.writes(),
             context.headers(),
             context.loops(),
             () -> store.compactPhysically(store.compactedRevision()));
-    this.leaseKeys = new LeaseKeyReader(context.access(), largeReads);
+    this.leaseKeyReader = new LeaseKeyReader(context.access(), readExecutor);
   }
 
   /// Completes a `LeaseTimeToLive` call that requests the attached keys. Listing them is an
   /// ordinary read, so it shares this service's pools and memory budget.
   public void sendWithLeaseKeys(
       LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
-    leaseKeys.addKeys(response, reply);
+    leaseKeyReader.addKeys(response, reply);
   }
 
   @Override
@@ -145,7 +145,7 @@ public final class KvService implements BindableService {
   private void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
     Optional<ValidationError> error = validator.checkStream(request);
     if (error.isPresent()) {
-      observer.onError(GrpcErrors.statusOf(error.get()).asRuntimeException());
+      observer.onError(GrpcErrors.toStatus(error.get()).asRuntimeException());
       return;
     }
     reads.rangeStream(request, (ServerCallStreamObserver<RangeStreamResponse>) observer);
@@ -153,9 +153,9 @@ public final class KvService implements BindableService {
 
   private void put(PutRequest request, StreamObserver<ResponsePayload<PutResponse>> observer) {
     Reply<ResponsePayload<PutResponse>> reply = Reply.to(observer);
-    long cost = StorageQuota.costOf(request);
+    long cost = StorageQuota.cost(request);
     if (writeExecutor.checkQuota(cost, reply) && checkValid(validator.check(request), reply)) {
-      writeExecutor.proposeThen(
+      writeExecutor.proposeAndHandle(
           LogCommand.newBuilder().setPut(request),
           cost,
           reply,
@@ -171,7 +171,7 @@ public final class KvService implements BindableService {
       DeleteRangeRequest request, StreamObserver<ResponsePayload<DeleteRangeResponse>> observer) {
     Reply<ResponsePayload<DeleteRangeResponse>> reply = Reply.to(observer);
     if (checkValid(validator.check(request), reply)) {
-      writeExecutor.proposeThen(
+      writeExecutor.proposeAndHandle(
           LogCommand.newBuilder().setDeleteRange(request),
           0,
           reply,
@@ -185,7 +185,7 @@ public final class KvService implements BindableService {
 
   private void txn(TxnRequest request, StreamObserver<ResponsePayload<TxnResponse>> observer) {
     Reply<ResponsePayload<TxnResponse>> reply = Reply.to(observer);
-    long cost = StorageQuota.costOf(request);
+    long cost = StorageQuota.cost(request);
     if (!writeExecutor.checkQuota(cost, reply) || !checkValid(validator.check(request), reply)) {
       return;
     }
@@ -193,7 +193,7 @@ public final class KvService implements BindableService {
       reads.txn(request, reply);
       return;
     }
-    writeExecutor.proposeThen(
+    writeExecutor.proposeAndHandle(
         LogCommand.newBuilder().setTxn(request),
         cost,
         reply,
@@ -223,7 +223,7 @@ public final class KvService implements BindableService {
   }
 
   private static boolean checkValid(Optional<ValidationError> error, Reply<?> reply) {
-    error.ifPresent(violation -> reply.fail(GrpcErrors.statusOf(violation)));
+    error.ifPresent(violation -> reply.fail(GrpcErrors.toStatus(violation)));
     return error.isEmpty();
   }
 }

@@ -63,8 +63,8 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
     record Scanned(long sizeBytes, Supplier<List<KeyValue>> nextBatch) implements Segment {
       /// Returns a segment for key-values that are read in a single batch.
       static Scanned of(long sizeBytes, Supplier<List<KeyValue>> kvs) {
-        Iterator<Supplier<List<KeyValue>>> once = List.of(kvs, List::<KeyValue>of).iterator();
-        return new Scanned(sizeBytes, () -> once.next().get());
+        Iterator<Supplier<List<KeyValue>>> batches = List.of(kvs, List::<KeyValue>of).iterator();
+        return new Scanned(sizeBytes, () -> batches.next().get());
       }
 
       @Override

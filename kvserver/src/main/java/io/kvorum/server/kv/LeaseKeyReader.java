@@ -42,7 +42,7 @@ final class LeaseKeyReader {
     var rejection =
         access.authorize(txn, new RequiredAccess.Leases(AccessType.READ, List.of(new LeaseId(id))));
     if (rejection.isPresent()) {
-      throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
+      throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
     }
     if (!txn.hasLease(id)) {
       return new SizedResponse<>(

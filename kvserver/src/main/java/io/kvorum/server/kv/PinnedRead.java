@@ -89,12 +89,12 @@ final class PinnedRead implements AutoCloseable {
     long from = buffer.sizeBytes();
     long rows = 0;
     while (!cursor.isExhausted()) {
-      List<KeyValue> chunk = next(cursor);
+      List<KeyValue> chunk = nextChunk(cursor);
       rows += chunk.size();
       chunk.forEach(buffer::add);
     }
     long to = buffer.sizeBytes();
-    boolean more = cursor.more();
+    boolean more = cursor.isTruncated();
     long count;
     if (!more && !query.isFiltered()) {
       count = rows;
@@ -112,7 +112,7 @@ final class PinnedRead implements AutoCloseable {
       return new Segment.Buffered(buffer, from, to);
     }
     RangeCursor secondPass = view.cursor(query);
-    return new Segment.Scanned(to - from, () -> next(secondPass));
+    return new Segment.Scanned(to - from, () -> nextChunk(secondPass));
   }
 
   /// Sizes a range that is not in key order, and so must be fully materialized before it is sent.
@@ -123,13 +123,13 @@ final class PinnedRead implements AutoCloseable {
             query
                 .withLimit(0)
                 .withProjection(Projection.FULL)
-                .sorted(SortTarget.KEY, SortOrder.NONE));
+                .withSort(SortTarget.KEY, SortOrder.NONE));
     long limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
     PriorityQueue<Integer> largest = new PriorityQueue<>();
     long rows = 0;
     long bytes = 0;
     while (!cursor.isExhausted()) {
-      for (KeyValue kv : next(cursor)) {
+      for (KeyValue kv : nextChunk(cursor)) {
         int size = RangeConverter.encodedSize(kv);
         rows++;
         bytes += size;
@@ -155,7 +155,7 @@ final class PinnedRead implements AutoCloseable {
     }
   }
 
-  private List<KeyValue> next(RangeCursor cursor) {
+  private List<KeyValue> nextChunk(RangeCursor cursor) {
     throwIfCanceled();
     return cursor.next(CHUNK_ROWS, SMALL_RESPONSE_BYTES);
   }

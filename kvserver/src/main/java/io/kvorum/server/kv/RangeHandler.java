@@ -49,7 +49,7 @@ final class RangeHandler {
         return;
       }
     } catch (RevisionOutOfRangeException e) {
-      reply.fail(GrpcErrors.statusOf(e));
+      reply.fail(GrpcErrors.toStatus(e));
       return;
     } catch (StatusRuntimeException e) {
       reply.fail(e.getStatus());
@@ -64,11 +64,10 @@ final class RangeHandler {
     if (connection.pendingTasks() >= MAX_PENDING_TASKS) {
       return Optional.empty();
     }
-    try (ReadTxn pinned = reads.pin(request)) {
-      pinned.limitTo(AccessControl.INLINE_READ_LIMIT);
+    try (ReadTxn txn = reads.pin(request)) {
+      txn.setLimit(AccessControl.INLINE_READ_LIMIT);
       RangeResponse response =
-          toResponse(
-              headers.at(pinned.currentRevision()), pinned.range(query, request.getRevision()));
+          toResponse(headers.at(txn.currentRevision()), txn.range(query, request.getRevision()));
       int bytes = response.getSerializedSize();
       return bytes <= AccessControl.INLINE_READ_LIMIT.bytes() && connection.canAllocate(bytes)
           ? Optional.of(response)
@@ -96,13 +95,13 @@ final class RangeHandler {
 
   /// Returns the segments of an encoded `RangeResponse`, in field order.
   static List<Segment> toSegments(ResponseHeader header, RangeBody response) {
-    ByteString head = RangeResponse.newBuilder().setHeader(header).build().toByteString();
-    ByteString tail =
+    ByteString prefix = RangeResponse.newBuilder().setHeader(header).build().toByteString();
+    ByteString suffix =
         RangeResponse.newBuilder()
             .setMore(response.more())
             .setCount(response.count())
             .build()
             .toByteString();
-    return List.of(new Segment.Fixed(head), response.kvs(), new Segment.Fixed(tail));
+    return List.of(new Segment.Fixed(prefix), response.kvs(), new Segment.Fixed(suffix));
   }
 }

@@ -74,7 +74,7 @@ final class RangeStream {
     this.loop = loop;
     this.factory = factory;
     this.sizer = new ChunkSizer(factory.maxRequestBytes() / 2);
-    this.authorizer = StreamAuthorizer.ofCurrentCall(factory.access());
+    this.authorizer = StreamAuthorizer.forCurrentCall(factory.access());
     this.memory = new ResponseMemoryLimiter(factory.budget(), loop, this::readNext, this::fail);
     call.setOnCancelHandler(this::onClose);
     call.setOnCloseHandler(this::onClose);
@@ -85,8 +85,8 @@ final class RangeStream {
   void start() {
     try {
       factory.access().pin(request).close(); // authorize before reserving memory
-    } catch (StatusRuntimeException denied) {
-      fail(denied.getStatus());
+    } catch (StatusRuntimeException e) {
+      fail(e.getStatus());
       return;
     }
     started = true;
@@ -125,24 +125,24 @@ final class RangeStream {
       Chunk chunk = position.isPresent() ? nextChunk(position.get()) : firstChunk();
       loop.execute(() -> send(chunk));
     } catch (RevisionOutOfRangeException e) {
-      loop.execute(() -> fail(GrpcErrors.statusOf(e)));
+      loop.execute(() -> fail(GrpcErrors.toStatus(e)));
     } catch (StatusRuntimeException e) {
       loop.execute(() -> fail(e.getStatus()));
     }
   }
 
   private Chunk firstChunk() {
-    try (ReadTxn pinned = factory.access().pin(request)) {
-      ResponseHeader header = factory.headers().at(pinned.currentRevision());
-      long revision = request.getRevision() > 0 ? request.getRevision() : pinned.currentRevision();
+    try (ReadTxn txn = factory.access().pin(request)) {
+      ResponseHeader header = factory.headers().at(txn.currentRevision());
+      long revision = request.getRevision() > 0 ? request.getRevision() : txn.currentRevision();
       if (query.projection() == Projection.COUNT_ONLY) {
-        return last(RangeHandler.toResponse(header, pinned.range(query, revision)));
+        return last(RangeHandler.toResponse(header, txn.range(query, revision)));
       }
-      RangeQuery inKeyOrder = query.sorted(SortTarget.KEY, SortOrder.NONE);
-      RangeCursor cursor = pinned.cursor(inKeyOrder, revision);
+      RangeQuery keyOrderQuery = query.withSort(SortTarget.KEY, SortOrder.NONE);
+      RangeCursor cursor = txn.cursor(keyOrderQuery, revision);
       List<KeyValue> kvs = cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes());
       if (cursor.isExhausted()) {
-        return last(RangeHandler.toResponse(header, pinned.range(query, revision)));
+        return last(RangeHandler.toResponse(header, txn.range(query, revision)));
       }
       Position start = new Position(cursor, header, cursor.count());
       return toChunk(start, kvs);
@@ -152,7 +152,7 @@ final class RangeStream {
   private Chunk nextChunk(Position current) {
     Optional<AuthError> rejection = authorizer.reauthorize(query.range());
     if (rejection.isPresent()) {
-      throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
+      throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
     }
     return toChunk(current, current.cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes()));
   }
@@ -161,7 +161,7 @@ final class RangeStream {
     if (current.cursor.isExhausted()) {
       return last(
           RangeHandler.toResponse(
-              current.header, new RangeResult(kvs, current.cursor.more(), current.count)));
+              current.header, new RangeResult(kvs, current.cursor.isTruncated(), current.count)));
     }
     RangeResponse.Builder partialResponse = RangeResponse.newBuilder();
     kvs.forEach(kv -> partialResponse.addKvs(RangeConverter.toProto(kv)));

@@ -83,15 +83,15 @@ final class ReadExecutor {
 
   /// The sizing pass of one read.
   private final class SizingTask<RespT> {
-    private final Supplier<ReadTxn> pin;
+    private final Supplier<ReadTxn> txnSupplier;
     private final Reply<RespT> reply;
     private final Function<PinnedRead, SizedResponse<RespT>> sizer;
 
     SizingTask(
-        Supplier<ReadTxn> pin,
+        Supplier<ReadTxn> txnSupplier,
         Reply<RespT> reply,
         Function<PinnedRead, SizedResponse<RespT>> sizer) {
-      this.pin = pin;
+      this.txnSupplier = txnSupplier;
       this.reply = reply;
       this.sizer = sizer;
     }
@@ -116,25 +116,25 @@ final class ReadExecutor {
       if (reply.isCancelled()) {
         return;
       }
-      PinnedRead pinned =
-          new PinnedRead(pin.get(), new KeyValueBuffer(buffers), reply::isCancelled);
+      PinnedRead pinnedRead =
+          new PinnedRead(txnSupplier.get(), new KeyValueBuffer(buffers), reply::isCancelled);
       LargeRead<RespT> large = null;
       try {
-        limit.ifPresent(pinned.txn()::limitTo);
-        SizedResponse<RespT> read = sizer.apply(pinned);
-        pinned.txn().removeLimit();
-        if (needsNoReservation(read.size())) {
+        limit.ifPresent(pinnedRead.txn()::setLimit);
+        SizedResponse<RespT> read = sizer.apply(pinnedRead);
+        pinnedRead.txn().clearLimit();
+        if (canSkipReservation(read.size())) {
           reply.send(read.builder().get());
         } else if (read.size().bytes() > Integer.MAX_VALUE) {
           reply.fail(GrpcErrors.readResponseTooLarge(read.size().bytes()));
         } else {
-          large = new LargeRead<>(reply, pinned, read);
+          large = new LargeRead<>(reply, pinnedRead, read);
         }
       } catch (ReadLimit.ExceededException e) {
         execute(pools.bulkReads(), Optional.empty());
       } finally {
         if (large == null) {
-          pinned.close();
+          pinnedRead.close();
         }
       }
       if (large != null) {
@@ -144,7 +144,7 @@ final class ReadExecutor {
   }
 
   /// A client that exceeds its share needs a reservation even for small responses.
-  private static boolean needsNoReservation(Size size) {
+  private static boolean canSkipReservation(Size size) {
     return size.bytes() == 0
         || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_RESPONSE_BYTES
             && CallAccount.current().connection().canAllocate(size.bytes()));
@@ -155,7 +155,7 @@ final class ReadExecutor {
     try {
       step.run();
     } catch (RevisionOutOfRangeException refused) {
-      reply.fail(GrpcErrors.statusOf(refused));
+      reply.fail(GrpcErrors.toStatus(refused));
     } catch (StatusRuntimeException refused) {
       reply.fail(refused.getStatus());
     } catch (CallClosedException e) {
@@ -180,14 +180,14 @@ final class ReadExecutor {
 
     private final Context context = Context.current();
     private final Reply<RespT> reply;
-    private final PinnedRead pinned;
+    private final PinnedRead pinnedRead;
     private final SizedResponse<RespT> read;
     private final boolean isStreamed;
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-    LargeRead(Reply<RespT> reply, PinnedRead pinned, SizedResponse<RespT> read) {
+    LargeRead(Reply<RespT> reply, PinnedRead pinnedRead, SizedResponse<RespT> read) {
       this.reply = reply;
-      this.pinned = pinned;
+      this.pinnedRead = pinnedRead;
       this.read = read;
       this.isStreamed = budget.isStreamed(read.size());
     }
@@ -226,7 +226,7 @@ final class ReadExecutor {
     /// Fails the call before its response is built. [#onCallClosed] then releases the memory.
     private void reject(Status status) {
       if (state.compareAndSet(State.WAITING, State.SENT)) {
-        pinned.close();
+        pinnedRead.close();
         reply.fail(status);
       }
     }
@@ -238,7 +238,7 @@ final class ReadExecutor {
       try {
         runOrFail(reply, this::respond);
       } finally {
-        pinned.close();
+        pinnedRead.close();
         if (!state.compareAndSet(State.SENDING, State.SENT)) {
           reservation.release();
         }
@@ -258,7 +258,7 @@ final class ReadExecutor {
 
     private void onCallClosed(Reservation reservation) {
       if (state.compareAndSet(State.WAITING, State.SENT)) {
-        pinned.close();
+        pinnedRead.close();
       }
       if (!state.compareAndSet(State.SENDING, State.CLOSED_WHILE_SENDING)) {
         reservation.release();

@@ -63,9 +63,8 @@ final class ReadOnlyTxnHandler {
 
   private SizedResponse<ResponsePayload<TxnResponse>> computeSize(
       PinnedRead read, TxnRequest request) {
-    ReadTxn pinned = read.txn();
-    boolean succeeded =
-        TxnCompareEvaluator.evaluateAt(pinned.at(0), request, read::throwIfCanceled);
+    ReadTxn txn = read.txn();
+    boolean succeeded = TxnCompareEvaluator.evaluateAt(txn.at(0), request, read::throwIfCanceled);
     List<RequestOp> operations = succeeded ? request.getSuccessList() : request.getFailureList();
     rangeCounter.accept(operations.size());
     List<SizedRange> ranges = new ArrayList<>(operations.size());
@@ -77,8 +76,8 @@ final class ReadOnlyTxnHandler {
     }
     ResponseFields fields =
         new ResponseFields(
-            headers.at(pinned.currentRevision()),
-            ResponseHeader.newBuilder().setRevision(pinned.currentRevision()).build(),
+            headers.at(txn.currentRevision()),
+            ResponseHeader.newBuilder().setRevision(txn.currentRevision()).build(),
             succeeded);
     return new SizedResponse<>(
         size, () -> new ResponsePayload.Encoded<>(new LargeResponse(toSegments(fields, ranges))));
@@ -88,7 +87,7 @@ final class ReadOnlyTxnHandler {
   /// revision below the compacted revision.
   private static SizedRange computeSize(PinnedRead read, RangeRequest request) {
     long revision = request.getRevision();
-    if (revision < 0 && revision < read.txn().compacted()) {
+    if (revision < 0 && revision < read.txn().compactedRevision()) {
       throw GrpcErrors.COMPACTED.asRuntimeException();
     }
     return read.size(read.txn().at(revision), RangeConverter.toQuery(request));
@@ -98,18 +97,18 @@ final class ReadOnlyTxnHandler {
   /// revision.
   private record ResponseFields(
       ResponseHeader header, ResponseHeader nestedHeader, boolean succeeded) {
-    TxnResponse.Builder response() {
+    TxnResponse.Builder toBuilder() {
       return TxnResponse.newBuilder().setHeader(header).setSucceeded(succeeded);
     }
   }
 
   private static List<Segment> toSegments(ResponseFields fields, List<SizedRange> ranges) {
     List<Segment> segments = new ArrayList<>();
-    segments.add(new Segment.Fixed(fields.response().build().toByteString()));
+    segments.add(new Segment.Fixed(fields.toBuilder().build().toByteString()));
     for (SizedRange range : ranges) {
       RangeBody response = range.response().get();
       List<Segment> rangeSegments = RangeHandler.toSegments(fields.nestedHeader, response);
-      segments.add(new Segment.Fixed(operationFrame(rangeSegments)));
+      segments.add(new Segment.Fixed(encodeOperationPrefix(rangeSegments)));
       segments.addAll(rangeSegments);
     }
     return segments;
@@ -117,7 +116,7 @@ final class ReadOnlyTxnHandler {
 
   /// Returns the tags and lengths of the `ResponseOp` and `RangeResponse` that enclose these
   /// segments.
-  private static ByteString operationFrame(List<Segment> rangeSegments) {
+  private static ByteString encodeOperationPrefix(List<Segment> rangeSegments) {
     int range = Math.toIntExact(rangeSegments.stream().mapToLong(Segment::sizeBytes).sum());
     int operation =
         CodedOutputStream.computeTagSize(ResponseOp.RESPONSE_RANGE_FIELD_NUMBER)

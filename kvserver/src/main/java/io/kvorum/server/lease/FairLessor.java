@@ -34,31 +34,39 @@ final class FairLessor implements Lessor {
   private final Set<Request<?>> keepAlivesInFlight = ConcurrentHashMap.newKeySet();
   private final LongSupplier nanoClock;
   private final Lessor lessor;
-  private final FairLimiter keepAlives;
-  private final FairLimiter lookups;
-  private final FairLimiter listings;
+  private final FairLimiter keepAliveLimiter;
+  private final FairLimiter timeToLiveLimiter;
+  private final FairLimiter listLimiter;
 
   FairLessor(Lessor lessor, Duration requestTimeout, LongSupplier nanoClock) {
     this.lessor = lessor;
     this.nanoClock = nanoClock;
-    this.keepAlives = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
-    this.lookups = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
-    this.listings = new FairLimiter(1, requestTimeout, nanoClock); // each copies all leases
+    this.keepAliveLimiter = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
+    this.timeToLiveLimiter = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
+    this.listLimiter = new FairLimiter(1, requestTimeout, nanoClock); // each copies all leases
   }
 
   @Override
   public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
-    admit(keepAlives, loop, callback, admitted -> lessor.keepAlive(lease, loop, admitted));
+    admit(
+        keepAliveLimiter,
+        loop,
+        callback,
+        wrappedCallback -> lessor.keepAlive(lease, loop, wrappedCallback));
   }
 
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
-    admit(lookups, loop, callback, admitted -> lessor.timeToLive(lease, loop, admitted));
+    admit(
+        timeToLiveLimiter,
+        loop,
+        callback,
+        wrappedCallback -> lessor.timeToLive(lease, loop, wrappedCallback));
   }
 
   @Override
   public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-    admit(listings, loop, callback, admitted -> lessor.listLeases(loop, admitted));
+    admit(listLimiter, loop, callback, wrappedCallback -> lessor.listLeases(loop, wrappedCallback));
   }
 
   /// Releases the permits of slow keep-alives. Called a few times per second.
@@ -71,31 +79,32 @@ final class FairLessor implements Lessor {
   }
 
   private <T> void admit(
-      FairLimiter limiter, Executor loop, Callback<T> callback, Consumer<Callback<T>> send) {
-    limiter.submit(CallAccount.current(), 1, new Request<>(limiter, loop, callback, send));
+      FairLimiter limiter, Executor loop, Callback<T> callback, Consumer<Callback<T>> action) {
+    limiter.submit(CallAccount.current(), 1, new Request<>(limiter, loop, callback, action));
   }
 
   private final class Request<T> implements FairLimiter.Operation, Callback<T> {
     private final FairLimiter limiter;
     private final Executor loop;
     private final Callback<T> callback;
-    private final Consumer<Callback<T>> send;
+    private final Consumer<Callback<T>> action;
     private long startNanos; // published through keepAlivesInFlight
 
-    Request(FairLimiter limiter, Executor loop, Callback<T> callback, Consumer<Callback<T>> send) {
+    Request(
+        FairLimiter limiter, Executor loop, Callback<T> callback, Consumer<Callback<T>> action) {
       this.limiter = limiter;
       this.loop = loop;
       this.callback = callback;
-      this.send = send;
+      this.action = action;
     }
 
     @Override
     public void start() {
-      if (limiter.equals(keepAlives)) {
+      if (limiter.equals(keepAliveLimiter)) {
         startNanos = nanoClock.getAsLong();
         keepAlivesInFlight.add(this);
       }
-      loop.execute(() -> send.accept(this));
+      loop.execute(() -> action.accept(this));
     }
 
     @Override
@@ -116,7 +125,7 @@ final class FairLessor implements Lessor {
     }
 
     void release() {
-      if (!limiter.equals(keepAlives) || keepAlivesInFlight.remove(this)) {
+      if (!limiter.equals(keepAliveLimiter) || keepAlivesInFlight.remove(this)) {
         limiter.release(1);
       }
     }

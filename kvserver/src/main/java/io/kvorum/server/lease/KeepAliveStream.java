@@ -149,7 +149,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     @Override
     public void failed(LeaseFailure failure) {
-      fail(GrpcErrors.statusOf(failure));
+      fail(GrpcErrors.toStatus(failure));
     }
   }
 }

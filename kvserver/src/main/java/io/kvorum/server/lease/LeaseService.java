@@ -98,7 +98,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
     Reply<LeaseGrantResponse> reply = Reply.to(observer);
-    if (!writeExecutor.checkQuota(StorageQuota.costOf(request), reply)) {
+    if (!writeExecutor.checkQuota(StorageQuota.cost(request), reply)) {
       return;
     }
     if (grantPolicy.isFull().getAsBoolean()) {
@@ -107,7 +107,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
     writeExecutor.propose(
         LogCommand.newBuilder().setLeaseGrant(grantPolicy.withDefaults(request)),
-        StorageQuota.costOf(request),
+        StorageQuota.cost(request),
         reply,
         (response, header) ->
             ((LeaseGrantResponse) response).toBuilder().setHeader(header).build());
@@ -120,7 +120,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         LogCommand.newBuilder().setLeaseRevoke(request),
         0,
         Reply.to(observer),
-        (applied, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
+        (result, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
@@ -142,7 +142,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
     Reply<LeaseTimeToLiveResponse> reply = Reply.to(observer);
-    Context call = Context.current();
+    Context callContext = Context.current();
     lessor.timeToLive(
         new LeaseId(request.getID()),
         loops.current(),
@@ -150,20 +150,20 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
           @Override
           public void onSuccess(TimeToLiveResult result) {
             // The response comes from the leader, which might already have enabled auth.
-            call.run(
+            callContext.run(
                 () -> access.runWhenCaughtUp(() -> respond(request, result, reply), reply::fail));
           }
 
           @Override
           public void failed(LeaseFailure failure) {
-            reply.fail(GrpcErrors.statusOf(failure));
+            reply.fail(GrpcErrors.toStatus(failure));
           }
         });
   }
 
   private void respond(
       LeaseTimeToLiveRequest request, TimeToLiveResult ttl, Reply<LeaseTimeToLiveResponse> reply) {
-    LeaseTimeToLiveResponse response = response(request.getID(), ttl);
+    LeaseTimeToLiveResponse response = buildResponse(request.getID(), ttl);
     if (request.getKeys() && ttl instanceof TimeToLiveResult.Alive) {
       keyLister.sendWithKeys(response, reply);
     } else {
@@ -171,7 +171,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
   }
 
-  private LeaseTimeToLiveResponse response(long id, TimeToLiveResult result) {
+  private LeaseTimeToLiveResponse buildResponse(long id, TimeToLiveResult result) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder()
             .setHeader(headers.at(access.currentRevision()))
@@ -187,18 +187,18 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseLeases(
       LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
     Reply<LeaseLeasesResponse> reply = Reply.to(observer);
-    Context call = Context.current();
+    Context callContext = Context.current();
     lessor.listLeases(
         loops.current(),
         new Lessor.Callback<>() {
           @Override
           public void onSuccess(List<ListedLease> result) {
-            call.run(() -> list(result, reply));
+            callContext.run(() -> list(result, reply));
           }
 
           @Override
           public void failed(LeaseFailure failure) {
-            reply.fail(GrpcErrors.statusOf(failure));
+            reply.fail(GrpcErrors.toStatus(failure));
           }
         });
   }
@@ -217,11 +217,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       access
           .authorize(new RequiredAccess.Leases(AccessType.READ, ids))
           .ifPresentOrElse(
-              reason -> reply.fail(GrpcErrors.statusOf(reason)), () -> reply.send(response(ids)));
+              reason -> reply.fail(GrpcErrors.toStatus(reason)),
+              () -> reply.send(buildResponse(ids)));
     }
   }
 
-  private LeaseLeasesResponse response(List<LeaseId> leases) {
+  private LeaseLeasesResponse buildResponse(List<LeaseId> leases) {
     LeaseLeasesResponse.Builder response =
         LeaseLeasesResponse.newBuilder().setHeader(headers.at(access.currentRevision()));
     for (LeaseId lease : leases) {

@@ -83,23 +83,23 @@ final class CallScopedStoreFactory {
     }
   }
 
-  CallScopedStore ofCurrentCall() {
+  CallScopedStore forCurrentCall() {
     return new CallScopedStore();
   }
 
   /// Returns the status for a failed `Lock` or `Election` call. As in etcd, the code is `UNKNOWN`,
   /// and clients distinguish errors by message (spec/api.md §3.8).
-  static Status statusOf(Throwable failure) {
+  static Status toStatus(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     return PASS_THROUGH_CODES.contains(status.getCode())
         ? status
         : Status.UNKNOWN.withDescription(status.getDescription());
   }
 
-  /// Like [#statusOf], but for a call that was already authenticated. The status is retryable if
+  /// Like [#toStatus], but for a call that was already authenticated. The status is retryable if
   /// the credentials have since become invalid.
-  static Status statusAfterAuthentication(Throwable failure) {
-    Status status = statusOf(failure);
+  static Status toStatusAfterAuthentication(Throwable failure) {
+    Status status = toStatus(failure);
     return GrpcErrors.reauthenticationStatus(status).orElse(status);
   }
 
@@ -147,7 +147,7 @@ final class CallScopedStoreFactory {
                             if (failure == null) {
                               callback.accept(response);
                             } else {
-                              reply.fail(statusOf(failure));
+                              reply.fail(toStatus(failure));
                             }
                           }));
     }
@@ -160,7 +160,7 @@ final class CallScopedStoreFactory {
             LeaseGrpc.getLeaseGrantMethod(),
             LeaseGrantRequest.newBuilder().setTTL(DEFAULT_LEASE_TTL_SECONDS).build(),
             reply,
-            granted -> callback.accept(granted.getID()));
+            grantResponse -> callback.accept(grantResponse.getID()));
       } else {
         callback.accept(leaseId);
       }
@@ -180,7 +180,7 @@ final class CallScopedStoreFactory {
             switch (outcome) {
               case Outcome.Completed(var applyResult) -> result.complete(applyResult);
               case Outcome.Failed(var failure) ->
-                  result.completeExceptionally(GrpcErrors.statusOf(failure).asRuntimeException());
+                  result.completeExceptionally(GrpcErrors.toStatus(failure).asRuntimeException());
             }
           });
       return result;
@@ -195,11 +195,11 @@ final class CallScopedStoreFactory {
     /// requires authorization.
     @Override
     public CompletableFuture<Long> awaitChange(List<WatchSpec> specs) {
-      CompletableFuture<Long> first = new CompletableFuture<>();
-      WatchStream stream = watches.open(new FirstEventSink(first), loop);
+      CompletableFuture<Long> firstEvent = new CompletableFuture<>();
+      WatchStream stream = watches.open(new FirstEventSink(firstEvent), loop);
       specs.forEach(spec -> stream.create(WatchRequests.create(spec.request())));
-      var unused = first.whenComplete((result, failure) -> stream.close());
-      return first;
+      var unused = firstEvent.whenComplete((result, failure) -> stream.close());
+      return firstEvent;
     }
 
     @Override
@@ -224,7 +224,7 @@ final class CallScopedStoreFactory {
     public void send(WatchMessage message) {
       switch (message) {
         case WatchMessage.Events(var target, var eventRevision, var events) ->
-            revision.complete(revisionOf(events.getFirst()));
+            revision.complete(parseRevision(events.getFirst()));
         case WatchMessage.ChunkedEvents(var target, long eventRevision, var events) -> {
           events.close();
           revision.complete(eventRevision);
@@ -239,7 +239,7 @@ final class CallScopedStoreFactory {
       }
     }
 
-    private static long revisionOf(WatchEvent event) {
+    private static long parseRevision(WatchEvent event) {
       try {
         return Event.parseFrom(event.body()).getKv().getModRevision();
       } catch (InvalidProtocolBufferException e) {

@@ -35,7 +35,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
     Reply<CampaignResponse> reply = Reply.to(observer);
-    CallScopedStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.forCurrentCall();
     store.withLease(
         request.getLease(),
         reply,
@@ -64,8 +64,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       reply.fail(GrpcErrors.LEADER_MISSING);
       return;
     }
-    QueuedKey candidate = keyOf(request.getLeader());
-    CallScopedStore store = stores.ofCurrentCall();
+    QueuedKey candidate = toQueuedKey(request.getLeader());
+    CallScopedStore store = stores.forCurrentCall();
     store.withLease(
         request.getLeader().getLease(),
         reply,
@@ -84,7 +84,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 }));
   }
 
-  private static QueuedKey keyOf(LeaderKey leader) {
+  private static QueuedKey toQueuedKey(LeaderKey leader) {
     return new QueuedKey(leader.getName(), leader.getKey(), leader.getRev());
   }
 
@@ -97,10 +97,10 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       return;
     }
     stores
-        .ofCurrentCall()
+        .forCurrentCall()
         .call(
             KVGrpc.getTxnMethod(),
-            keyOf(request.getLeader()).deleteTxn().request(),
+            toQueuedKey(request.getLeader()).deleteTxn().request(),
             reply,
             response ->
                 reply.send(ResignResponse.newBuilder().setHeader(response.getHeader()).build()));
@@ -110,21 +110,21 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
     Reply<LeaderResponse> reply = Reply.to(observer);
     stores
-        .ofCurrentCall()
+        .forCurrentCall()
         .call(
             KVGrpc.getRangeMethod(),
-            QueuedKey.getFirst(request.getName()).request(),
+            QueuedKey.firstKeyRequest(request.getName()).request(),
             reply,
             result -> {
               if (result.getKvsCount() == 0) {
                 reply.fail(GrpcErrors.ELECTION_NO_LEADER);
               } else {
-                reply.send(response(result));
+                reply.send(toLeaderResponse(result));
               }
             });
   }
 
-  private static LeaderResponse response(RangeResponse result) {
+  private static LeaderResponse toLeaderResponse(RangeResponse result) {
     return LeaderResponse.newBuilder()
         .setHeader(result.getHeader())
         .setKv(result.getKvs(0))
@@ -133,7 +133,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-    CallScopedStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.forCurrentCall();
     store.chargeWaiter(request.getName());
     new ObserveCall(
             (ServerCallStreamObserver<LeaderResponse>) observer,
@@ -174,14 +174,14 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       if (failure != null) {
         Status status =
             isAuthenticated
-                ? CallScopedStoreFactory.statusAfterAuthentication(failure)
-                : CallScopedStoreFactory.statusOf(failure);
+                ? CallScopedStoreFactory.toStatusAfterAuthentication(failure)
+                : CallScopedStoreFactory.toStatus(failure);
         call.onError(status.asRuntimeException());
         return;
       }
       isAuthenticated = true;
       if (result.getKvsCount() > 0) {
-        call.onNext(response(result));
+        call.onNext(toLeaderResponse(result));
       }
       requestNext();
     }

@@ -25,7 +25,7 @@ final class LockService extends LockGrpc.LockImplBase {
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
     Reply<LockResponse> reply = Reply.to(observer);
-    CallScopedStore store = stores.ofCurrentCall();
+    CallScopedStore store = stores.forCurrentCall();
     store.withLease(
         request.getLease(),
         reply,
@@ -47,12 +47,12 @@ final class LockService extends LockGrpc.LockImplBase {
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
     Reply<UnlockResponse> reply = Reply.to(observer);
     stores
-        .ofCurrentCall()
+        .forCurrentCall()
         .call(
             KVGrpc.getDeleteRangeMethod(),
             Delete.of(KeyRange.key(request.getKey())).request(),
             reply,
-            deleted ->
-                reply.send(UnlockResponse.newBuilder().setHeader(deleted.getHeader()).build()));
+            response ->
+                reply.send(UnlockResponse.newBuilder().setHeader(response.getHeader()).build()));
   }
 }

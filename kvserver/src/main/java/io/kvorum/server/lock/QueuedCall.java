@@ -33,9 +33,9 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
   interface ResponseFactory<RespT> {
     /// Returns the response for a key that has reached the head of the queue.
     ///
-    /// @param enqueued the response header of the request that enqueued the key
-    /// @param acquired the header of the response that showed the key at the head of the queue
-    RespT of(QueuedKey key, ResponseHeader enqueued, ResponseHeader acquired);
+    /// @param enqueueResult the response header of the request that enqueued the key
+    /// @param acquireHeader the header of the response that showed the key at the head of the queue
+    RespT create(QueuedKey key, ResponseHeader enqueueResult, ResponseHeader acquireHeader);
   }
 
   /// The call's key in the queue.
@@ -79,7 +79,7 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
   ///
   /// @param value the key's value; if empty, an existing key keeps its value
   void enqueue(ByteString name, long lease, Optional<ByteString> value) {
-    ByteString key = QueuedKey.keyOf(name, lease);
+    ByteString key = QueuedKey.keyForLease(name, lease);
     Put overwrite =
         value
             .map(current -> Put.of(key, current).lease(lease))
@@ -90,9 +90,9 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
         KVGrpc.getTxnMethod(),
         QueuedKey.enqueueTxn(key, value.orElse(ByteString.EMPTY), lease, overwrite).request(),
         reply,
-        enqueued -> {
-          QueuedKey current = QueuedKey.fromEnqueueResponse(name, enqueued);
-          entry = Optional.of(new Entry(current, enqueued));
+        enqueueResult -> {
+          QueuedKey current = QueuedKey.fromEnqueueResponse(name, enqueueResult);
+          entry = Optional.of(new Entry(current, enqueueResult));
           isEnqueued = true;
           if (isClosed) {
             dequeue();
@@ -112,8 +112,9 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     if (!reply.isCancelled()) { // otherwise, [#onClose] deletes the key
       Entry current = entry.orElseThrow();
       entry = Optional.empty();
-      ResponseHeader enqueued = current.response().getHeader();
-      reply.send(responseFactory.of(current.key(), enqueued, hasWaited ? header : enqueued));
+      ResponseHeader enqueueResult = current.response().getHeader();
+      reply.send(
+          responseFactory.create(current.key(), enqueueResult, hasWaited ? header : enqueueResult));
     }
   }
 
@@ -122,7 +123,7 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     reply.fail(
         reason instanceof LockLostException
             ? expiredStatus
-            : CallScopedStoreFactory.statusAfterAuthentication(reason));
+            : CallScopedStoreFactory.toStatusAfterAuthentication(reason));
   }
 
   /// If the key is still being written, cleanup is deferred until the write completes.

@@ -56,17 +56,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final EventLoops loops;
 
   /// @param version the etcd version that this member reports, as `major.minor.patch`
-  /// @param scans runs full-store scans serially
+  /// @param scanExecutor runs full-store scans serially
   /// @param downloadRecorder receives the duration of each snapshot download in nanoseconds
-  /// @param defragmentation rewrites the store's files
+  /// @param defragmentTask rewrites the store's files
   public MaintenanceService(
       ServiceContext context,
       String version,
       LeadershipTransferManager transfers,
-      Executor scans,
+      Executor scanExecutor,
       OnlineBackupSource backups,
       LongConsumer downloadRecorder,
-      Runnable defragmentation) {
+      Runnable defragmentTask) {
     this.writeExecutor = context.writes();
     this.headers = context.headers();
     this.loops = context.loops();
@@ -77,7 +77,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             backups, context.pools().backups(), loops, context.nanoClock(), downloadRecorder);
     this.maintenance =
         new StoreMaintenance(
-            context.store(), scans, downloads, context.pools().background(), defragmentation);
+            context.store(), scanExecutor, downloads, context.pools().background(), defragmentTask);
   }
 
   /// Fails stalled snapshot downloads. Called about once per second.
@@ -119,10 +119,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     scan(
         reply,
         () -> {
-          try (var pinned = maintenance.store().read()) {
+          try (var txn = maintenance.store().read()) {
             return HashResponse.newBuilder()
-                .setHeader(headers.at(pinned.currentRevision()))
-                .setHash(pinned.hash())
+                .setHeader(headers.at(txn.currentRevision()))
+                .setHash(txn.hash())
                 .build();
           }
         });
@@ -134,10 +134,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     scan(
         reply,
         () -> {
-          try (var pinned = maintenance.store().read()) {
-            HashResult result = pinned.hashKv(request.getRevision());
+          try (var txn = maintenance.store().read()) {
+            HashResult result = txn.hashKv(request.getRevision());
             return HashKVResponse.newBuilder()
-                .setHeader(headers.at(pinned.currentRevision()))
+                .setHeader(headers.at(txn.currentRevision()))
                 .setHash(result.hash())
                 .setCompactRevision(result.compactRevision())
                 .setHashRevision(result.revision())
@@ -202,17 +202,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// target is one minor version below the cluster version.
   private static Optional<Status> validateDowngrade(
       Optional<ApiVersion> clusterVersion, String target) {
-    Optional<ApiVersion> requested =
-        VERSION_PATTERN.matcher(target).matches() ? ApiVersion.of(target + ".0") : Optional.empty();
-    if (requested.isEmpty()) {
+    Optional<ApiVersion> targetVersion =
+        VERSION_PATTERN.matcher(target).matches()
+            ? ApiVersion.parse(target + ".0")
+            : Optional.empty();
+    if (targetVersion.isEmpty()) {
       return Optional.of(GrpcErrors.WRONG_DOWNGRADE_FORMAT);
     }
     if (clusterVersion.isEmpty()) {
       return Optional.of(GrpcErrors.NO_CLUSTER_VERSION);
     }
-    ApiVersion allowed =
+    ApiVersion allowedVersion =
         new ApiVersion(clusterVersion.get().major(), clusterVersion.get().minor() - 1);
-    return requested.get().equals(allowed)
+    return targetVersion.get().equals(allowedVersion)
         ? Optional.empty()
         : Optional.of(GrpcErrors.INVALID_DOWNGRADE_TARGET);
   }
@@ -220,7 +222,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// Schedules a full-store hash. Hashes run serially and do not block other requests.
   private <RespT> void scan(Reply<RespT> reply, Supplier<RespT> scan) {
     try {
-      maintenance.scans().execute(() -> runScan(reply, scan));
+      maintenance.scanExecutor().execute(() -> runScan(reply, scan));
     } catch (RejectedExecutionException e) {
       reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
     }
@@ -233,7 +235,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     try {
       reply.send(scan.get());
     } catch (RevisionOutOfRangeException refused) {
-      reply.fail(GrpcErrors.statusOf(refused));
+      reply.fail(GrpcErrors.toStatus(refused));
     } catch (CancellationException e) {
       reply.fail(GrpcErrors.STOPPED);
     }

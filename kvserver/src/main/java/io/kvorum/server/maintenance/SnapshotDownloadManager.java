@@ -24,7 +24,7 @@ final class SnapshotDownloadManager {
   private final LongSupplier nanoClock;
   private final LongConsumer durationRecorder;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT_DOWNLOADS);
-  private final Set<SnapshotDownload> active = ConcurrentHashMap.newKeySet();
+  private final Set<SnapshotDownload> activeDownloads = ConcurrentHashMap.newKeySet();
 
   /// @param executor runs the producers, one thread per download
   /// @param durationRecorder receives the duration of each download in nanoseconds
@@ -49,7 +49,7 @@ final class SnapshotDownloadManager {
     }
     Executor loop = Context.currentContextExecutor(loops.current());
     SnapshotDownload download = new SnapshotDownload(call, loop, this);
-    active.add(download);
+    activeDownloads.add(download);
     download.start();
   }
 
@@ -66,13 +66,13 @@ final class SnapshotDownloadManager {
   }
 
   void onClosed(SnapshotDownload download, long nanos) {
-    active.remove(download);
+    activeDownloads.remove(download);
     permits.release();
     durationRecorder.accept(nanos);
   }
 
   /// Fails stalled downloads. Called about once per second.
   void tick() {
-    active.forEach(SnapshotDownload::failIfStalled);
+    activeDownloads.forEach(SnapshotDownload::failIfStalled);
   }
 }

@@ -38,7 +38,11 @@ final class StatusReporter {
 
   /// Returns the cluster version, or empty if it has not been decided yet.
   Optional<ApiVersion> clusterVersion() {
-    return cluster.get().version().map(ClusterVersion::getClusterVersion).flatMap(ApiVersion::of);
+    return cluster
+        .get()
+        .version()
+        .map(ClusterVersion::getClusterVersion)
+        .flatMap(ApiVersion::parse);
   }
 
   StatusResponse currentStatus(ResponseHeaders headers) {

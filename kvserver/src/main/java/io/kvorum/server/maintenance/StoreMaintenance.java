@@ -8,35 +8,35 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Thread-safe.
 final class StoreMaintenance {
   private final MvccStore store;
-  private final Executor scans;
+  private final Executor scanExecutor;
   private final SnapshotDownloadManager snapshots;
-  private final Executor background;
-  private final Runnable defragmentation;
+  private final Executor backgroundExecutor;
+  private final Runnable defragmentTask;
   private final AtomicBoolean defragmenting = new AtomicBoolean();
 
-  /// @param scans runs full-store scans serially and rejects them when its queue is full. Must not
-  ///   share the read pool, where a few hashes would block all large reads
-  /// @param background runs tasks that can take minutes and that no client waits for
-  /// @param defragmentation rewrites the store's files to reclaim the space used by deleted rows
+  /// @param scanExecutor runs full-store scans serially and rejects them when its queue is full.
+  ///   Must not share the read pool, where a few hashes would block all large reads
+  /// @param backgroundExecutor runs tasks that can take minutes and that no client waits for
+  /// @param defragmentTask rewrites the store's files to reclaim the space used by deleted rows
   StoreMaintenance(
       MvccStore store,
-      Executor scans,
+      Executor scanExecutor,
       SnapshotDownloadManager snapshots,
-      Executor background,
-      Runnable defragmentation) {
+      Executor backgroundExecutor,
+      Runnable defragmentTask) {
     this.store = store;
-    this.scans = scans;
+    this.scanExecutor = scanExecutor;
     this.snapshots = snapshots;
-    this.background = background;
-    this.defragmentation = defragmentation;
+    this.backgroundExecutor = backgroundExecutor;
+    this.defragmentTask = defragmentTask;
   }
 
   MvccStore store() {
     return store;
   }
 
-  Executor scans() {
-    return scans;
+  Executor scanExecutor() {
+    return scanExecutor;
   }
 
   SnapshotDownloadManager snapshots() {
@@ -46,10 +46,10 @@ final class StoreMaintenance {
   /// Starts a defragmentation in the background, unless one is already running.
   void startDefragmentation() {
     if (defragmenting.compareAndSet(false, true)) {
-      background.execute(
+      backgroundExecutor.execute(
           () -> {
             try {
-              defragmentation.run();
+              defragmentTask.run();
             } finally {
               defragmenting.set(false);
             }

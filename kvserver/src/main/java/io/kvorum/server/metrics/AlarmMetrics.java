@@ -16,12 +16,12 @@ import java.util.function.Supplier;
 final class AlarmMetrics {
   private final MemberId self;
   private final Supplier<List<AlarmMember>> activeAlarms;
-  private final MultiGauge rows;
+  private final MultiGauge gauge;
 
   AlarmMetrics(Meters meters, MemberId self, Supplier<List<AlarmMember>> activeAlarms) {
     this.self = self;
     this.activeAlarms = activeAlarms;
-    this.rows =
+    this.gauge =
         meters.multiGauge(
             "etcd_debugging_server_alarms", "Whether the alarm is active (1) or not (0).");
   }
@@ -33,9 +33,9 @@ final class AlarmMetrics {
     values.put(localAlarm(AlarmType.NOSPACE), 0);
     values.put(localAlarm(AlarmType.CORRUPT), 0);
     activeAlarms.get().forEach(alarm -> values.put(alarm, 1));
-    List<MultiGauge.Row<?>> updated = new ArrayList<>();
-    values.forEach((alarm, value) -> updated.add(MultiGauge.Row.of(tags(alarm), value)));
-    rows.register(updated, true);
+    List<MultiGauge.Row<?>> updatedRows = new ArrayList<>();
+    values.forEach((alarm, value) -> updatedRows.add(MultiGauge.Row.of(tags(alarm), value)));
+    gauge.register(updatedRows, true);
   }
 
   private AlarmMember localAlarm(AlarmType type) {

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 final class ApplyMetrics implements ApplyRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyMetrics.class);
 
-  private record Durations(Timer applied, Timer rejected) {}
+  private record ApplyTimers(Timer applied, Timer rejected) {}
 
-  private final Map<CommandCase, Durations> durations = new EnumMap<>(CommandCase.class);
+  private final Map<CommandCase, ApplyTimers> timersByCommand = new EnumMap<>(CommandCase.class);
   private final Duration slowApplyThreshold;
   private final LongAdder putBytes = new LongAdder();
   private final Timer storeCommit;
@@ -39,7 +39,7 @@ final class ApplyMetrics implements ApplyRecorder {
   private final Counter leasesGranted;
   private final Counter leasesRevoked;
   private final Counter leasesExpired;
-  private final Timer ttls;
+  private final Timer leaseTtls;
 
   /// @param slowApplyThreshold the duration above which a command is logged
   ApplyMetrics(Meters meters, Duration slowApplyThreshold) {
@@ -49,10 +49,10 @@ final class ApplyMetrics implements ApplyRecorder {
           .etcdName()
           .ifPresent(
               name ->
-                  durations.put(
+                  timersByCommand.put(
                       command,
-                      new Durations(
-                          duration(meters, name, "true"), duration(meters, name, "false"))));
+                      new ApplyTimers(
+                          applyTimer(meters, name, "true"), applyTimer(meters, name, "false"))));
     }
     storeCommit =
         meters.histogram(
@@ -76,7 +76,7 @@ final class ApplyMetrics implements ApplyRecorder {
     leasesRevoked =
         meters.counter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.");
     leasesExpired = meters.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
-    ttls =
+    leaseTtls =
         meters.histogram(
             "etcd_debugging_lease_ttl_total",
             "TTLs of granted leases, in seconds.",
@@ -87,7 +87,7 @@ final class ApplyMetrics implements ApplyRecorder {
         putBytes::sum);
   }
 
-  private static Timer duration(Meters meters, String operation, String success) {
+  private static Timer applyTimer(Meters meters, String operation, String success) {
     return meters.histogram(
         "etcd_server_apply_duration_seconds",
         "Latency of applying a command in seconds.",
@@ -102,7 +102,7 @@ final class ApplyMetrics implements ApplyRecorder {
 
   @Override
   public void recordExecution(LogCommand command, ApplyResult result, long nanos) {
-    Durations timers = durations.get(command.getCommandCase());
+    ApplyTimers timers = timersByCommand.get(command.getCommandCase());
     boolean isApplied = result instanceof ApplyResult.Applied;
     if (timers != null) {
       (isApplied ? timers.applied() : timers.rejected()).record(nanos, TimeUnit.NANOSECONDS);
@@ -116,12 +116,12 @@ final class ApplyMetrics implements ApplyRecorder {
           .log("apply request took too long");
     }
     if (result instanceof ApplyResult.Applied applied) {
-      count(command, applied);
+      recordCounts(command, applied);
     }
   }
 
   /// Counts the same operations as etcd. Other commands are only timed.
-  private void count(LogCommand command, ApplyResult.Applied applied) {
+  private void recordCounts(LogCommand command, ApplyResult.Applied applied) {
     if (command.hasPut()) {
       recordPut(command.getPut());
     } else if (command.hasDeleteRange()) {
@@ -133,7 +133,7 @@ final class ApplyMetrics implements ApplyRecorder {
       }
     } else if (command.hasLeaseGrant()) {
       leasesGranted.increment();
-      ttls.record(command.getLeaseGrant().getTTL(), TimeUnit.SECONDS);
+      leaseTtls.record(command.getLeaseGrant().getTTL(), TimeUnit.SECONDS);
     } else if (command.hasLeaseRevoke()) {
       leasesRevoked.increment();
     } else if (command.hasLeaseExpiry()) {

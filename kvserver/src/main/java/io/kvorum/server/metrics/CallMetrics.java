@@ -41,11 +41,11 @@ final class CallMetrics implements CallRecorder {
   /// label.
   private static final int MAX_CLIENT_VERSIONS = 32;
 
-  private record ClientKind(String type, String version) {}
+  private record ClientKey(String type, String version) {}
 
   private final Meters meters;
   private final Observability observability;
-  private final Map<ClientKind, Counter> clients = new ConcurrentHashMap<>();
+  private final Map<ClientKey, Counter> clientCounters = new ConcurrentHashMap<>();
   private final Map<String, LatencyRecorders> recordersByMethod = new TreeMap<>();
 
   /// Records the latency of one method, by outcome.
@@ -91,19 +91,19 @@ final class CallMetrics implements CallRecorder {
 
   @Override
   public void recordClientRequest(String type, String version) {
-    boolean isKnown = clients.containsKey(new ClientKind(type, version));
-    String label = isKnown || clients.size() < MAX_CLIENT_VERSIONS ? version : "other";
-    clients
+    boolean isKnown = clientCounters.containsKey(new ClientKey(type, version));
+    String label = isKnown || clientCounters.size() < MAX_CLIENT_VERSIONS ? version : "other";
+    clientCounters
         .computeIfAbsent(
-            new ClientKind(type, label),
-            kind ->
+            new ClientKey(type, label),
+            key ->
                 meters.counter(
                     "etcd_server_client_requests_total",
                     "Total number of client requests by client API version.",
                     "type",
-                    kind.type(),
+                    key.type(),
                     "client_api_version",
-                    kind.version()))
+                    key.version()))
         .increment();
   }
 

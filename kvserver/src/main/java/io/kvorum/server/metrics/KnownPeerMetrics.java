@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class KnownPeerMetrics {
   private final Meters meters;
   private final MemberId self;
-  private final Map<MemberId, AtomicBoolean> known = new ConcurrentHashMap<>();
+  private final Map<MemberId, AtomicBoolean> flagsByMember = new ConcurrentHashMap<>();
 
   KnownPeerMetrics(Meters meters, MemberId self) {
     this.meters = meters;
@@ -20,12 +20,12 @@ final class KnownPeerMetrics {
 
   /// Updates the set of known members, including the local one.
   void updateMembers(Set<MemberId> members) {
-    members.forEach(member -> known(member).set(true));
-    known.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
+    members.forEach(member -> flagsByMember(member).set(true));
+    flagsByMember.forEach((member, isKnown) -> isKnown.set(members.contains(member)));
   }
 
-  private AtomicBoolean known(MemberId member) {
-    return known.computeIfAbsent(
+  private AtomicBoolean flagsByMember(MemberId member) {
+    return flagsByMember.computeIfAbsent(
         member,
         key -> {
           AtomicBoolean isKnown = new AtomicBoolean();

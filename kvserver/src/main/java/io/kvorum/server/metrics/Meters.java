@@ -26,8 +26,8 @@ final class Meters {
   private static final class Registry extends SimpleMeterRegistry {
     @Override
     protected Timer newTimer(
-        Meter.Id id, DistributionStatisticConfig statistics, PauseDetector pauses) {
-      return new CumulativeTimer(id, clock, statistics, pauses, getBaseTimeUnit(), false);
+        Meter.Id id, DistributionStatisticConfig config, PauseDetector pauseDetector) {
+      return new CumulativeTimer(id, clock, config, pauseDetector, getBaseTimeUnit(), false);
     }
   }
 

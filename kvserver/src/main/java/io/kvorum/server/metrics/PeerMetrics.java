@@ -37,7 +37,7 @@ final class PeerMetrics implements PeerListener {
     final Timer roundTrips;
 
     // Written by the peer event loop.
-    private final Set<Direction> connected = EnumSet.noneOf(Direction.class);
+    private final Set<Direction> connectedDirections = EnumSet.noneOf(Direction.class);
     volatile boolean isActive;
 
     PeerSeries(Meters meters, String self, String peer) {
@@ -86,13 +86,13 @@ final class PeerMetrics implements PeerListener {
           peer);
     }
 
-    void connected(Direction direction) {
-      connected.add(direction);
-      isActive = connected.size() == Direction.values().length;
+    void connectedDirections(Direction direction) {
+      connectedDirections.add(direction);
+      isActive = connectedDirections.size() == Direction.values().length;
     }
 
-    void disconnected(Direction direction) {
-      connected.remove(direction);
+    void markDisconnected(Direction direction) {
+      connectedDirections.remove(direction);
       if (isActive) {
         isActive = false;
         disconnections.increment();
@@ -107,12 +107,12 @@ final class PeerMetrics implements PeerListener {
 
   @Override
   public void onConnected(MemberId peer, Direction direction) {
-    seriesFor(peer).connected(direction);
+    seriesFor(peer).connectedDirections(direction);
   }
 
   @Override
   public void onDisconnected(MemberId peer, Direction direction) {
-    seriesFor(peer).disconnected(direction);
+    seriesFor(peer).markDisconnected(direction);
   }
 
   @Override

@@ -55,24 +55,24 @@ final class RequestMetrics {
         meters.counter("etcd_debugging_lease_renewed_total", "Total number of lease renewals.");
   }
 
-  private Timer duration(DurationKey durationKey) {
+  private Timer timerFor(DurationKey durationKey) {
     return durations.computeIfAbsent(
         durationKey,
-        each ->
+        key ->
             meters.histogram(
                 "etcd_server_request_duration_seconds",
                 "Latency of proposals in seconds.",
                 Meters.exponentialBuckets(Duration.ofMillis(1), 14),
                 "type",
-                each.command().name().toLowerCase(Locale.ROOT),
+                key.command().name().toLowerCase(Locale.ROOT),
                 "success",
-                String.valueOf(each.succeeded())));
+                String.valueOf(key.succeeded())));
   }
 
   /// Decorates `submitter` to time each proposal.
   WriteExecutor.Submitter instrument(WriteExecutor.Submitter submitter) {
     return (principal, command, loop, callback) -> {
-      LogCommand.CommandCase kind = command.getCommandCase();
+      LogCommand.CommandCase commandCase = command.getCommandCase();
       long startNanos = nanoClock.getAsLong();
       submitter.submit(
           principal,
@@ -81,19 +81,19 @@ final class RequestMetrics {
           new ProposalTracker.Callback() {
             @Override
             public void onApplied(ApplyResult result) {
-              recordLatency(new DurationKey(kind, result instanceof ApplyResult.Applied));
+              recordLatency(new DurationKey(commandCase, result instanceof ApplyResult.Applied));
               callback.onApplied(result);
             }
 
             @Override
             public void onFailed(ProposalFailure failure) {
               failedProposals.increment();
-              recordLatency(new DurationKey(kind, false));
+              recordLatency(new DurationKey(commandCase, false));
               callback.onFailed(failure);
             }
 
             private void recordLatency(DurationKey outcome) {
-              duration(outcome).record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
+              timerFor(outcome).record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
             }
           });
     };

@@ -40,9 +40,9 @@ import java.util.function.Supplier;
 /// Declares a member's metrics, under etcd's names (spec/operations.md §3). Thread-safe.
 public final class ServerMetrics {
   private final Meters meters = new Meters();
-  private final ClientTrafficMetrics clientBytes = new ClientTrafficMetrics(meters);
+  private final ClientTrafficMetrics clientTraffic = new ClientTrafficMetrics(meters);
   private final StorageMetrics storage = new StorageMetrics(meters);
-  private final ApplyMetrics applied;
+  private final ApplyMetrics applyMetrics;
   private final CallMetrics calls;
   private final RequestMetrics requests;
   private final SnapshotMetrics snapshots = new SnapshotMetrics(meters);
@@ -56,13 +56,13 @@ public final class ServerMetrics {
       meters.counter(
           "etcd_server_heartbeat_send_failures_total",
           "Total number of delayed leader heartbeats.");
-  private final Counter healthy =
+  private final Counter healthSuccesses =
       meters.counter("etcd_server_health_success", "Total number of successful health checks.");
-  private final Counter unhealthy =
+  private final Counter healthFailures =
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
   public ServerMetrics(Observability observability, LongSupplier nanoClock) {
-    this.applied = new ApplyMetrics(meters, observability.slowApplyThreshold());
+    this.applyMetrics = new ApplyMetrics(meters, observability.slowApplyThreshold());
     this.calls = new CallMetrics(meters, observability);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
@@ -70,7 +70,7 @@ public final class ServerMetrics {
 
   /// Returns the tracer factory that counts gRPC message bytes.
   public ServerStreamTracer.Factory trafficTracerFactory() {
-    return clientBytes;
+    return clientTraffic;
   }
 
   /// Returns the gRPC call metrics.
@@ -84,13 +84,13 @@ public final class ServerMetrics {
   }
 
   /// Returns the metrics for applied commands.
-  public ApplyRecorder applied() {
-    return applied;
+  public ApplyRecorder applyMetrics() {
+    return applyMetrics;
   }
 
   /// Returns a consumer for the number of ranges in each read that bypasses the Raft log.
-  public IntConsumer reads() {
-    return applied::recordRead;
+  public IntConsumer readRecorder() {
+    return applyMetrics::recordRead;
   }
 
   /// Wraps `submitter` to record the latency and failures of proposals.
@@ -120,17 +120,17 @@ public final class ServerMetrics {
 
   /// Creates the known peers gauge for the local member `self`. The returned consumer must be given
   /// the full set of members whenever membership changes.
-  public Consumer<Set<MemberId>> knownPeers(MemberId self) {
+  public Consumer<Set<MemberId>> membershipListener(MemberId self) {
     return new KnownPeerMetrics(meters, self)::updateMembers;
   }
 
   /// Wraps a defragmentation task to time it.
-  public Runnable timedDefragmentation(Runnable task) {
+  public Runnable instrumentDefragmentation(Runnable task) {
     return storage.timed(task, nanoClock);
   }
 
   /// Returns a consumer for the duration of each client backup, in nanoseconds.
-  public LongConsumer backups() {
+  public LongConsumer backupRecorder() {
     return storage::recordBackup;
   }
 
@@ -154,7 +154,7 @@ public final class ServerMetrics {
   }
 
   public void recordHealthResult(boolean isHealthy) {
-    (isHealthy ? healthy : unhealthy).increment();
+    (isHealthy ? healthSuccesses : healthFailures).increment();
   }
 
   /// Returns a listener that records each health check of this type by name and outcome.
@@ -283,11 +283,11 @@ public final class ServerMetrics {
     meters.gauge(
         "etcd_debugging_mvcc_keys_total",
         "Total number of keys.",
-        () -> sources.store().liveKeys());
+        () -> sources.store().liveKeyCount());
     meters.gauge(
         "etcd_mvcc_db_open_read_transactions",
         "Number of open read transactions.",
-        () -> sources.store().openReads());
+        () -> sources.store().openReadCount());
     sources.gates().states().forEach(this::registerFeatureGate);
     AlarmMetrics alarms =
         new AlarmMetrics(meters, raft.get().self(), () -> sources.cluster().get().alarms().all());
@@ -296,7 +296,7 @@ public final class ServerMetrics {
           alarms.refresh();
           minorVersion(sources.cluster().get())
               .filter(clusterVersions::add)
-              .ifPresent(added -> registerClusterVersion(added, sources.cluster()));
+              .ifPresent(newVersion -> registerClusterVersion(newVersion, sources.cluster()));
         };
     meters.gauge(
         "kvorum_cluster_feature_level",
@@ -374,7 +374,7 @@ public final class ServerMetrics {
         "name",
         name,
         "stage",
-        FeatureGates.stageOf(name));
+        FeatureGates.stage(name));
   }
 
   /// Adds a series for a cluster version. As in etcd, it drops to 0 but remains after the cluster

@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class SnapshotMetrics implements SnapshotTransferListener {
   private final Meters meters;
   private final Map<String, AtomicInteger> inFlight = new ConcurrentHashMap<>();
-  private final Timer saved;
+  private final Timer saveTimer;
 
   SnapshotMetrics(Meters meters) {
     this.meters = meters;
-    this.saved =
+    this.saveTimer =
         meters.histogram(
             "etcd_snap_db_save_total_duration_seconds",
             "Time to durably save a received snapshot, in seconds.",
@@ -63,7 +63,7 @@ final class SnapshotMetrics implements SnapshotTransferListener {
   public void onReceiveFinished(MemberId peer, Delivery delivery, long nanos) {
     recordTransfer(Direction.RECEIVE, peer, delivery, nanos);
     if (delivery == Delivery.DELIVERED) {
-      saved.record(nanos, TimeUnit.NANOSECONDS);
+      saveTimer.record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -79,14 +79,14 @@ final class SnapshotMetrics implements SnapshotTransferListener {
                 label,
                 peer.toString())
             .increment();
-        Timer total =
+        Timer durationTimer =
             meters.histogram(
                 direction.metricName("total_duration_seconds"),
                 "Duration of snapshot transfers in seconds.",
                 Meters.exponentialBuckets(Duration.ofMillis(100), 10),
                 label,
                 peer.toString());
-        total.record(nanos, TimeUnit.NANOSECONDS);
+        durationTimer.record(nanos, TimeUnit.NANOSECONDS);
       }
       case FAILED ->
           meters

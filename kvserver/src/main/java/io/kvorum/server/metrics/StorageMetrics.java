@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 /// Latency metrics for WAL writes and fsyncs, backups and defragmentation. Thread-safe.
 final class StorageMetrics implements LogOptions.DiskListener {
   private final LongAdder walBytes = new LongAdder();
-  private final AtomicInteger defragmenting = new AtomicInteger();
+  private final AtomicInteger activeDefragmentations = new AtomicInteger();
   private final Timer walSync;
   private final Timer walWrite;
   private final Timer defragmentation;
@@ -43,7 +43,9 @@ final class StorageMetrics implements LogOptions.DiskListener {
         "Bytes written to the WAL since startup.",
         walBytes::sum);
     meters.gauge(
-        "etcd_disk_defrag_inflight", "1 while defragmentation is in progress.", defragmenting::get);
+        "etcd_disk_defrag_inflight",
+        "1 while defragmentation is in progress.",
+        activeDefragmentations::get);
   }
 
   @Override
@@ -64,11 +66,11 @@ final class StorageMetrics implements LogOptions.DiskListener {
   Runnable timed(Runnable task, LongSupplier nanoClock) {
     return () -> {
       long startNanos = nanoClock.getAsLong();
-      defragmenting.incrementAndGet();
+      activeDefragmentations.incrementAndGet();
       try {
         task.run();
       } finally {
-        defragmenting.decrementAndGet();
+        activeDefragmentations.decrementAndGet();
         defragmentation.record(nanoClock.getAsLong() - startNanos, TimeUnit.NANOSECONDS);
       }
     };

@@ -42,7 +42,7 @@ public interface CallStream {
   }
 
   /// Returns the stream for the call that is being started, if its transport provides one.
-  static Optional<CallStream> ofOpeningCall() {
+  static Optional<CallStream> current() {
     return Optional.ofNullable(CONTEXT_KEY.get());
   }
 

@@ -17,14 +17,14 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
   private static final long TASK_QUANTUM_NANOS = 1_000_000;
   private static final int QUEUE_COUNT = 3;
 
-  final TaskQueue liveness = new TaskQueue();
-  final TaskQueue writes = new TaskQueue();
+  final TaskQueue livenessQueue = new TaskQueue();
+  final TaskQueue writeQueue = new TaskQueue();
 
   private long quantumEndNanos;
   private int queueIndex;
 
-  ClientEventLoop(IoEventLoopGroup group, Executor thread, IoHandlerFactory io) {
-    super(group, thread, io);
+  ClientEventLoop(IoEventLoopGroup group, Executor executor, IoHandlerFactory ioHandlerFactory) {
+    super(group, executor, ioHandlerFactory);
   }
 
   /// One of this loop's task queues. Thread-safe.
@@ -42,7 +42,7 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
 
   @Override
   protected boolean hasTasks() {
-    return super.hasTasks() || !liveness.tasks.isEmpty() || !writes.tasks.isEmpty();
+    return super.hasTasks() || !livenessQueue.tasks.isEmpty() || !writeQueue.tasks.isEmpty();
   }
 
   @Override
@@ -61,8 +61,8 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
       queueIndex = (queueIndex + 1) % QUEUE_COUNT;
       next =
           switch (queueIndex) {
-            case 0 -> liveness.tasks.poll();
-            case 1 -> writes.tasks.poll();
+            case 0 -> livenessQueue.tasks.poll();
+            case 1 -> writeQueue.tasks.poll();
             default -> super.pollTask();
           };
     }

@@ -83,7 +83,7 @@ public final class ClientPort implements AutoCloseable {
     HttpProtocolNegotiator negotiator =
         new HttpProtocolNegotiator(
             admitter,
-            loops.handshakes(),
+            loops.handshakeExecutor(),
             new HttpExchange.ListenerContext(
                 listener.http(),
                 limits.maxMessageBytes(),
@@ -155,15 +155,15 @@ public final class ClientPort implements AutoCloseable {
     if (grpcServices.services().isEmpty()) {
       return;
     }
-    List<ServerServiceDefinition> all = new ArrayList<>(grpcServices.services());
+    List<ServerServiceDefinition> allServices = new ArrayList<>(grpcServices.services());
     for (BindableService builtIn :
         List.of(
             health.getHealthService(),
             ProtoReflectionServiceV1.newInstance(),
             legacyReflectionService())) {
-      all.add(grpcServices.decodingLimiter().apply(builtIn.bindService()));
+      allServices.add(grpcServices.decodingLimiter().apply(builtIn.bindService()));
     }
-    for (ServerServiceDefinition service : all) {
+    for (ServerServiceDefinition service : allServices) {
       builder.addService(grpcServices.intercept(service));
     }
   }
@@ -225,11 +225,11 @@ public final class ClientPort implements AutoCloseable {
   /// must also be served.
   private void awaitDrained() throws InterruptedException {
     int quietMillis = 0;
-    for (long waited = 0;
-        waited < limits.gracePeriod().toMillis()
+    for (long waitedMillis = 0;
+        waitedMillis < limits.gracePeriod().toMillis()
             && quietMillis < QUIET_PERIOD_MILLIS
             && !admitter.openChannels().isEmpty();
-        waited += DRAIN_POLL_MILLIS) {
+        waitedMillis += DRAIN_POLL_MILLIS) {
       TimeUnit.MILLISECONDS.sleep(DRAIN_POLL_MILLIS);
       quietMillis = inFlight.count() > 0 ? 0 : quietMillis + DRAIN_POLL_MILLIS;
     }

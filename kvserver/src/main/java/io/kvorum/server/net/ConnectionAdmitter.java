@@ -51,7 +51,7 @@ final class ConnectionAdmitter {
   }
 
   /// Returns the account of an admitted connection.
-  static ConnectionAccount accountOf(Channel channel) {
+  static ConnectionAccount getAccount(Channel channel) {
     return channel.attr(ACCOUNT).get();
   }
 
@@ -108,7 +108,8 @@ final class ConnectionAdmitter {
       if (state != null) {
         state.deadline().cancel(false);
         pendingByAddress.computeIfPresent(
-            state.address(), (key, all) -> all.remove(channel) && all.isEmpty() ? null : all);
+            state.address(),
+            (key, channels) -> channels.remove(channel) && channels.isEmpty() ? null : channels);
       }
     }
   }

@@ -175,9 +175,9 @@ final class GrpcStream implements CallStream {
 
   private void writeNow(byte[] bytes, Runnable onWritten, Runnable onClosed) {
     ByteBuf data = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
-    ChannelFuture written =
+    ChannelFuture writeFuture =
         encoder.writeData(context, stream.id(), data, 0, false, context.newPromise());
-    written.addListener(
+    writeFuture.addListener(
         result -> {
           if (result.isSuccess()) {
             onWritten.run();

@@ -60,7 +60,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     pipeline.channel().config().setAutoRead(false);
     Http1MemoryTracker memoryTracker =
         new Http1MemoryTracker(
-            ConnectionAdmitter.accountOf(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
+            ConnectionAdmitter.getAccount(pipeline.channel()), MAX_LINE_BYTES + MAX_HEADER_BYTES);
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS),
         memoryTracker,
@@ -209,9 +209,9 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
       if (supportsChunked && !HttpUtil.isContentLengthSet(head)) {
         HttpUtil.setTransferEncodingChunked(head, true);
       }
-      ChannelFuture written = context.writeAndFlush(head);
+      ChannelFuture writeFuture = context.writeAndFlush(head);
       isLastResponse = !HttpUtil.isKeepAlive(head);
-      return written;
+      return writeFuture;
     }
 
     @Override

@@ -116,7 +116,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       boolean endOfStream)
       throws Http2Exception {
     Http2Stream stream = connection.stream(streamId);
-    ConnectionAccount account = ConnectionAdmitter.accountOf(context.channel());
+    ConnectionAccount account = ConnectionAdmitter.getAccount(context.channel());
     if (stream == null || account.isClosed()) {
       return;
     }
@@ -142,12 +142,12 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private void startTickTask(ChannelHandlerContext context) {
     if (tickTask == null) {
       long millis = CallStream.TICK_INTERVAL.toMillis();
-      Future<?> scheduled =
+      Future<?> task =
           context
               .executor()
               .scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
-      context.channel().closeFuture().addListener(future -> scheduled.cancel(false));
-      tickTask = scheduled;
+      context.channel().closeFuture().addListener(future -> task.cancel(false));
+      tickTask = task;
     }
   }
 
@@ -213,7 +213,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     Http2Stream stream = connection.stream(streamId);
     int frameBytes = data.readableBytes() + padding;
     if (stream == null
-        || ConnectionAdmitter.accountOf(context.channel()).isClosed()
+        || ConnectionAdmitter.getAccount(context.channel()).isClosed()
         || (!data.isReadable() && !endOfStream)) { // grpc-java would queue even an empty frame
       return frameBytes;
     }
@@ -280,10 +280,10 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       boolean isLast = message instanceof LastHttpContent;
       ByteBuf data =
           message instanceof HttpContent content ? content.content() : Unpooled.EMPTY_BUFFER;
-      ChannelFuture written = context.newSucceededFuture();
+      ChannelFuture writeFuture = context.newSucceededFuture();
       if (message instanceof HttpResponse head) {
         isLast &= !head.status().equals(HttpResponseStatus.CONTINUE);
-        written =
+        writeFuture =
             encoder.writeHeaders(
                 context,
                 stream.id(),
@@ -293,10 +293,10 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
                 context.newPromise());
       }
       if (data.isReadable() || message.equals(LastHttpContent.EMPTY_LAST_CONTENT)) {
-        written = writeData(data, isLast);
+        writeFuture = writeData(data, isLast);
       }
       context.channel().flush(); // via the HTTP/2 handler, which applies flow control
-      return written;
+      return writeFuture;
     }
 
     /// Copies the data into a connection buffer, which stays charged until it is written. For

@@ -46,14 +46,14 @@ public final class HttpBody {
     this.expectsContinue = HttpUtil.is100ContinueExpected(head);
   }
 
-  /// Passes the received bytes to `next`, which consumes them by advancing the buffer's position.
-  /// If it consumes none, it is called again as more bytes arrive, until the body ends. To read a
-  /// body incrementally, call this method once per message.
-  public void read(Consumer<ByteBuffer> next) {
+  /// Passes the received bytes to `callback`, which consumes them by advancing the buffer's
+  /// position. If it consumes none, it is called again as more bytes arrive, until the body ends.
+  /// To read a body incrementally, call this method once per message.
+  public void read(Consumer<ByteBuffer> callback) {
     if (HttpUtil.getContentLength(head, 0L) > maxBytes) {
       rejectTooLarge();
     } else if (!isDiscarded) {
-      reader = next;
+      reader = callback;
       deliver();
     }
   }
@@ -154,7 +154,7 @@ public final class HttpBody {
   private boolean reserve() {
     long length = Math.min(HttpUtil.getContentLength(head, 0L), maxBytes);
     if (!isReserved && length > 0) {
-      if (!ConnectionAdmitter.accountOf(transport.context().channel()).canAllocate(2 * length)) {
+      if (!ConnectionAdmitter.getAccount(transport.context().channel()).canAllocate(2 * length)) {
         return false;
       }
       buffer = transport.context().alloc().directBuffer((int) length);

@@ -129,7 +129,7 @@ public final class HttpExchange {
     this.request = RequestHead.of(head);
     this.transport = transport;
     this.body = new HttpBody(head, transport, listenerContext.maxBodyBytes(), this::reject);
-    this.account = ConnectionAdmitter.accountOf(transport.context().channel()).openCall();
+    this.account = ConnectionAdmitter.getAccount(transport.context().channel()).openCall();
     account.charge(PortLimits.requestHeapBytes(head.headers()) + 2L * head.uri().length());
     listenerContext.inFlight().increment();
   }
@@ -176,17 +176,17 @@ public final class HttpExchange {
   /// invalid.
   ///
   /// @param protocol the subprotocol to select if the client offers it
-  public boolean openWebSocket(String protocol) {
-    boolean isOpen =
+  public boolean upgradeToWebSocket(String protocol) {
+    boolean upgraded =
         WebSocketBridge.upgrade(
             transport.context().channel().pipeline(),
             head,
             protocol,
             listenerContext.maxBodyBytes());
-    if (isOpen) {
+    if (upgraded) {
       untrack();
     }
-    return isOpen;
+    return upgraded;
   }
 
   /// Returns the request body. Unread bytes are discarded once the response is complete.
@@ -395,10 +395,10 @@ public final class HttpExchange {
   /// reads them. Closing the returned stream releases the buffer. Thread-safe.
   ///
   /// @throws IOException if direct memory is exhausted
-  public InputStream copyToNetworkMemory(byte[] bytes, int from, int length) throws IOException {
+  public InputStream copyToDirectBuffer(byte[] bytes, int offset, int length) throws IOException {
     try {
       ByteBuf copy = transport.context().alloc().directBuffer(length);
-      return new ByteBufInputStream(copy.writeBytes(bytes, from, length), true);
+      return new ByteBufInputStream(copy.writeBytes(bytes, offset, length), true);
     } catch (OutOfMemoryError e) {
       throw new IOException("network memory is exhausted", e);
     }

@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
 /// On a TLS listener, detection applies to the first bytes after the handshake. ALPN only
 /// advertises that both protocols are available.
 ///
-/// @param handshakes runs TLS handshake cryptography
+/// @param handshakePool runs TLS handshake cryptography
 /// @param isTlsOptional whether a TLS listener also accepts plaintext connections
 record HttpProtocolNegotiator(
     ConnectionAdmitter admitter,
-    FairExecutor handshakes,
-    HttpExchange.ListenerContext http,
+    FairExecutor handshakePool,
+    HttpExchange.ListenerContext defaultContext,
     boolean isTlsOptional)
     implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(HttpProtocolNegotiator.class);
@@ -53,7 +53,7 @@ record HttpProtocolNegotiator(
 
   @Override
   public AsciiString scheme() {
-    return (http.tls().isPresent() ? HttpScheme.HTTPS : HttpScheme.HTTP).name();
+    return (defaultContext.tls().isPresent() ? HttpScheme.HTTPS : HttpScheme.HTTP).name();
   }
 
   @Override
@@ -75,7 +75,7 @@ record HttpProtocolNegotiator(
     private @Nullable ProtocolNegotiationEvent negotiationEvent;
 
     /// Replaced by a copy without TLS if the connection is plaintext.
-    private HttpExchange.ListenerContext listenerContext = http;
+    private HttpExchange.ListenerContext listenerContext = defaultContext;
 
     DetectionHandler(GrpcHttp2ConnectionHandler grpc) {
       this.grpc = grpc;
@@ -84,9 +84,9 @@ record HttpProtocolNegotiator(
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       admitter.admit(context.channel());
-      if (http.tls().isPresent()) {
+      if (defaultContext.tls().isPresent()) {
         ChannelHandler tls =
-            http.tls().get().newServerHandler(handshakeExecutor(context.channel()));
+            defaultContext.tls().get().newServerHandler(handshakeExecutor(context.channel()));
         context
             .pipeline()
             .addBefore(context.name(), null, isTlsOptional ? new TlsDetector(tls) : tls);
@@ -107,7 +107,7 @@ record HttpProtocolNegotiator(
         if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
           context.pipeline().replace(this, null, tls);
         } else {
-          listenerContext = http.withoutTls();
+          listenerContext = defaultContext.withoutTls();
           context.pipeline().remove(this);
         }
       }
@@ -116,8 +116,8 @@ record HttpProtocolNegotiator(
     /// Skips the task if the client disconnected while it was queued.
     private Executor handshakeExecutor(Channel channel) {
       return task ->
-          handshakes.execute(
-              ConnectionAdmitter.accountOf(channel),
+          handshakePool.execute(
+              ConnectionAdmitter.getAccount(channel),
               () -> {
                 if (channel.isOpen()) {
                   task.run();
@@ -139,7 +139,7 @@ record HttpProtocolNegotiator(
       listenerContext
           .tls()
           .flatMap(tls -> tls.clientCommonName(context.channel()))
-          .ifPresent(ConnectionAdmitter.accountOf(context.channel())::authenticate);
+          .ifPresent(ConnectionAdmitter.getAccount(context.channel())::authenticate);
       int prefixLength = Math.min(in.readableBytes(), HTTP_2_PREFIX.length);
       for (int i = 0; i < prefixLength; i++) {
         if (in.getByte(in.readerIndex() + i) != HTTP_2_PREFIX[i]) {
@@ -147,7 +147,8 @@ record HttpProtocolNegotiator(
           return;
         }
       }
-      if (prefixLength == HTTP_2_PREFIX.length && http.handler() instanceof UnavailableHandler) {
+      if (prefixLength == HTTP_2_PREFIX.length
+          && defaultContext.handler() instanceof UnavailableHandler) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());
       } else if (prefixLength == HTTP_2_PREFIX.length) {

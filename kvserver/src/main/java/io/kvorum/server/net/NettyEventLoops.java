@@ -32,23 +32,24 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
 
   private final EventLoopGroup group;
   private final ExecutorService handshakeThreads;
-  private final FairExecutor handshakes;
+  private final FairExecutor handshakeExecutor;
   private final List<ClientEventLoop> loops = new ArrayList<>();
   private final Class<? extends ServerChannel> channelType;
 
   private NettyEventLoops(
-      int count, IoHandlerFactory io, Class<? extends ServerChannel> channelType) {
+      int count, IoHandlerFactory ioHandlerFactory, Class<? extends ServerChannel> channelType) {
     this.group =
-        new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("client"), io) {
+        new MultiThreadIoEventLoopGroup(
+            count, new DefaultThreadFactory("client"), ioHandlerFactory) {
           @Override
           protected IoEventLoop newChild(
-              Executor thread, IoHandlerFactory handlers, Object... args) {
-            return new ClientEventLoop(this, thread, handlers);
+              Executor executor, IoHandlerFactory handlerFactory, Object... args) {
+            return new ClientEventLoop(this, executor, handlerFactory);
           }
         };
     this.handshakeThreads =
         Executors.newFixedThreadPool(count, new DefaultThreadFactory("handshake", true));
-    this.handshakes = new FairExecutor(handshakeThreads, System::nanoTime);
+    this.handshakeExecutor = new FairExecutor(handshakeThreads, System::nanoTime);
     this.channelType = channelType;
     group.forEach(loop -> loops.add((ClientEventLoop) loop));
   }
@@ -73,12 +74,12 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
 
   @Override
   public Executor currentForLiveness() {
-    return currentLoop().liveness;
+    return currentLoop().livenessQueue;
   }
 
   @Override
   public Executor currentForWrites() {
-    return currentLoop().writes;
+    return currentLoop().writeQueue;
   }
 
   private ClientEventLoop currentLoop() {
@@ -100,8 +101,8 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     return group;
   }
 
-  FairExecutor handshakes() {
-    return handshakes;
+  FairExecutor handshakeExecutor() {
+    return handshakeExecutor;
   }
 
   /// Returns the server channel type for a URL.

@@ -60,7 +60,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
   /// Extra time for the peer to sign its ServerHello.
-  private static final Duration SERVER_HELLO_ALLOWANCE = Duration.ofSeconds(1);
+  private static final Duration SERVER_HELLO_GRACE_PERIOD = Duration.ofSeconds(1);
 
   public PeerHttpResponse {
     headers = Map.copyOf(headers);
@@ -87,7 +87,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
       if (isTls) {
         channel.pipeline().addFirst(Tls.peerClientHandler(tls, channel, address.get().host()));
       }
-      send(channel, path, isTls ? timeout.plus(SERVER_HELLO_ALLOWANCE) : timeout);
+      send(channel, path, isTls ? timeout.plus(SERVER_HELLO_GRACE_PERIOD) : timeout);
       return Optional.of(await(handler.response, timeout));
     } catch (IOException | ExecutionException e) {
       Throwable error = e instanceof ExecutionException ? e.getCause() : e;

@@ -31,7 +31,7 @@ final class ReadScheduler {
 
   private final EventLoop loop;
   private final LongSupplier nanoClock;
-  private final FairQueue<Reader> suspended = new FairQueue<>();
+  private final FairQueue<Reader> suspendedReaders = new FairQueue<>();
 
   ReadScheduler(EventLoop loop, LongSupplier nanoClock) {
     this.loop = loop;
@@ -46,10 +46,10 @@ final class ReadScheduler {
   }
 
   private void suspend(Reader reader) {
-    if (suspended.isEmpty()) {
+    if (suspendedReaders.isEmpty()) {
       resumeAfterPoll();
     }
-    suspended.add(reader.account.client(), reader);
+    suspendedReaders.add(reader.account.client(), reader);
   }
 
   /// Unlike a regular task, a scheduled task runs only after the loop has polled for I/O.
@@ -58,9 +58,9 @@ final class ReadScheduler {
   }
 
   private void resumeNext() {
-    FairQueue<Reader>.Entry next = suspended.take();
-    suspended.complete(next, next.item().processingNanos);
-    if (!suspended.isEmpty()) {
+    FairQueue<Reader>.Entry next = suspendedReaders.take();
+    suspendedReaders.complete(next, next.item().processingNanos);
+    if (!suspendedReaders.isEmpty()) {
       resumeAfterPoll();
     }
     next.item().resume();

@@ -185,7 +185,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
             .withSnapshots(snapshots)
             .withVoters(
                 () ->
-                    ClusterState.configurationOf(cluster.get().membership().getMembersList())
+                    ClusterState.toConfiguration(cluster.get().membership().getMembersList())
                         .voters()));
   }
 

@@ -68,12 +68,12 @@ public final class AccessControl {
   /// Returns the principal of the current call, or empty if its token is invalid.
   Optional<Principal> principal() {
     AuthState state = state();
-    return state.isEnabled() ? principal(ClientCredentials.ofCurrentCall(), state) : ANONYMOUS;
+    return state.isEnabled() ? principal(ClientCredentials.current(), state) : ANONYMOUS;
   }
 
   /// Attributes the current call to the owner of its token, if the token is valid.
   void attributeToUser(CallAccount account) {
-    Optional<String> token = ClientCredentials.ofCurrentCall().token();
+    Optional<String> token = ClientCredentials.current().token();
     if (token.isPresent()) {
       account.authenticate(
           token.get(),
@@ -86,10 +86,10 @@ public final class AccessControl {
     if (!state.isEnabled()) {
       return ANONYMOUS;
     }
-    Optional<Principal> verified =
+    Optional<Principal> cachedPrincipal =
         clientCredentials.authenticatedUser().flatMap(user -> user.resolve(state));
-    if (verified.isPresent()) {
-      return verified;
+    if (cachedPrincipal.isPresent()) {
+      return cachedPrincipal;
     }
     if (clientCredentials.token().isPresent()) {
       return tokenProvider
@@ -107,7 +107,7 @@ public final class AccessControl {
   /// its client waits for a lock. Credentials are verified only once, when this method is called
   /// (see [AuthenticatedUser]). The context outlives the call.
   public Context longLivedContext() {
-    return longLivedCredentials(ClientCredentials.ofCurrentCall()).context().fork();
+    return longLivedCredentials(ClientCredentials.current()).context().fork();
   }
 
   /// Returns the credentials for a long-lived call, which are verified only once, when this method
@@ -122,7 +122,7 @@ public final class AccessControl {
 
   /// Returns whether this member must apply more entries before it can resolve the caller's token.
   /// This can happen even while auth still appears disabled locally.
-  boolean mustCatchUpFor(ClientCredentials clientCredentials) {
+  boolean requiresCatchUp(ClientCredentials clientCredentials) {
     return clientCredentials.token().isPresent()
         && tokenProvider.mayBecomeValid(clientCredentials.token().get(), store.appliedIndex());
   }
@@ -133,7 +133,7 @@ public final class AccessControl {
 
   /// Authorizes the current call. Returns the reason for denial, or empty if access is allowed.
   public Optional<AuthError> authorize(RequiredAccess access) {
-    return authorize(ClientCredentials.ofCurrentCall(), access);
+    return authorize(ClientCredentials.current(), access);
   }
 
   /// Authorizes a caller. Returns the reason for denial, or empty if access is allowed.
@@ -141,28 +141,28 @@ public final class AccessControl {
     if (!isEnabled()) {
       return Optional.empty();
     }
-    try (ReadTxn latest = store.read()) {
-      return authorize(clientCredentials, latest, access);
+    try (ReadTxn readTxn = store.read()) {
+      return authorize(clientCredentials, readTxn, access);
     }
   }
 
   private Optional<AuthError> authorize(
-      ClientCredentials clientCredentials, ReadTxn pinned, RequiredAccess access) {
+      ClientCredentials clientCredentials, ReadTxn txn, RequiredAccess access) {
     return authorize(
         clientCredentials,
-        pinned.auth(AuthState::of),
+        txn.auth(AuthState::of),
         access,
-        (lease, condition) -> pinned.allAttachedKeysMatch(lease.value(), condition));
+        (lease, condition) -> txn.allAttachedKeysMatch(lease.value(), condition));
   }
 
   /// Like [#authorize(RequiredAccess)], for a request that does not involve leases.
   public Optional<AuthError> authorize(AuthState state, RequiredAccess access) {
-    return authorize(ClientCredentials.ofCurrentCall(), state, access, (lease, condition) -> false);
+    return authorize(ClientCredentials.current(), state, access, (lease, condition) -> false);
   }
 
   /// Like [#authorize(RequiredAccess)], against an already pinned state.
-  public Optional<AuthError> authorize(ReadTxn pinned, RequiredAccess access) {
-    return authorize(ClientCredentials.ofCurrentCall(), pinned, access);
+  public Optional<AuthError> authorize(ReadTxn txn, RequiredAccess access) {
+    return authorize(ClientCredentials.current(), txn, access);
   }
 
   private Optional<AuthError> authorize(
@@ -192,12 +192,12 @@ public final class AccessControl {
     Consumer<Optional<AuthError>> onResult =
         rejection ->
             rejection.ifPresentOrElse(
-                reason -> onDenied.accept(GrpcErrors.statusOf(reason)), onAllowed);
+                reason -> onDenied.accept(GrpcErrors.toStatus(reason)), onAllowed);
     Optional<AuthError> rejection = Optional.empty();
     if (isEnabled()) {
-      try (ReadTxn latest = store.read()) {
-        latest.limitTo(INLINE_READ_LIMIT);
-        rejection = authorize(latest, access);
+      try (ReadTxn readTxn = store.read()) {
+        readTxn.setLimit(INLINE_READ_LIMIT);
+        rejection = authorize(readTxn, access);
       } catch (ReadLimit.ExceededException e) {
         authorizeOn(executor, access, Context.current().fixedContextExecutor(loop), onResult);
         return;
@@ -223,9 +223,9 @@ public final class AccessControl {
   /// Returns whether the ranges currently contain only a few keys in total, all of them in memory.
   /// Cheap enough for an event loop, and reveals nothing to the client.
   public boolean canReadInline(List<KeyRange> ranges) {
-    try (ReadTxn latest = store.read()) {
-      latest.limitTo(INLINE_READ_LIMIT);
-      ranges.forEach(range -> latest.range(RangeQuery.all(range), 0));
+    try (ReadTxn readTxn = store.read()) {
+      readTxn.setLimit(INLINE_READ_LIMIT);
+      ranges.forEach(range -> readTxn.range(RangeQuery.all(range), 0));
       return true;
     } catch (ReadLimit.ExceededException e) {
       return false;
@@ -237,23 +237,22 @@ public final class AccessControl {
   ///
   /// @throws io.grpc.StatusRuntimeException if the auth state in that same view denies the read
   public ReadTxn pin(MessageLite request) {
-    ReadTxn pinned = store.read();
-    if (!pinned.auth(AuthState::of).isEnabled()) {
-      return pinned;
+    ReadTxn txn = store.read();
+    if (!txn.auth(AuthState::of).isEnabled()) {
+      return txn;
     }
     Optional<AuthError> rejection;
     try {
-      rejection =
-          authorize(ClientCredentials.ofCurrentCall(), pinned, RequiredAccess.forRead(request));
+      rejection = authorize(ClientCredentials.current(), txn, RequiredAccess.forRead(request));
     } catch (RuntimeException e) {
-      pinned.close();
+      txn.close();
       throw e;
     }
     if (rejection.isPresent()) {
-      pinned.close();
-      throw GrpcErrors.statusOf(rejection.get()).asRuntimeException();
+      txn.close();
+      throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
     }
-    return pinned;
+    return txn;
   }
 
   /// Pins the latest store state for a read that is authorized separately, either by the applier or

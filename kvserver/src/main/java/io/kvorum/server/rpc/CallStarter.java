@@ -34,10 +34,10 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
   public <ReqT, RespT> ServerCall.Listener<ReqT> start(
       ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     ClientCredentials clientCredentials = ClientCredentials.of(headers, call.getAttributes());
-    if (!access.mustCatchUpFor(clientCredentials)) {
+    if (!access.requiresCatchUp(clientCredentials)) {
       return clientCredentials.start(call, headers, handler);
     }
-    DelayedListener<ReqT> delayed = new DelayedListener<>();
+    DelayedListener<ReqT> delayedListener = new DelayedListener<>();
     Context context = Context.current();
     CallAccount account = CallAccount.current();
     account.retain(); // the headers stay in memory even if the call is canceled
@@ -50,17 +50,18 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
             account.release();
             if (!call.isCancelled()) {
               context.run(
-                  () -> delayed.setDelegate(clientCredentials.start(call, headers, handler)));
+                  () ->
+                      delayedListener.setDelegate(clientCredentials.start(call, headers, handler)));
             }
           }
 
           @Override
           public void onFailure(ReadFailure failure) {
             account.release();
-            call.close(GrpcErrors.statusOf(failure), new Metadata());
+            call.close(GrpcErrors.toStatus(failure), new Metadata());
           }
         });
-    return delayed;
+    return delayedListener;
   }
 
   /// Buffers listener events until the handler has started, then replays them. These can include

@@ -43,7 +43,7 @@ record ClientCredentials(
   }
 
   /// Returns the credentials in the current gRPC context.
-  static ClientCredentials ofCurrentCall() {
+  static ClientCredentials current() {
     return CURRENT.get();
   }
 
@@ -69,7 +69,7 @@ record ClientCredentials(
     return values == null ? null : values.iterator().next();
   }
 
-  /// Starts a call with these credentials available through [#ofCurrentCall()].
+  /// Starts a call with these credentials available through [#current()].
   <ReqT, RespT> ServerCall.Listener<ReqT> start(
       ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     return token.isEmpty() && commonName.isEmpty()

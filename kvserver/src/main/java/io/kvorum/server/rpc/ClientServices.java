@@ -54,18 +54,18 @@ public final class ClientServices {
   ///
   /// @param tracing present if tracing is enabled; runs first, so that rejected calls are also
   ///   traced
-  /// @param messageSizes records the size of every message
+  /// @param trafficTracerFactory records the size of every message
   public ListenerSpec.GrpcServices bind(
       List<BindableService> services,
       Optional<TracingInterceptor> tracing,
-      ServerStreamTracer.Factory messageSizes) {
+      ServerStreamTracer.Factory trafficTracerFactory) {
     List<ServerInterceptor> interceptors = new ArrayList<>();
     tracing.ifPresent(interceptors::add);
     interceptors.add(portInterceptor());
     return new ListenerSpec.GrpcServices(
         services.stream().map(this::intercept).toList(),
         interceptors,
-        List.of(new StreamResetTracer(), messageSizes),
+        List.of(new StreamResetTracer(), trafficTracerFactory),
         decoder::wrap);
   }
 
@@ -87,7 +87,7 @@ public final class ClientServices {
             && MethodAuthPolicy.of(call.getMethodDescriptor().getFullMethodName())
                 == MethodAuthPolicy.UNDEFINED) {
           return CallValidationInterceptor.reject(
-              call, GrpcErrors.statusOf(AuthError.PERMISSION_DENIED));
+              call, GrpcErrors.toStatus(AuthError.PERMISSION_DENIED));
         }
         return HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())
                 && validator.isRejectedByLearner(call)
@@ -98,8 +98,8 @@ public final class ClientServices {
   }
 
   ServerServiceDefinition intercept(BindableService service) {
-    ServerServiceDefinition decoded = decoder.wrap(service.bindService());
+    ServerServiceDefinition definition = decoder.wrap(service.bindService());
     return ServerInterceptors.intercept(
-        decoded, validator, new MetricsInterceptor(decoded, recorder, nanoClock));
+        definition, validator, new MetricsInterceptor(definition, recorder, nanoClock));
   }
 }

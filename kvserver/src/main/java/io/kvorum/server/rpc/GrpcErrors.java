@@ -99,7 +99,7 @@ public final class GrpcErrors {
             .formatted(bytes, Integer.MAX_VALUE));
   }
 
-  public static Status statusOf(ValidationError validationError) {
+  public static Status toStatus(ValidationError validationError) {
     return switch (validationError) {
       case EMPTY_KEY -> invalidArgument("etcdserver: key is not provided");
       case VALUE_PROVIDED -> invalidArgument("etcdserver: value is provided");
@@ -116,7 +116,7 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a command rejected by the state machine.
-  public static Status statusOf(Rejection rejection) {
+  public static Status toStatus(Rejection rejection) {
     return switch (rejection) {
       case Rejection.Compacted compacted -> COMPACTED;
       case Rejection.FutureRevision futureRevision -> FUTURE_REVISION;
@@ -131,8 +131,8 @@ public final class GrpcErrors {
       case Rejection.NoSpace noSpace -> NO_SPACE;
       case Rejection.Corrupt corrupt ->
           Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
-      case Rejection.Membership(var error) -> statusOf(error);
-      case Rejection.Auth(var error) -> statusOf(error);
+      case Rejection.Membership(var error) -> toStatus(error);
+      case Rejection.Auth(var error) -> toStatus(error);
     };
   }
 
@@ -141,13 +141,13 @@ public final class GrpcErrors {
   /// makes etcd clients fetch a new token and resume.
   public static Optional<Status> reauthenticationStatus(Status failure) {
     return Stream.of(AuthError.USER_EMPTY, AuthError.INVALID_TOKEN, AuthError.OLD_REVISION)
-        .map(rejection -> statusOf(rejection).getDescription())
+        .map(rejection -> toStatus(rejection).getDescription())
         .filter(message -> Objects.equals(message, failure.getDescription()))
         .findFirst()
         .map(Status.UNAVAILABLE::withDescription);
   }
 
-  public static Status statusOf(AuthError rejection) {
+  public static Status toStatus(AuthError rejection) {
     return switch (rejection) {
       case USER_EMPTY -> invalidArgument("etcdserver: user name is empty");
       case INVALID_TOKEN ->
@@ -177,7 +177,7 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a rejected membership change.
-  public static Status statusOf(MembershipError rejection) {
+  public static Status toStatus(MembershipError rejection) {
     return switch (rejection) {
       case INVALID_URLS -> invalidArgument("etcdserver: given member URLs are invalid");
       case MEMBER_EXISTS -> failedPrecondition("etcdserver: member ID already exist");
@@ -205,12 +205,12 @@ public final class GrpcErrors {
 
   /// Returns the status for a failed proposal. If there was no leader for the entire request
   /// timeout, the client gets a context error, as it would from etcd.
-  public static Status statusOf(ProposalFailure failure) {
+  public static Status toStatus(ProposalFailure failure) {
     return switch (failure) {
       case ProposalFailure.NoLeader noLeader ->
           Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
       case ProposalFailure.TooManyRequests requests -> TOO_MANY_REQUESTS;
-      case ProposalFailure.ChangeRejected(var rejection) -> statusOf(rejection);
+      case ProposalFailure.ChangeRejected(var rejection) -> toStatus(rejection);
       case ProposalFailure.UpgradeRequired upgradeRequired ->
           failedPrecondition("kvorum: request is not supported until all members are upgraded");
       case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
@@ -227,7 +227,7 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a failed linearizable read.
-  public static Status statusOf(ReadFailure failure) {
+  public static Status toStatus(ReadFailure failure) {
     return switch (failure) {
       case TIMED_OUT -> TIMED_OUT;
       case LEADER_CHANGED -> LEADER_CHANGED;
@@ -236,7 +236,7 @@ public final class GrpcErrors {
     };
   }
 
-  public static Status statusOf(LeaseFailure failure) {
+  public static Status toStatus(LeaseFailure failure) {
     return switch (failure) {
       case NOT_PRIMARY -> Status.UNKNOWN.withDescription("not a primary lessor");
       case NO_LEADER -> NO_LEADER;
@@ -248,7 +248,7 @@ public final class GrpcErrors {
   }
 
   /// Returns the status for a read at a compacted or future revision.
-  public static Status statusOf(RevisionOutOfRangeException exception) {
+  public static Status toStatus(RevisionOutOfRangeException exception) {
     return switch (exception.kind()) {
       case COMPACTED -> COMPACTED;
       case FUTURE -> FUTURE_REVISION;

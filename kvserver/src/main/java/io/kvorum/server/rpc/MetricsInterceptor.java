@@ -55,11 +55,11 @@ final class MetricsInterceptor implements ServerInterceptor {
     MethodEntry method =
         Objects.requireNonNull(methods.get(call.getMethodDescriptor().getFullMethodName()));
     MethodRecorder recorder = method.recorder();
-    MeteredCall<ReqT, RespT> metered = new MeteredCall<>(call, recorder, nanoClock);
+    MeteredCall<ReqT, RespT> meteredCall = new MeteredCall<>(call, recorder, nanoClock);
     recorder.recordStarted();
     callRecorder.recordClientRequest(
         method.requestType(), Objects.requireNonNullElse(headers.get(CLIENT_VERSION), "unknown"));
-    return new SimpleForwardingServerCallListener<>(next.startCall(metered, headers)) {
+    return new SimpleForwardingServerCallListener<>(next.startCall(meteredCall, headers)) {
       @Override
       public void onMessage(ReqT message) {
         recorder.recordMessageReceived();
@@ -68,7 +68,7 @@ final class MetricsInterceptor implements ServerInterceptor {
 
       @Override
       public void onCancel() {
-        metered.recordCompletion(Status.Code.CANCELLED);
+        meteredCall.recordCompletion(Status.Code.CANCELLED);
         super.onCancel();
       }
     };

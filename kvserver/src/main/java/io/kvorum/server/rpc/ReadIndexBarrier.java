@@ -56,7 +56,7 @@ public final class ReadIndexBarrier {
           @Override
           public void onFailure(ReadFailure reason) {
             account.release();
-            errorHandler.accept(GrpcErrors.statusOf(reason));
+            errorHandler.accept(GrpcErrors.toStatus(reason));
           }
         });
   }

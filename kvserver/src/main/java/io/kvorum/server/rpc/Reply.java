@@ -25,7 +25,7 @@ public final class Reply<RespT> {
   }
 
   /// Whether the request is known to have taken effect.
-  private enum Effect {
+  private enum ApplyState {
     UNKNOWN,
     APPLIED
   }
@@ -36,7 +36,7 @@ public final class Reply<RespT> {
   private final ServerCallStreamObserver<RespT> call;
   private final Optional<Context.CancellableContext> cancellableContext;
   private final Optional<CallStream> stream;
-  private Effect effect = Effect.UNKNOWN;
+  private ApplyState applyState = ApplyState.UNKNOWN;
   private final AtomicReference<CloseState> closeState = new AtomicReference<>(STATE_OPEN);
 
   private Reply(ServerCallStreamObserver<RespT> call) {
@@ -79,17 +79,18 @@ public final class Reply<RespT> {
   public void fail(Status status) {
     if (!call.isCancelled()) {
       call.onError(
-          (effect == Effect.APPLIED ? failedAfterApply(status) : status).asRuntimeException());
+          (applyState == ApplyState.APPLIED ? toPostApplyStatus(status) : status)
+              .asRuntimeException());
     }
   }
 
   /// Marks the request as applied. Any later error reports that the request took effect, and uses a
   /// status code that clients cannot mistake for a rejection.
   public void markApplied() {
-    effect = Effect.APPLIED;
+    applyState = ApplyState.APPLIED;
   }
 
-  private static Status failedAfterApply(Status status) {
+  private static Status toPostApplyStatus(Status status) {
     return Status.UNAVAILABLE.withDescription(
         "kvorum: the request took effect, but its response failed: " + status.getDescription());
   }

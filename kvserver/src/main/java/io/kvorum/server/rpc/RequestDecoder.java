@@ -92,8 +92,9 @@ final class RequestDecoder {
   @SuppressWarnings("unchecked")
   private <ReqT> MethodDescriptor.Marshaller<Decoded<ReqT>> marshaller(
       MethodDescriptor<ReqT, ?> method) {
-    var generated = (MethodDescriptor.PrototypeMarshaller<ReqT>) method.getRequestMarshaller();
-    if (!(generated.getMessagePrototype() instanceof Message prototype)) {
+    var prototypeMarshaller =
+        (MethodDescriptor.PrototypeMarshaller<ReqT>) method.getRequestMarshaller();
+    if (!(prototypeMarshaller.getMessagePrototype() instanceof Message prototype)) {
       throw new IllegalArgumentException(method + " is not a protobuf method");
     }
     boolean isReflection = method.getFullMethodName().startsWith("grpc.reflection.");
@@ -147,15 +148,15 @@ final class RequestDecoder {
 
     /// Returns a reusable authorization check for the current call. The client's token is allowed
     /// to expire during a server stream, such as a backup.
-    private Supplier<Optional<Status>> authorizationCheck(RequiredAccess required) {
-      if (required.equals(RequiredAccess.NONE)) {
+    private Supplier<Optional<Status>> authorizationCheck(RequiredAccess requiredAccess) {
+      if (requiredAccess.equals(RequiredAccess.NONE)) {
         return Optional::empty;
       }
-      ClientCredentials current = ClientCredentials.ofCurrentCall();
+      ClientCredentials current = ClientCredentials.current();
       boolean isStreaming = method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING;
       ClientCredentials clientCredentials =
           isStreaming ? access.longLivedCredentials(current) : current;
-      return () -> access.authorize(clientCredentials, required).map(GrpcErrors::statusOf);
+      return () -> access.authorize(clientCredentials, requiredAccess).map(GrpcErrors::toStatus);
     }
   }
 
@@ -185,13 +186,13 @@ final class RequestDecoder {
     void enforceLimits(CallStream stream) {
       Context context = Context.current();
       if (clientSendsOneMessage()) {
-        Runnable timedOut = () -> context.run(() -> reject(GrpcErrors.REQUEST_INCOMPLETE));
-        deadline = Optional.of(new UnaryDeadline(stream, call::isClosed, timedOut));
+        Runnable onTimeout = () -> context.run(() -> reject(GrpcErrors.REQUEST_INCOMPLETE));
+        deadline = Optional.of(new UnaryDeadline(stream, call::isClosed, onTimeout));
       }
-      stream.onRejected(reason -> context.run(() -> reject(statusOf(reason))));
+      stream.onRejected(reason -> context.run(() -> reject(toStatus(reason))));
     }
 
-    private static Status statusOf(CallStream.Rejection reason) {
+    private static Status toStatus(CallStream.Rejection reason) {
       return switch (reason) {
         case OVER_BUDGET -> GrpcErrors.TOO_MANY_REQUESTS;
         case TIMED_OUT -> GrpcErrors.REQUEST_INCOMPLETE;

@@ -36,7 +36,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// exceeds its share would also lose its keep-alives and watches.
   private static final int SMALL_MESSAGE_BYTES = 1 << 10;
 
-  private static final int ALLOWANCE_BYTES = 384;
+  private static final int BASE_CHARGE_BYTES = 384;
 
   private final HeapSizeEstimator sizeEstimator;
   private final Parser<? extends Message> parser;
@@ -62,8 +62,8 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
         () ->
             tryDecode(
                 () -> {
-                  try (InputStream inflating = new BoundedGzipInputStream(compressed.newInput())) {
-                    ByteString bytes = readAll(inflating, account);
+                  try (InputStream gzipStream = new BoundedGzipInputStream(compressed.newInput())) {
+                    ByteString bytes = readAll(gzipStream, account);
                     return decode(bytes, bytes.size(), account);
                   } finally {
                     account.charge(-compressed.size());
@@ -75,16 +75,16 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   private Decoded<Message> decode(ByteString bytes, long chargedBytes, CallAccount account)
       throws IOException, StatusException {
     long objectBytes = sizeEstimator.estimate(bytes);
-    if (!account.connection().canEverAllocate(bytes.size() + objectBytes)) {
+    if (!account.connection().fitsWithinSoftLimit(bytes.size() + objectBytes)) {
       throw GrpcErrors.REQUEST_TOO_LARGE.asException();
     }
-    charge(account, bytesOverAllowance(objectBytes));
-    return new Decoded.Message<>(parse(bytes), chargedBytes + bytesOverAllowance(objectBytes));
+    charge(account, bytesOverBaseCharge(objectBytes));
+    return new Decoded.Message<>(parse(bytes), chargedBytes + bytesOverBaseCharge(objectBytes));
   }
 
   /// The base charge for a call already covers one small message.
-  private static long bytesOverAllowance(long bytes) {
-    return Math.max(0, bytes - ALLOWANCE_BYTES);
+  private static long bytesOverBaseCharge(long bytes) {
+    return Math.max(0, bytes - BASE_CHARGE_BYTES);
   }
 
   private interface DecodeTask {
@@ -110,11 +110,11 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     if (length > maxBytes) {
       throw tooLarge(length).asException();
     }
-    charge(account, bytesOverAllowance(length));
+    charge(account, bytesOverBaseCharge(length));
     byte[] bytes = new byte[length];
     int read = stream.readNBytes(bytes, 0, length);
     return decode(
-        UnsafeByteOperations.unsafeWrap(bytes, 0, read), bytesOverAllowance(length), account);
+        UnsafeByteOperations.unsafeWrap(bytes, 0, read), bytesOverBaseCharge(length), account);
   }
 
   /// Reads a stream of unknown length, charging for the buffer as it grows.
@@ -160,7 +160,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   private static Status parseErrorStatus(InvalidProtocolBufferException e) {
     String detail = String.valueOf(e.getMessage());
     if (detail.contains("too many levels of nesting")) {
-      return GrpcErrors.statusOf(ValidationError.TOO_MANY_OPERATIONS);
+      return GrpcErrors.toStatus(ValidationError.TOO_MANY_OPERATIONS);
     }
     return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + detail);
   }

@@ -37,24 +37,24 @@ public final class ResponseMemoryLimiter {
   private final Optional<CallStream> stream = StreamResetTracer.currentStream();
   private final ReadBudget budget;
   private final Executor loop;
-  private final Runnable resume;
-  private final Consumer<Status> fail;
+  private final Runnable resumeAction;
+  private final Consumer<Status> errorHandler;
   private final Runnable abortCall = StreamResetTracer.resetAction();
-  private @Nullable Claim claim; // null unless a reservation is pending or granted
+  private @Nullable ReservationHandle handle; // null unless a reservation is pending or granted
 
   private int deferrals;
   private boolean isDeferred;
 
   /// Creates a limiter for the call that is being started on the current thread.
   ///
-  /// @param resume invoked when the call should recheck whether it can send more
-  /// @param fail closes the call if its reservation is rejected
+  /// @param resumeAction invoked when the call should recheck whether it can send more
+  /// @param errorHandler closes the call if its reservation is rejected
   public ResponseMemoryLimiter(
-      ReadBudget budget, Executor loop, Runnable resume, Consumer<Status> fail) {
+      ReadBudget budget, Executor loop, Runnable resumeAction, Consumer<Status> errorHandler) {
     this.budget = budget;
     this.loop = loop;
-    this.resume = resume;
-    this.fail = fail;
+    this.resumeAction = resumeAction;
+    this.errorHandler = errorHandler;
   }
 
   /// Acquires memory for the next response. Returns false if the call must wait.
@@ -63,15 +63,15 @@ public final class ResponseMemoryLimiter {
       return tryAcquireSmall(responseBytes);
     }
     long bytes = Math.min(responseBytes, budget.budgetBytes());
-    if (claim == null || claim.isInUse || claim.bytes < bytes) {
+    if (handle == null || handle.isInUse || handle.bytes < bytes) {
       release();
-      claim = new Claim(bytes);
+      handle = new ReservationHandle(bytes);
     }
-    claim.isInUse = claim.isGranted;
-    if (claim.isInUse) {
-      loop.execute(resume); // gRPC does not call onReady unless the response is buffered
+    handle.isInUse = handle.isGranted;
+    if (handle.isInUse) {
+      loop.execute(resumeAction); // gRPC does not call onReady unless the response is buffered
     }
-    return claim.isInUse;
+    return handle.isInUse;
   }
 
   /// Small responses are charged to the connection. Applying backpressure here keeps a slow
@@ -95,51 +95,51 @@ public final class ResponseMemoryLimiter {
             DEFERRAL_DELAY,
             () -> {
               isDeferred = false;
-              loop.execute(resume);
+              loop.execute(resumeAction);
             });
     return false;
   }
 
   public boolean isWaiting() {
-    return isDeferred || (claim != null && !claim.isGranted);
+    return isDeferred || (handle != null && !handle.isGranted);
   }
 
   /// Called when all responses so far have been written to the network.
   public void onDrained() {
-    if (claim != null && claim.isInUse) {
+    if (handle != null && handle.isInUse) {
       release();
     }
   }
 
   /// Releases the memory, or cancels a pending reservation.
   public void release() {
-    if (claim != null) {
-      claim.reservation.release();
-      claim = null;
+    if (handle != null) {
+      handle.reservation.release();
+      handle = null;
     }
   }
 
   /// The reservation for one response. Its callbacks can run on any thread.
-  private final class Claim implements ReadBudget.Callback {
+  private final class ReservationHandle implements ReadBudget.Callback {
     private final long bytes;
     private final ReadBudget.Reservation reservation;
     private volatile boolean isGranted;
     private boolean isInUse;
 
-    Claim(long bytes) {
+    ReservationHandle(long bytes) {
       this.bytes = bytes;
       this.reservation = budget.reserve(account, new ReadBudget.Size(bytes, 0), this);
     }
 
     @Override
-    public void onGranted(ReadBudget.Reservation granted) {
+    public void onGranted(ReadBudget.Reservation grantedReservation) {
       isGranted = true;
-      loop.execute(resume);
+      loop.execute(resumeAction);
     }
 
     @Override
     public void onRejected(ReadBudget.RejectionCause rejectionCause) {
-      loop.execute(() -> fail.accept(GrpcErrors.TOO_MANY_REQUESTS));
+      loop.execute(() -> errorHandler.accept(GrpcErrors.TOO_MANY_REQUESTS));
     }
 
     @Override
@@ -148,7 +148,7 @@ public final class ResponseMemoryLimiter {
     }
 
     private void preempt() {
-      if (equals(claim) && budget.waitingCount() > 0) {
+      if (equals(handle) && budget.waitingCount() > 0) {
         if (isInUse) {
           abortCall.run(); // the call releases the memory when it closes
         } else {

@@ -24,8 +24,8 @@ public final class StreamAuthorizer {
   }
 
   /// Returns an authorizer for the current call.
-  public static StreamAuthorizer ofCurrentCall(AccessControl access) {
-    return new StreamAuthorizer(access, ClientCredentials.ofCurrentCall());
+  public static StreamAuthorizer forCurrentCall(AccessControl access) {
+    return new StreamAuthorizer(access, ClientCredentials.current());
   }
 
   /// Authenticates the client and authorizes a new read of `range`. Returns the error, or empty if

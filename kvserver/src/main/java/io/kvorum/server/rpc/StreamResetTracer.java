@@ -29,7 +29,7 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
         @Override
         public Context filterContext(Context context) {
           Context.CancellableContext cancellableContext = context.withCancellation();
-          Optional<CallStream> stream = CallStream.ofOpeningCall();
+          Optional<CallStream> stream = CallStream.current();
           return cancellableContext.withValues(
               CANCELLABLE_CONTEXT,
               cancellableContext,

@@ -69,7 +69,7 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
               : headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
 
   /// Present only in the context of sampled calls.
-  private static final Context.Key<Spans> CURRENT = Context.key("kvorum-spans");
+  private static final Context.Key<CallSpans> CURRENT = Context.key("kvorum-spans");
 
   private final ManagedChannel channel;
   private final SdkTracerProvider provider;
@@ -108,7 +108,7 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
   }
 
   /// The span of a call and the spans of its in-flight requests, in arrival order.
-  private record Spans(Span call, Queue<Span> requests) {
+  private record CallSpans(Span call, Queue<Span> requests) {
     /// Returns the span of the request being served. Only keep-alives can be in flight
     /// concurrently, and they complete in order.
     Span current() {
@@ -118,8 +118,8 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
 
     void onResponse(Object message) {
       switch (message) {
-        case LeaseGrantResponse granted -> {
-          current().setAttribute("id", granted.getID()); // the ID may be server-assigned
+        case LeaseGrantResponse grantResponse -> {
+          current().setAttribute("id", grantResponse.getID()); // the ID may be server-assigned
         }
         case LeaseKeepAliveResponse response -> {
           Span oldest = requests.poll();
@@ -149,25 +149,25 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
     if (!span.isRecording()) {
       return next.startCall(call, headers);
     }
-    Spans spans = new Spans(span, new ConcurrentLinkedQueue<>());
-    ServerCall<ReqT, RespT> traced =
+    CallSpans callSpans = new CallSpans(span, new ConcurrentLinkedQueue<>());
+    ServerCall<ReqT, RespT> tracedCall =
         new SimpleForwardingServerCall<>(call) {
           @Override
           public void sendMessage(RespT response) {
-            spans.onResponse(response);
+            callSpans.onResponse(response);
             super.sendMessage(response);
           }
 
           @Override
           public void close(Status status, Metadata trailers) {
-            spans.end(status);
+            callSpans.end(status);
             super.close(status, trailers);
           }
         };
     String method = call.getMethodDescriptor().getFullMethodName();
-    Context context = Context.current().withValue(CURRENT, spans);
+    Context context = Context.current().withValue(CURRENT, callSpans);
     return new SimpleForwardingServerCallListener<>(
-        Contexts.interceptCall(context, traced, headers, next)) {
+        Contexts.interceptCall(context, tracedCall, headers, next)) {
       @Override
       public void onMessage(ReqT message) {
         if (message instanceof Decoded.Message(var request, var chargedBytes)) {
@@ -178,7 +178,7 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
                     if (request instanceof WatchRequest) {
                       child.end(); // a watcher can live for months, and open spans are not exported
                     } else {
-                      spans.requests().add(child);
+                      callSpans.requests().add(child);
                     }
                   });
         }
@@ -187,7 +187,7 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
 
       @Override
       public void onCancel() {
-        spans.end(Status.CANCELLED);
+        callSpans.end(Status.CANCELLED);
         super.onCancel();
       }
     };
@@ -220,8 +220,8 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
   /// Decorates `submitter` with span events that show the time spent in Raft.
   public WriteExecutor.Submitter instrument(WriteExecutor.Submitter submitter) {
     return (principal, command, loop, callback) -> {
-      @Nullable Spans spans = CURRENT.get();
-      Span request = spans == null ? Span.getInvalid() : spans.current();
+      @Nullable CallSpans callSpans = CURRENT.get();
+      Span request = callSpans == null ? Span.getInvalid() : callSpans.current();
       request.addEvent("Send raft proposal");
       submitter.submit(
           principal,

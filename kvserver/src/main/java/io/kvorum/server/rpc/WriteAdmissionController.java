@@ -51,22 +51,22 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private static final long IGNORE_VALUE_COST = CAPACITY / 16;
 
   private final WriteExecutor.Submitter delegate;
-  private final Predicate<List<KeyRange>> areSmallRanges;
-  private final FairLimiter liveness;
-  private final FairLimiter small;
-  private final FairLimiter bulk;
+  private final Predicate<List<KeyRange>> smallRangeCheck;
+  private final FairLimiter livenessLimiter;
+  private final FairLimiter smallWriteLimiter;
+  private final FairLimiter bulkWriteLimiter;
 
-  /// @param areSmallRanges tests whether the ranges contain only a few keys
+  /// @param smallRangeCheck tests whether the ranges contain only a few keys
   WriteAdmissionController(
       WriteExecutor.Submitter delegate,
-      Predicate<List<KeyRange>> areSmallRanges,
+      Predicate<List<KeyRange>> smallRangeCheck,
       Duration requestTimeout,
       LongSupplier nanoClock) {
     this.delegate = delegate;
-    this.areSmallRanges = areSmallRanges;
-    this.liveness = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
-    this.small = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
-    this.bulk = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+    this.smallRangeCheck = smallRangeCheck;
+    this.livenessLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+    this.smallWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+    this.bulkWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
   }
 
   @Override
@@ -80,10 +80,14 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
       return;
     }
     long cost = COMMAND_COST + command.build().getSerializedSize() + applyCost(command);
-    FairLimiter queue =
-        cost > MAX_SMALL_COST ? bulk : isLivenessCritical(command) ? liveness : small;
-    queue.submit(
-        CallAccount.current(), cost, new Write(queue, cost, principal, command, loop, callback));
+    FairLimiter limiter =
+        cost > MAX_SMALL_COST
+            ? bulkWriteLimiter
+            : isLivenessCritical(command) ? livenessLimiter : smallWriteLimiter;
+    limiter.submit(
+        CallAccount.current(),
+        cost,
+        new PendingWrite(limiter, cost, principal, command, loop, callback));
   }
 
   private static boolean isLivenessCritical(LogCommand.Builder command) {
@@ -108,31 +112,31 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private long applyCost(TxnRequest root) {
     long operations = 0;
     long ignoreValuePuts = 0;
-    List<KeyRange> compared = new ArrayList<>();
-    List<KeyRange> deleted = new ArrayList<>();
-    Deque<TxnRequest> nested = new ArrayDeque<>(0);
-    for (TxnRequest txn = root; txn != null; txn = nested.poll()) {
+    List<KeyRange> compareRanges = new ArrayList<>();
+    List<KeyRange> deleteRanges = new ArrayList<>();
+    Deque<TxnRequest> nestedTxns = new ArrayDeque<>(0);
+    for (TxnRequest txn = root; txn != null; txn = nestedTxns.poll()) {
       operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
       for (Compare compare : txn.getCompareList()) {
-        addIfRange(compared, compare.getKey(), compare.getRangeEnd());
+        addIfRange(compareRanges, compare.getKey(), compare.getRangeEnd());
       }
       for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
         for (RequestOp operation : branch) {
           DeleteRangeRequest delete = operation.getRequestDeleteRange();
-          addIfRange(deleted, delete.getKey(), delete.getRangeEnd());
+          addIfRange(deleteRanges, delete.getKey(), delete.getRangeEnd());
           if (operation.getRequestPut().getIgnoreValue()) {
             ignoreValuePuts++;
           }
           if (operation.hasRequestTxn()) {
-            nested.add(operation.getRequestTxn());
+            nestedTxns.add(operation.getRequestTxn());
           }
         }
       }
     }
     return operations * OPERATION_COST
         + ignoreValuePuts * IGNORE_VALUE_COST
-        + costIfLarge(compared, LARGE_COMPARE_COST)
-        + costIfLarge(deleted, deleted.size() * LARGE_DELETE_COST);
+        + costIfLarge(compareRanges, LARGE_COMPARE_COST)
+        + costIfLarge(deleteRanges, deleteRanges.size() * LARGE_DELETE_COST);
   }
 
   private static void addIfRange(List<KeyRange> ranges, ByteString key, ByteString rangeEnd) {
@@ -142,25 +146,25 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   }
 
   private long costIfLarge(List<KeyRange> ranges, long cost) {
-    return ranges.isEmpty() || areSmallRanges.test(ranges) ? 0 : cost;
+    return ranges.isEmpty() || smallRangeCheck.test(ranges) ? 0 : cost;
   }
 
-  private final class Write implements FairLimiter.Operation, ProposalTracker.Callback {
-    private final FairLimiter queue;
+  private final class PendingWrite implements FairLimiter.Operation, ProposalTracker.Callback {
+    private final FairLimiter limiter;
     private final long cost;
     private final Principal principal;
     private final LogCommand.Builder command;
     private final Executor loop;
     private final ProposalTracker.Callback callback;
 
-    Write(
-        FairLimiter queue,
+    PendingWrite(
+        FairLimiter limiter,
         long cost,
         Principal principal,
         LogCommand.Builder command,
         Executor loop,
         ProposalTracker.Callback callback) {
-      this.queue = queue;
+      this.limiter = limiter;
       this.cost = cost;
       this.principal = principal;
       this.command = command;
@@ -180,13 +184,13 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
 
     @Override
     public void onApplied(ApplyResult result) {
-      queue.release(cost);
+      limiter.release(cost);
       callback.onApplied(result);
     }
 
     @Override
     public void onFailed(ProposalFailure failure) {
-      queue.release(cost);
+      limiter.release(cost);
       callback.onFailed(failure);
     }
   }

@@ -24,13 +24,13 @@ import java.util.function.BiPredicate;
 /// denied here only after a read index confirms them. Keys attached to leases are checked only by
 /// the applier. Thread-safe.
 ///
-/// @param hasPrecedingError tests whether a command fails with an error that etcd reports ahead of
-///   permission errors, such as a size limit or an alarm
+/// @param hasHigherPriorityError tests whether a command fails with an error that etcd reports
+///   ahead of permission errors, such as a size limit or an alarm
 record WriteAuthorizer(
     WriteExecutor.Submitter next,
     AccessControl access,
     LinearizableReads.Barrier reads,
-    BiPredicate<Principal, LogCommand.Builder> hasPrecedingError)
+    BiPredicate<Principal, LogCommand.Builder> hasHigherPriorityError)
     implements WriteExecutor.Submitter {
   @Override
   public void submit(
@@ -39,7 +39,7 @@ record WriteAuthorizer(
       Executor loop,
       ProposalTracker.Callback callback) {
     if (checkPermission(principal, command).isEmpty()
-        || hasPrecedingError.test(principal, command)) {
+        || hasHigherPriorityError.test(principal, command)) {
       next.submit(principal, command, loop, callback);
       return;
     }

@@ -109,7 +109,7 @@ public final class WriteExecutor {
       long costBytes,
       Reply<RespT> reply,
       BiFunction<MessageLite, ResponseHeader, RespT> response) {
-    proposeThen(
+    proposeAndHandle(
         command,
         costBytes,
         reply,
@@ -118,7 +118,7 @@ public final class WriteExecutor {
 
   /// Proposes a command and, once it is applied, runs `responder` in the call's context to complete
   /// the call. If the command is rejected or fails, the call is closed with the error.
-  public void proposeThen(
+  public void proposeAndHandle(
       LogCommand.Builder command,
       long costBytes,
       Reply<?> reply,
@@ -133,8 +133,8 @@ public final class WriteExecutor {
             case Outcome.Completed(ApplyResult.Applied applied) ->
                 callContext.run(() -> responder.accept(applied, headers.at(applied.revision())));
             case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
-                reply.fail(GrpcErrors.statusOf(rejection));
-            case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.statusOf(failure));
+                reply.fail(GrpcErrors.toStatus(rejection));
+            case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.toStatus(failure));
           }
         });
   }
@@ -178,8 +178,8 @@ public final class WriteExecutor {
   /// Proposes the alarm. The future completes normally even if the proposal fails. Writes rejected
   /// in the meantime share the same proposal.
   private CompletableFuture<Void> raiseNoSpaceAlarm() {
-    CompletableFuture<Void> raised = new CompletableFuture<>();
-    CompletableFuture<Void> inFlight = pendingAlarm.compareAndExchange(null, raised);
+    CompletableFuture<Void> future = new CompletableFuture<>();
+    CompletableFuture<Void> inFlight = pendingAlarm.compareAndExchange(null, future);
     if (inFlight != null) {
       return inFlight;
     }
@@ -193,9 +193,9 @@ public final class WriteExecutor {
         LogCommand.newBuilder().setAlarm(alarm),
         ignored -> {
           pendingAlarm.set(null);
-          raised.complete(null);
+          future.complete(null);
         });
-    return raised;
+    return future;
   }
 
   /// The outcome of a proposal: the command's result, or a failure.

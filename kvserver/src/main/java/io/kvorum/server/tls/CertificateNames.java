@@ -34,7 +34,7 @@ record CertificateNames(
   /// Extracts the names from a certificate, ignoring malformed ones.
   static CertificateNames of(X509Certificate certificate) {
     return new CertificateNames(
-        commonNameOf(certificate),
+        extractCommonName(certificate),
         subjectAltNames(certificate, DNS_NAME).map(name -> name.toLowerCase(Locale.ROOT)).toList(),
         subjectAltNames(certificate, IP_ADDRESS)
             .flatMap(ip -> parseIpLiteral(ip).stream())
@@ -43,7 +43,7 @@ record CertificateNames(
 
   /// If the subject has several common names, the last one wins, as in etcd. If the order is
   /// ambiguous, none is used.
-  private static Optional<String> commonNameOf(X509Certificate certificate) {
+  private static Optional<String> extractCommonName(X509Certificate certificate) {
     Optional<String> last = Optional.empty();
     try {
       // The RDN list is in certificate order; the string representation is reversed.

@@ -39,12 +39,12 @@ final class EngineFallback {
   private static final int DIGITAL_SIGNATURE = 0;
 
   private final Map<String, Long> trialStartNanos = new ConcurrentHashMap<>();
-  private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
+  private final Set<String> confirmedHosts = ConcurrentHashMap.newKeySet();
 
   /// Returns whether a handshake with this host starting at `nowNanos` should use the JDK's engine.
   boolean shouldUseJdk(String host, long nowNanos) {
     Long startNanos = trialStartNanos.get(host);
-    return confirmed.contains(host)
+    return confirmedHosts.contains(host)
         || (startNanos != null && nowNanos - startNanos < TRIAL_PERIOD.toNanos());
   }
 
@@ -59,8 +59,8 @@ final class EngineFallback {
 
   void onSuccess(String host, X509Certificate[] chain) {
     if (chain.length > 0 && needsJdkEngine(chain[0])) {
-      clearIfFull(confirmed);
-      confirmed.add(host);
+      clearIfFull(confirmedHosts);
+      confirmedHosts.add(host);
     }
   }
 

@@ -48,7 +48,7 @@ final class PeerAddressVerifier extends ChannelInboundHandlerAdapter {
   private void check(ChannelHandlerContext context) {
     Channel channel = context.channel();
     Optional<CertificateNames> names = Tls.remoteCertificate(channel).map(CertificateNames::of);
-    if (!trust.verifiesClientSan()
+    if (!trust.verifyClientSan()
         || names.isEmpty()
         || !names.get().hasHosts()
         || !(channel.remoteAddress() instanceof InetSocketAddress remote) // a Unix domain socket

@@ -62,16 +62,16 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
     if (current != null) {
       return current;
     }
-    Tls created = Tls.start(Tls.EndpointType.PEER, config);
-    if (!tls.compareAndSet(null, created)) {
-      created.close(); // lost the race
+    Tls newTls = Tls.start(Tls.EndpointType.PEER, config);
+    if (!tls.compareAndSet(null, newTls)) {
+      newTls.close(); // lost the race
       return requireTls();
     }
-    observer.accept(created);
+    observer.accept(newTls);
     if (isClosed) {
-      created.close();
+      newTls.close();
     }
-    return created;
+    return newTls;
   }
 
   private Tls requireTls() {
@@ -105,7 +105,7 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
   @Override
   public boolean verifyPeer(Channel channel, List<PeerAddress> addresses) {
     Optional<X509Certificate> certificate = Tls.remoteCertificate(channel);
-    if (certificate.isEmpty() || addresses.isEmpty() || !config.trust().verifiesClientSan()) {
+    if (certificate.isEmpty() || addresses.isEmpty() || !config.trust().verifyClientSan()) {
       return true;
     }
     CertificateNames names = CertificateNames.of(certificate.get());

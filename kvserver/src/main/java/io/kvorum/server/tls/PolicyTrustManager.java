@@ -34,7 +34,7 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
   private static final int MAX_CACHED_CHAINS = 1_000;
 
   private final X509ExtendedTrustManager delegate;
-  private final Set<BigInteger> revoked;
+  private final Set<BigInteger> revokedSerials;
   private final TlsConfig.Trust trust;
 
   /// Caches verified chains. Clients reconnect with the same certificates, and parsing and
@@ -48,11 +48,11 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
   private record VerifiedChain(Instant expiry, CertificateNames names) {}
 
   /// @param delegate verifies that a certificate chains to a trusted CA
-  /// @param revoked the serial numbers of revoked certificates, regardless of issuer
+  /// @param revokedSerials the serial numbers of revoked certificates, regardless of issuer
   PolicyTrustManager(
-      X509ExtendedTrustManager delegate, Set<BigInteger> revoked, TlsConfig.Trust trust) {
+      X509ExtendedTrustManager delegate, Set<BigInteger> revokedSerials, TlsConfig.Trust trust) {
     this.delegate = delegate;
-    this.revoked = Set.copyOf(revoked);
+    this.revokedSerials = Set.copyOf(revokedSerials);
     this.trust = trust;
   }
 
@@ -105,14 +105,14 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
   }
 
   /// Returns the names in a chain's leaf certificate.
-  CertificateNames namesOf(X509Certificate[] chain) {
+  CertificateNames getNames(X509Certificate[] chain) {
     VerifiedChain cached = cache.get(List.of(chain));
     return cached != null ? cached.names() : CertificateNames.of(chain[0]);
   }
 
   private void check(X509Certificate[] chain, ChainCheck caCheck) throws CertificateException {
     for (X509Certificate certificate : chain) {
-      if (revoked.contains(certificate.getSerialNumber())) {
+      if (revokedSerials.contains(certificate.getSerialNumber())) {
         throw new OpenSslCertificateException(
             "transport: certificate serial %x revoked".formatted(certificate.getSerialNumber()),
             REVOKED);
@@ -150,8 +150,9 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
   private static boolean hasExpired(Throwable error) {
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateExpiredException
-          || (cause instanceof CertPathValidatorException invalid
-              && invalid.getReason() == CertPathValidatorException.BasicReason.EXPIRED)) {
+          || (cause instanceof CertPathValidatorException validatorException
+              && validatorException.getReason()
+                  == CertPathValidatorException.BasicReason.EXPIRED)) {
         return true;
       }
     }

@@ -148,10 +148,10 @@ public final class Tls implements AutoCloseable {
   /// be valid for `host`.
   ChannelHandler newClientHandler(
       Channel channel, String host, int port, Executor handshakeExecutor) {
-    TlsCredentials snapshot = tlsCredentials;
+    TlsCredentials credentials = tlsCredentials;
     return monitorHandshake(
-        snapshot,
-        selectEngine(host, snapshot)
+        credentials,
+        selectEngine(host, credentials)
             .clientContext()
             .newHandler(channel.alloc(), host, port, handshakeExecutor),
         channel,
@@ -171,50 +171,58 @@ public final class Tls implements AutoCloseable {
 
   /// Returns the `SslHandler` for an inbound connection.
   SslHandler newServerSslHandler(Channel channel, Executor handshakeExecutor) {
-    TlsCredentials snapshot = tlsCredentials;
+    TlsCredentials credentials = tlsCredentials;
     String host =
         channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getHostString() : "";
     return monitorHandshake(
-        snapshot,
-        selectEngine(host, snapshot).serverContext().newHandler(channel.alloc(), handshakeExecutor),
+        credentials,
+        selectEngine(host, credentials)
+            .serverContext()
+            .newHandler(channel.alloc(), handshakeExecutor),
         channel,
         host,
         TlsRole.CLIENT);
   }
 
-  private TlsCredentials selectEngine(String host, TlsCredentials snapshot) {
-    return fallback.shouldUseJdk(host, System.nanoTime()) ? snapshot.withJdkEngine() : snapshot;
+  private TlsCredentials selectEngine(String host, TlsCredentials credentials) {
+    return fallback.shouldUseJdk(host, System.nanoTime())
+        ? credentials.withJdkEngine()
+        : credentials;
   }
 
   private SslHandler monitorHandshake(
-      TlsCredentials snapshot, SslHandler handler, Channel channel, String host, TlsRole tlsRole) {
+      TlsCredentials credentials,
+      SslHandler handler,
+      Channel channel,
+      String host,
+      TlsRole tlsRole) {
     handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT.toMillis());
     handler
         .handshakeFuture()
         .addListener(
             handshake -> {
               if (handshake.isSuccess()) {
-                X509Certificate[] chain = chainOf(handler);
+                X509Certificate[] chain = getPeerChain(handler);
                 if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
                   fallback.onSuccess(host, chain);
                 }
-                trackConnection(channel, new RemoteIdentity(chain, tlsRole), snapshot);
+                trackConnection(channel, new RemoteIdentity(chain, tlsRole), credentials);
                 return;
               }
               fallback.onFailure(host, handshake.cause(), System.nanoTime());
               if (tlsRole == TlsRole.CLIENT) {
-                recordRejection(channel, reasonOf(handshake.cause()));
+                recordRejection(channel, describeFailure(handshake.cause()));
               } else if (channel.isRegistered()) { // otherwise it never connected
                 // Downstream handlers report the error, and must see it before the channel closes.
                 channel
                     .pipeline()
-                    .fireExceptionCaught(new IOException(reasonOf(handshake.cause())));
+                    .fireExceptionCaught(new IOException(describeFailure(handshake.cause())));
               }
             });
     return handler;
   }
 
-  private static String reasonOf(Throwable failure) {
+  private static String describeFailure(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateException) {
         return String.valueOf(cause.getMessage()); // thrown by our trust manager
@@ -229,18 +237,18 @@ public final class Tls implements AutoCloseable {
   }
 
   private void trackConnection(
-      Channel channel, RemoteIdentity remoteIdentity, TlsCredentials snapshot) {
+      Channel channel, RemoteIdentity remoteIdentity, TlsCredentials credentials) {
     if (remoteIdentity.chain().length > 0) {
-      channel.attr(NAMES).set(snapshot.trustManager().namesOf(remoteIdentity.chain()));
+      channel.attr(NAMES).set(credentials.trustManager().getNames(remoteIdentity.chain()));
       remoteIdentities.put(channel, remoteIdentity);
       channel.closeFuture().addListener(future -> remoteIdentities.remove(channel));
-      if (tlsCredentials != snapshot) { // a concurrent reload may have missed this connection
+      if (tlsCredentials != credentials) { // a concurrent reload may have missed this connection
         closeIfUntrusted(channel, remoteIdentity);
       }
     }
   }
 
-  private static X509Certificate[] chainOf(SslHandler handler) {
+  private static X509Certificate[] getPeerChain(SslHandler handler) {
     try {
       Certificate[] chain = handler.engine().getSession().getPeerCertificates();
       return Arrays.copyOf(chain, chain.length, X509Certificate[].class);
@@ -253,7 +261,7 @@ public final class Tls implements AutoCloseable {
   /// plaintext.
   public static Optional<X509Certificate> remoteCertificate(Channel channel) {
     SslHandler handler = channel.pipeline().get(SslHandler.class);
-    return handler == null ? Optional.empty() : Arrays.stream(chainOf(handler)).findFirst();
+    return handler == null ? Optional.empty() : Arrays.stream(getPeerChain(handler)).findFirst();
   }
 
   /// Returns the common name of the client certificate, which can be an empty string. Returns empty

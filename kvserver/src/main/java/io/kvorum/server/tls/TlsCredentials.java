@@ -73,7 +73,10 @@ final class TlsCredentials {
   private record Identity(PrivateKey key, X509Certificate[] chain) {}
 
   private TlsCredentials(
-      Map<Path, ByteString> files, TlsConfig config, List<String> protocols, SslProvider preferred)
+      Map<Path, ByteString> files,
+      TlsConfig config,
+      List<String> protocols,
+      SslProvider preferredProvider)
       throws IOException, GeneralSecurityException {
     this.files = files;
     this.config = config;
@@ -82,7 +85,7 @@ final class TlsCredentials {
         new PolicyTrustManager(loadTrustedCas(), loadRevokedSerials(), config.trust());
     this.serverIdentity = loadIdentity(config.serverCertificate());
     this.clientIdentity = loadIdentity(config.clientCertificate());
-    this.provider = needsJdkEngine() ? SslProvider.JDK : preferred;
+    this.provider = needsJdkEngine() ? SslProvider.JDK : preferredProvider;
     this.serverContext =
         serverIdentity.isPresent()
             ? Optional.of(buildServerContext(serverIdentity.get(), protocols))
@@ -123,13 +126,13 @@ final class TlsCredentials {
         OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
   }
 
-  private byte[] content(Path file) {
+  private byte[] fileBytes(Path file) {
     return files.getOrDefault(file, ByteString.EMPTY).toByteArray();
   }
 
   private X509ExtendedTrustManager loadTrustedCas() throws GeneralSecurityException {
     if (config.selfSigned().isEmpty() && config.trust().caFile().isPresent()) {
-      List<X509Certificate> roots = Pem.certificates(content(config.trust().caFile().get()));
+      List<X509Certificate> roots = Pem.certificates(fileBytes(config.trust().caFile().get()));
       return new CertificateVerifier(() -> roots);
     }
     TrustManagerFactory factory =
@@ -146,17 +149,17 @@ final class TlsCredentials {
   }
 
   private Set<BigInteger> loadRevokedSerials() throws GeneralSecurityException {
-    Set<BigInteger> revoked = new TreeSet<>();
+    Set<BigInteger> revokedSerials = new TreeSet<>();
     if (config.trust().crlFile().isPresent()) {
       ByteString crlBytes = files.getOrDefault(config.trust().crlFile().get(), ByteString.EMPTY);
-      X509CRL parsed =
+      X509CRL crl =
           (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(crlBytes.newInput());
-      Set<? extends X509CRLEntry> entries = parsed.getRevokedCertificates();
+      Set<? extends X509CRLEntry> entries = crl.getRevokedCertificates();
       if (entries != null) {
-        entries.forEach(entry -> revoked.add(entry.getSerialNumber()));
+        entries.forEach(entry -> revokedSerials.add(entry.getSerialNumber()));
       }
     }
-    return revoked;
+    return revokedSerials;
   }
 
   private Optional<Identity> loadIdentity(Optional<KeyPair> keyPair)
@@ -164,9 +167,9 @@ final class TlsCredentials {
     if (keyPair.isEmpty()) {
       return Optional.empty();
     }
-    List<X509Certificate> chain = Pem.certificates(content(keyPair.get().certificate()));
+    List<X509Certificate> chain = Pem.certificates(fileBytes(keyPair.get().certificate()));
     KeyTypes.checkSupported(chain.getFirst());
-    PrivateKey key = Pem.privateKey(content(keyPair.get().key()));
+    PrivateKey key = Pem.privateKey(fileBytes(keyPair.get().key()));
     if (!Pem.keyMatches(key, chain.getFirst())) {
       throw new GeneralSecurityException(
           "the private key does not match the certificate in " + keyPair.get().certificate());
@@ -180,7 +183,7 @@ final class TlsCredentials {
     return build(
         SslContextBuilder.forServer(identity.key(), identity.chain())
             .trustManager(trustManager)
-            .clientAuth(config.trust().requiresClientCert() ? ClientAuth.REQUIRE : ClientAuth.NONE)
+            .clientAuth(config.trust().requireClientCert() ? ClientAuth.REQUIRE : ClientAuth.NONE)
             .applicationProtocolConfig(
                 new ApplicationProtocolConfig(
                     ApplicationProtocolConfig.Protocol.ALPN,
@@ -210,7 +213,7 @@ final class TlsCredentials {
         SslContextBuilder.forClient()
             .endpointIdentificationAlgorithm(null)
             .trustManager(serverTrustManager());
-    clientIdentity.ifPresent(local -> builder.keyManager(local.key(), local.chain()));
+    clientIdentity.ifPresent(identity -> builder.keyManager(identity.key(), identity.chain()));
     return build(builder);
   }
 
@@ -236,7 +239,7 @@ final class TlsCredentials {
   private boolean needsJdkEngine() {
     return Stream.of(serverIdentity, clientIdentity)
             .flatMap(Optional::stream)
-            .anyMatch(local -> EngineFallback.needsJdkEngine(local.chain()[0]))
+            .anyMatch(identity -> EngineFallback.needsJdkEngine(identity.chain()[0]))
         || (config.trust().caFile().isPresent()
             && Stream.of(trustManager.getAcceptedIssuers())
                 .anyMatch(EngineFallback::hasJdkOnlyKey));

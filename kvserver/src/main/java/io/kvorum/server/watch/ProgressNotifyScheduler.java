@@ -42,7 +42,7 @@ final class ProgressNotifyScheduler {
     private final long periodNanos;
 
     // Null once stopped.
-    private @Nullable Future<?> next;
+    private @Nullable Future<?> nextTick;
 
     private Ticker(Executor loop, Runnable tick, long periodNanos) {
       this.loop = loop;
@@ -51,21 +51,21 @@ final class ProgressNotifyScheduler {
     }
 
     private void schedule() {
-      next = timer.schedule(() -> loop.execute(this::fire), periodNanos, TimeUnit.NANOSECONDS);
+      nextTick = timer.schedule(() -> loop.execute(this::fire), periodNanos, TimeUnit.NANOSECONDS);
     }
 
     /// Reschedules only after running the task, so that ticks do not pile up on a busy event loop.
     private void fire() {
-      if (next != null) {
+      if (nextTick != null) {
         tick.run();
         schedule();
       }
     }
 
     void stop() {
-      if (next != null) {
-        next.cancel(false);
-        next = null;
+      if (nextTick != null) {
+        nextTick.cancel(false);
+        nextTick = null;
       }
     }
   }

@@ -47,7 +47,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final WatchStream stream;
   private final ProgressNotifyScheduler.Ticker ticker;
   private final WatchEventWriter writer;
-  private final ResponseMemoryLimiter memory;
+  private final ResponseMemoryLimiter memoryLimiter;
   private final ArrayDeque<WatchMessage> pendingMessages = new ArrayDeque<>();
   private final Set<Long> revokedWatchers = new TreeSet<>(); // watchers that have missed an event
   private @Nullable LargeRevisionSender activeSender; // null unless a large revision is being sent
@@ -70,9 +70,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     this.authorizer = authorizer;
     this.loop = loop;
     this.writer = new WatchEventWriter(service.slowConsumerPolicy);
-    this.memory = new ResponseMemoryLimiter(service.budget, loop, this::onReady, this::fail);
+    this.memoryLimiter = new ResponseMemoryLimiter(service.budget, loop, this::onReady, this::fail);
     this.stream = service.hub.open(this, loop);
-    this.ticker = service.timers.start(loop, stream::tick);
+    this.ticker = service.progressScheduler.start(loop, stream::tick);
     chargeWatchers();
     call.sendHeaders(new Metadata());
     call.request(1);
@@ -104,7 +104,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
         isValid ? authorizer.authorize(request.range()) : Optional.empty();
     if (rejection.isPresent()) {
       reject(rejection.get());
-    } else if (!account.connection().canAllocate(WatchStream.heapBytesOf(request.range()))) {
+    } else if (!account.connection().canAllocate(WatchStream.estimateHeapBytes(request.range()))) {
       stream.deny(GrpcErrors.toGoErrorString(GrpcErrors.TOO_MANY_REQUESTS));
     } else {
       stream.create(request);
@@ -114,13 +114,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// Denies a create request, unless the client has to reopen the stream anyway. Clients resend the
   /// request on the new stream, but never retry a denied watcher.
   private void reject(AuthError rejection) {
-    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(rejection));
+    Optional<Status> retryableStatus =
+        GrpcErrors.reauthenticationStatus(GrpcErrors.toStatus(rejection));
     if (rejection == AuthError.OLD_REVISION && isGoClient && authorizer.hasFreshToken()) {
       // The Go client authenticates before each stream, so this token raced with an auth change.
       // The age check bounds the retries of a client that cannot get a new token.
-      reauthenticationStatus = retryable.orElseThrow();
+      reauthenticationStatus = retryableStatus.orElseThrow();
       closeForReauthentication();
-    } else if (retryable.isPresent()) {
+    } else if (retryableStatus.isPresent()) {
       reauthorizeWatchers(); // the next tick may be about to close the stream
     }
     if (reauthenticationStatus == null) {
@@ -135,7 +136,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   }
 
   private static String reason(AuthError rejection) {
-    return GrpcErrors.toGoErrorString(GrpcErrors.statusOf(rejection));
+    return GrpcErrors.toGoErrorString(GrpcErrors.toStatus(rejection));
   }
 
   /// Cancels watchers whose ranges the client can no longer read, even if they are idle. May be
@@ -157,11 +158,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// to reauthenticate, closes the stream instead: clients resume the watchers of a closed stream,
   /// but never a canceled watcher.
   private Optional<String> cancelReason(AuthError rejection) {
-    Optional<Status> retryable = GrpcErrors.reauthenticationStatus(GrpcErrors.statusOf(rejection));
-    if (retryable.isEmpty()) {
+    Optional<Status> retryableStatus =
+        GrpcErrors.reauthenticationStatus(GrpcErrors.toStatus(rejection));
+    if (retryableStatus.isEmpty()) {
       return Optional.of(reason(rejection));
     }
-    reauthenticationStatus = retryable.get();
+    reauthenticationStatus = retryableStatus.get();
     closeForReauthentication();
     return Optional.empty();
   }
@@ -176,7 +178,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   @Override
   public void onReady() {
     if (call.isReady()) {
-      memory.onDrained();
+      memoryLimiter.onDrained();
     }
     if (!isReady()) {
       return;
@@ -208,7 +210,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       closed = true;
       service.onCallClosed(this);
       ticker.stop();
-      memory.release();
+      memoryLimiter.release();
       if (activeSender != null) {
         activeSender.abort();
       }
@@ -218,12 +220,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public boolean isReady() {
-    return !closed && activeSender == null && !memory.isWaiting() && call.isReady();
+    return !closed && activeSender == null && !memoryLimiter.isWaiting() && call.isReady();
   }
 
   @Override
   public boolean tryReserve(long eventBytes) {
-    return memory.tryAcquire(eventBytes);
+    return memoryLimiter.tryAcquire(eventBytes);
   }
 
   @Override
@@ -295,7 +297,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     if (!service.access.isEnabled()) {
       return false;
     }
-    Optional<KeyRange> range = stream.rangeOf(watchId);
+    Optional<KeyRange> range = stream.watcherRange(watchId);
     if (range.isEmpty()) {
       return true; // the watcher was canceled while this message was queued
     }

@@ -33,26 +33,26 @@ final class WatchFrame extends InputStream
 
   private final ByteString head;
   private final List<WatchEvent> events;
-  private final boolean withPrevious;
+  private final boolean withPrevKv;
   private final long sizeBytes;
   private final long pendingKeyValues;
 
   /// Set only if an in-process transport reads this stream instead of draining it.
   private @Nullable InputStream bytes;
 
-  WatchFrame(ByteString head, List<WatchEvent> events, boolean withPrevious) {
-    this(head, events, withPrevious, head.size() + encodedSize(events, withPrevious), 0);
+  WatchFrame(ByteString head, List<WatchEvent> events, boolean withPrevKv) {
+    this(head, events, withPrevKv, head.size() + encodedSize(events, withPrevKv), 0);
   }
 
   private WatchFrame(
       ByteString head,
       List<WatchEvent> events,
-      boolean withPrevious,
+      boolean withPrevKv,
       long sizeBytes,
       long pendingKeyValues) {
     this.head = head;
     this.events = events;
-    this.withPrevious = withPrevious;
+    this.withPrevKv = withPrevKv;
     this.sizeBytes = sizeBytes;
     this.pendingKeyValues = pendingKeyValues;
   }
@@ -69,17 +69,17 @@ final class WatchFrame extends InputStream
         List.of(),
         false,
         head.size() + message.events().serializedSize(),
-        keyValues(message.events().count(), message.recipient().withPrevKv()));
+        countKeyValues(message.events().count(), message.recipient().withPrevKv()));
   }
 
   /// Returns the prefix of this response. The caller must write [#eventBytes()] after it.
   WatchFrame prefix() {
     return new WatchFrame(
-        head, List.of(), false, sizeBytes, keyValues(events.size(), withPrevious));
+        head, List.of(), false, sizeBytes, countKeyValues(events.size(), withPrevKv));
   }
 
-  private static long keyValues(long events, boolean withPrevious) {
-    return withPrevious ? 2 * events : events;
+  private static long countKeyValues(long events, boolean withPrevKv) {
+    return withPrevKv ? 2 * events : events;
   }
 
   @Override
@@ -93,10 +93,10 @@ final class WatchFrame extends InputStream
   }
 
   /// Returns the encoded size of the events.
-  private static long encodedSize(List<WatchEvent> events, boolean withPrevious) {
+  private static long encodedSize(List<WatchEvent> events, boolean withPrevKv) {
     long bytes = 0;
     for (WatchEvent event : events) {
-      bytes += event.elementSize(withPrevious);
+      bytes += event.elementSize(withPrevKv);
     }
     return bytes;
   }
@@ -111,13 +111,13 @@ final class WatchFrame extends InputStream
   }
 
   private byte[] encodedEvents() throws IOException {
-    byte[] bytes = new byte[Math.toIntExact(encodedSize(events, withPrevious))];
+    byte[] bytes = new byte[Math.toIntExact(encodedSize(events, withPrevKv))];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     for (WatchEvent event : events) {
       out.writeUInt32NoTag(EVENT_TAG);
-      out.writeUInt32NoTag(event.size(withPrevious));
+      out.writeUInt32NoTag(event.size(withPrevKv));
       out.writeRawBytes(event.body());
-      if (withPrevious) {
+      if (withPrevKv) {
         out.writeRawBytes(event.previous());
       }
     }
@@ -130,9 +130,9 @@ final class WatchFrame extends InputStream
     head.writeTo(target);
     for (WatchEvent event : events) {
       target.write(EVENT_TAG);
-      writeVarint(event.size(withPrevious), target);
+      writeVarint(event.size(withPrevKv), target);
       event.body().writeTo(target);
-      if (withPrevious) {
+      if (withPrevKv) {
         event.previous().writeTo(target);
       }
     }

@@ -48,26 +48,27 @@ final class WatchResponseEncoder {
                   .setCancelReason(reason));
       case WatchMessage.Canceled(long id, long revision) ->
           singleFrame(newResponse(id, revision).setCanceled(true));
-      case WatchMessage.Compacted(long id, long compacted) ->
+      case WatchMessage.Compacted(long id, long compactRevision) ->
           singleFrame(
               WatchResponse.newBuilder()
                   .setHeader(headers.withoutRevision())
                   .setWatchId(id)
                   .setCanceled(true)
-                  .setCompactRevision(compacted));
+                  .setCompactRevision(compactRevision));
       case WatchMessage.Progress(long id, long revision) -> singleFrame(newResponse(id, revision));
       case WatchMessage.StreamProgress(long revision) ->
           singleFrame(newResponse(INVALID_WATCH_ID, revision));
       case WatchMessage.Events(var target, long revision, var events) ->
           target.allowFragments()
-              ? fragments(target, headers.at(revision), events, Position.LAST)
-              : List.of(frame(target, headers.at(revision), events, Position.LAST));
+              ? encodeFragments(target, headers.at(revision), events, Position.LAST)
+              : List.of(newFrame(target, headers.at(revision), events, Position.LAST));
       case WatchMessage.ChunkedEvents chunked ->
           chunked.recipient().allowFragments()
               ? List.of()
               : List.of(
                   WatchFrame.prefix(
-                      head(chunked.recipient(), headers.at(chunked.revision()), Position.LAST),
+                      encodeHead(
+                          chunked.recipient(), headers.at(chunked.revision()), Position.LAST),
                       chunked));
     };
   }
@@ -75,11 +76,11 @@ final class WatchResponseEncoder {
   /// Encodes the next batch of events of a large revision, either as a continuation of the current
   /// response or as fragments.
   List<WatchFrame> continuationFrames(
-      WatchMessage.ChunkedEvents message, List<WatchEvent> next, Position position) {
+      WatchMessage.ChunkedEvents message, List<WatchEvent> events, Position position) {
     WatchMessage.Recipient target = message.recipient();
     return target.allowFragments()
-        ? fragments(target, headers.at(message.revision()), next, position)
-        : List.of(new WatchFrame(ByteString.EMPTY, next, target.withPrevKv()));
+        ? encodeFragments(target, headers.at(message.revision()), events, position)
+        : List.of(new WatchFrame(ByteString.EMPTY, events, target.withPrevKv()));
   }
 
   enum Position {
@@ -106,38 +107,38 @@ final class WatchResponseEncoder {
   /// Splits events into fragments as etcd does. Each fragment has at least one event, and as many
   /// more as fit below the limit.
   ///
-  /// @param last the position of the last fragment
-  private List<WatchFrame> fragments(
+  /// @param lastPosition the position of the last fragment
+  private List<WatchFrame> encodeFragments(
       WatchMessage.Recipient target,
       ResponseHeader header,
       List<WatchEvent> events,
-      Position last) {
+      Position lastPosition) {
     List<WatchFrame> frames = new ArrayList<>(1);
-    long headBytes = head(target, header, Position.MORE_FOLLOWS).size();
+    long headBytes = encodeHead(target, header, Position.MORE_FOLLOWS).size();
     int from = 0;
     long size = headBytes;
     for (int i = 0; i < events.size(); i++) {
       long eventBytes = events.get(i).elementSize(target.withPrevKv());
       if (i > from && size + eventBytes >= fragmentBytes) {
-        frames.add(frame(target, header, events.subList(from, i), Position.MORE_FOLLOWS));
+        frames.add(newFrame(target, header, events.subList(from, i), Position.MORE_FOLLOWS));
         from = i;
         size = headBytes;
       }
       size += eventBytes;
     }
-    frames.add(frame(target, header, events.subList(from, events.size()), last));
+    frames.add(newFrame(target, header, events.subList(from, events.size()), lastPosition));
     return frames;
   }
 
-  private static WatchFrame frame(
+  private static WatchFrame newFrame(
       WatchMessage.Recipient target,
       ResponseHeader header,
       List<WatchEvent> events,
       Position position) {
-    return new WatchFrame(head(target, header, position), events, target.withPrevKv());
+    return new WatchFrame(encodeHead(target, header, position), events, target.withPrevKv());
   }
 
-  private static ByteString head(
+  private static ByteString encodeHead(
       WatchMessage.Recipient target, ResponseHeader header, Position position) {
     return WatchResponse.newBuilder()
         .setHeader(header)

@@ -37,7 +37,7 @@ public final class WatchService implements BindableService {
 
   final WatchHub hub;
   final WatchResponseEncoder encoder;
-  final ProgressNotifyScheduler timers;
+  final ProgressNotifyScheduler progressScheduler;
   final WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy;
   final ReadBudget budget;
   final AccessControl access;
@@ -80,13 +80,13 @@ public final class WatchService implements BindableService {
       WatchHub hub,
       ResponseHeaders headers,
       EventLoops loops,
-      ProgressNotifyScheduler timers,
+      ProgressNotifyScheduler progressScheduler,
       SendOptions sendOptions,
       AccessControl access) {
     this.hub = hub;
     this.encoder = new WatchResponseEncoder(headers, sendOptions.fragmentBytes());
     this.loops = loops;
-    this.timers = timers;
+    this.progressScheduler = progressScheduler;
     this.slowConsumerPolicy = sendOptions.slowConsumerPolicy();
     this.budget = sendOptions.budget();
     this.access = access;
@@ -94,18 +94,18 @@ public final class WatchService implements BindableService {
 
   @Override
   public ServerServiceDefinition bindService() {
-    ServiceDescriptor generated = WatchGrpc.getServiceDescriptor();
+    ServiceDescriptor generatedDescriptor = WatchGrpc.getServiceDescriptor();
     ServiceDescriptor descriptor =
-        ServiceDescriptor.newBuilder(generated.getName())
-            .setSchemaDescriptor(generated.getSchemaDescriptor())
+        ServiceDescriptor.newBuilder(generatedDescriptor.getName())
+            .setSchemaDescriptor(generatedDescriptor.getSchemaDescriptor())
             .addMethod(WATCH)
             .build();
-    return ServerServiceDefinition.builder(descriptor).addMethod(WATCH, this::start).build();
+    return ServerServiceDefinition.builder(descriptor).addMethod(WATCH, this::startCall).build();
   }
 
-  private ServerCall.Listener<WatchRequest> start(
+  private ServerCall.Listener<WatchRequest> startCall(
       ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
-    StreamAuthorizer authorizer = StreamAuthorizer.ofCurrentCall(access);
+    StreamAuthorizer authorizer = StreamAuthorizer.forCurrentCall(access);
     WatchCall watchCall = new WatchCall(call, headers, this, authorizer, loops.current());
     openCalls.add(watchCall);
     return watchCall;

@@ -168,7 +168,7 @@ class AuthServiceIT {
             Login.newBuilder()
                 .setName("alice")
                 .setAuthRevision(REVISION)
-                .setSecretHash(SimpleTokenProvider.hashOf(token.substring(0, 16)))
+                .setSecretHash(SimpleTokenProvider.hashSecret(token.substring(0, 16)))
                 .build());
   }
 

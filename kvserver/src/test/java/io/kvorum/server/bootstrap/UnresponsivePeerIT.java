@@ -111,7 +111,8 @@ class UnresponsivePeerIT {
             lines.add(event.getMessage() + " " + event.getKeyValuePairs());
           }
         };
-    Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.server.bootstrap.StartupWait");
+    Logger logger =
+        (Logger) LoggerFactory.getLogger("io.kvorum.server.bootstrap.StartupProgressLogger");
     logger.setLevel(Level.INFO);
     appender.start();
     logger.addAppender(appender);

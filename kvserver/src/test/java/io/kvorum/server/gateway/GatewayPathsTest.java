@@ -17,7 +17,7 @@ class GatewayPathsTest {
   void everyApiMethod_hasGatewayPath() {
     assertThat(JsonMappingTest.methods().map(GatewayPathsTest::nameOf))
         .hasSize(49)
-        .filteredOn(name -> GatewayPaths.of(name).isEmpty())
+        .filteredOn(name -> GatewayPaths.forMethod(name).isEmpty())
         .containsExactly("etcdserverpb.KV/RangeStream"); // as in etcd
   }
 
@@ -25,7 +25,7 @@ class GatewayPathsTest {
   void allPaths_areUniqueAndRoutedToGateway() {
     List<String> paths =
         JsonMappingTest.methods()
-            .flatMap(method -> GatewayPaths.of(nameOf(method)).stream())
+            .flatMap(method -> GatewayPaths.forMethod(nameOf(method)).stream())
             .collect(Collectors.toList());
 
     assertThat(paths).doesNotHaveDuplicates().hasSize(51).allMatch(Gateway::handles);

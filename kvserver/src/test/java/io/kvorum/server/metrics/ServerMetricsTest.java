@@ -69,8 +69,8 @@ class ServerMetricsTest {
 
   @Test
   void puts_appliedAndRejected_areTimedSeparatelyAndOnlyAppliedAreCounted() {
-    metrics.applied().recordExecution(put("a", "four"), APPLIED, 150_000);
-    metrics.applied().recordExecution(put("b", "x"), REJECTED, 90_000);
+    metrics.applyMetrics().recordExecution(put("a", "four"), APPLIED, 150_000);
+    metrics.applyMetrics().recordExecution(put("b", "x"), REJECTED, 90_000);
 
     assertSample("etcd_mvcc_put_total 1");
     assertSample("etcd_debugging_mvcc_total_put_size_in_bytes 5");
@@ -84,8 +84,12 @@ class ServerMetricsTest {
 
   @Test
   void command_aboveWarningThreshold_countsAsSlow() {
-    metrics.applied().recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(100));
-    metrics.applied().recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(101));
+    metrics
+        .applyMetrics()
+        .recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(100));
+    metrics
+        .applyMetrics()
+        .recordExecution(put("a", "b"), APPLIED, TimeUnit.MILLISECONDS.toNanos(101));
 
     assertSample("etcd_server_slow_apply_total 1");
   }
@@ -114,7 +118,7 @@ class ServerMetricsTest {
             .build();
 
     metrics
-        .applied()
+        .applyMetrics()
         .recordExecution(
             LogCommand.newBuilder().setTxn(outer).build(),
             new ApplyResult.Applied(response, 8),
@@ -130,7 +134,7 @@ class ServerMetricsTest {
   @Test
   void leases_grantedRenewedRevokedExpired_areCounted() {
     metrics
-        .applied()
+        .applyMetrics()
         .recordExecution(
             LogCommand.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setTTL(60))
@@ -138,13 +142,13 @@ class ServerMetricsTest {
             new ApplyResult.Applied(LeaseGrantResponse.getDefaultInstance(), 1),
             1);
     metrics
-        .applied()
+        .applyMetrics()
         .recordExecution(
             LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.getDefaultInstance()).build(),
             APPLIED,
             1);
     metrics
-        .applied()
+        .applyMetrics()
         .recordExecution(
             LogCommand.newBuilder()
                 .setLeaseExpiry(
@@ -265,7 +269,7 @@ class ServerMetricsTest {
     metrics.walListener().onWrite(4096, 2_000_000);
     metrics.walListener().onSync(900_000);
     metrics
-        .timedDefragmentation(
+        .instrumentDefragmentation(
             () -> {
               assertSample("etcd_disk_defrag_inflight 1");
               clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(150));
@@ -361,7 +365,7 @@ class ServerMetricsTest {
     MemberId self = new MemberId(0xa1);
     MemberId peer = new MemberId(0xb2);
     PeerListener peers = metrics.peerMetrics(self);
-    Consumer<Set<MemberId>> known = metrics.knownPeers(self);
+    Consumer<Set<MemberId>> known = metrics.membershipListener(self);
     known.accept(Set.of(self, peer));
     peers.onBytesSent(peer, 100);
     assertSample("etcd_network_known_peers{Local=\"a1\",Remote=\"b2\"} 1");

@@ -23,7 +23,7 @@ class ClientEventLoopTest {
     loop.execute(
         () -> {
           for (int i = 0; i < 1_000; i++) {
-            loop.writes.execute(backlogDone::incrementAndGet);
+            loop.writeQueue.execute(backlogDone::incrementAndGet);
           }
           loop.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
         });
@@ -38,7 +38,7 @@ class ClientEventLoopTest {
           for (int i = 0; i < 1_000; i++) {
             loop.execute(backlogDone::incrementAndGet);
           }
-          loop.liveness.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
+          loop.livenessQueue.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
         });
 
     assertThat(backlogDoneBefore.get()).isLessThan(3);
@@ -49,7 +49,7 @@ class ClientEventLoopTest {
     loop.submit(() -> {}).sync(); // starts the thread
 
     for (int i = 0; i < 5_000; i++) {
-      CompletableFuture.runAsync(backlogDone::incrementAndGet, loop.writes).get();
+      CompletableFuture.runAsync(backlogDone::incrementAndGet, loop.writeQueue).get();
     }
 
     assertThat(backlogDone).hasValue(5_000);

@@ -52,7 +52,7 @@ final class HttpEcho implements HttpExchange.Handler {
       case "/stream" -> exchange.begin(200, List.of());
       case "/wait" -> waiting.complete(exchange);
       case "/socket", "/hello" -> {
-        if (!exchange.openWebSocket("Bearer")) {
+        if (!exchange.upgradeToWebSocket("Bearer")) {
           exchange.send(SimpleHttpResponse.text(400, "no WebSocket\n"));
         } else if (exchange.request().path().equals("/socket")) {
           echoLines(exchange);

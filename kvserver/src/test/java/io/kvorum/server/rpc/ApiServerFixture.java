@@ -303,7 +303,7 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   private void recordCaller(Runnable read) {
-    bulkReadTokens.add(ClientCredentials.ofCurrentCall().token());
+    bulkReadTokens.add(ClientCredentials.current().token());
     read.run();
   }
 
@@ -355,7 +355,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
   /// Issues a token for a user.
   public String tokenOf(String user) {
-    tokens.register(user, SimpleTokenProvider.hashOf(user), 1);
+    tokens.register(user, SimpleTokenProvider.hashSecret(user), 1);
     return SimpleTokenProvider.token(user, 1);
   }
 
@@ -378,7 +378,7 @@ public final class ApiServerFixture implements AutoCloseable {
   public long write(Consumer<WriteTxn> command) {
     apply(
         batch -> {
-          WriteTxn txn = batch.write();
+          WriteTxn txn = batch.beginWrite();
           command.accept(txn);
           txn.end();
         });

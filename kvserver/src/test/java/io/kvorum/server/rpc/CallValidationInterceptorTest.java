@@ -92,7 +92,7 @@ class CallValidationInterceptorTest {
                 new ServerCall.Listener<>() {
                   @Override
                   public void onMessage(RangeRequest request) {
-                    seenCredentials.add(ClientCredentials.ofCurrentCall());
+                    seenCredentials.add(ClientCredentials.current());
                   }
                 });
     handler.onMessage(RangeRequest.getDefaultInstance());

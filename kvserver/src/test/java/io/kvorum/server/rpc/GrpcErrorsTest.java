@@ -243,26 +243,26 @@ class GrpcErrorsTest {
   }
 
   private static Status of(ValidationError validationError) {
-    return GrpcErrors.statusOf(validationError);
+    return GrpcErrors.toStatus(validationError);
   }
 
   private static Status of(Rejection rejection) {
-    return GrpcErrors.statusOf(rejection);
+    return GrpcErrors.toStatus(rejection);
   }
 
   private static Status of(AuthError rejection) {
-    return GrpcErrors.statusOf(rejection);
+    return GrpcErrors.toStatus(rejection);
   }
 
   private static Status of(ProposalFailure failure) {
-    return GrpcErrors.statusOf(failure);
+    return GrpcErrors.toStatus(failure);
   }
 
   private static Status of(ReadFailure failure) {
-    return GrpcErrors.statusOf(failure);
+    return GrpcErrors.toStatus(failure);
   }
 
   private static Status of(LeaseFailure failure) {
-    return GrpcErrors.statusOf(failure);
+    return GrpcErrors.toStatus(failure);
   }
 }

@@ -109,7 +109,8 @@ class PeerTlsIT {
               List.of(free),
               new PeerServer.Context(
                       KnownPeers.open(
-                          DirectoryFiles.at(Files.createTempDirectory(directory, "peers")),
+                          DirectoryFiles.openDirectory(
+                              Files.createTempDirectory(directory, "peers")),
                           identity.storeUuid()),
                       _ -> false,
                       _ -> {},

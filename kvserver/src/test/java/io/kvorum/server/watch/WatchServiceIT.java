@@ -362,7 +362,8 @@ class WatchServiceIT {
     int writes = 4_000;
     for (int i = 0; i < writes; i++) {
       member.put("k" + i % 10, value);
-      assertThat(member.hub().ringBytes()).isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().bytes());
+      assertThat(member.hub().ringBytes())
+          .isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().maxBytes());
     }
     assertConsecutiveEvents(reader, 2, writes);
     assertThat(member.hub().stats().slowWatchers()).isEqualTo(2);

@@ -128,7 +128,7 @@ final class WatchTestMember implements AutoCloseable {
 
   /// Waits until the store has no open reads.
   void awaitNoOpenReads() {
-    await(() -> store.openReads() == 0);
+    await(() -> store.openReadCount() == 0);
   }
 
   private static void await(BooleanSupplier condition) {
@@ -153,7 +153,7 @@ final class WatchTestMember implements AutoCloseable {
 
   long write(Consumer<WriteTxn> command) {
     ApplyBatch batch = store.newBatch();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     command.accept(txn);
     txn.end();
     publish(batch);

@@ -47,7 +47,7 @@ public final class CheckpointReader implements AutoCloseable {
   /// A consumer that can throw [IOException].
   @FunctionalInterface
   public interface IoConsumer<T> {
-    void accept(T next) throws IOException;
+    void accept(T entry) throws IOException;
   }
 
   /// A version of a key.
@@ -55,13 +55,13 @@ public final class CheckpointReader implements AutoCloseable {
   /// @param keyValue the key-value; for a delete, only the key and revision are set
   public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {
     static Version of(byte[] key, StoredRecord record) {
-      Revision revision = new Revision(record.modMain(), record.modSub());
+      Revision revision = new Revision(record.modRevision(), record.modSubRevision());
       return record.isLive()
           ? new Version(revision, Change.Kind.PUT, KeyValue.of(key, record))
           : new Version(
               revision,
               Change.Kind.DELETE,
-              KeyValue.deleted(UnsafeByteOperations.unsafeWrap(key), record.modMain()));
+              KeyValue.tombstone(UnsafeByteOperations.unsafeWrap(key), record.modRevision()));
     }
   }
 
@@ -86,7 +86,7 @@ public final class CheckpointReader implements AutoCloseable {
   /// Returns the user and role records.
   public NavigableMap<ByteString, ByteString> auth() {
     NavigableMap<ByteString, ByteString> records = new TreeMap<>(KeyOrder.KEY_ORDER);
-    try (RowCursor rows = AuthTable.all(view)) {
+    try (RowCursor rows = AuthTable.scan(view)) {
       for (; rows.isValid(); rows.next()) {
         records.put(
             UnsafeByteOperations.unsafeWrap(rows.key()),
@@ -100,7 +100,7 @@ public final class CheckpointReader implements AutoCloseable {
   public void forEachLease(IoConsumer<LeaseRecord> consumer) throws IOException {
     try (RowCursor rows = LeaseTable.rows(view)) {
       for (; rows.isValid(); rows.next()) {
-        LeaseTable.Row row = LeaseTable.current(rows);
+        LeaseTable.Row row = LeaseTable.decodeRow(rows);
         consumer.accept(
             new LeaseRecord(row.id(), row.ttlSeconds(), row.remainingMillis(), row.generation()));
       }
@@ -114,48 +114,51 @@ public final class CheckpointReader implements AutoCloseable {
   /// The first call sorts the compacted versions, and later calls reuse the result. After a
   /// failure, the checkpoint can only be closed.
   public void forEachVersion(IoConsumer<Version> consumer) throws IOException {
-    long compacted = Math.max(0, metadata.compacted());
+    long compactedRevision = Math.max(0, metadata.compactedRevision());
     HistoryTable history = new HistoryTable(view);
     try {
-      if (compacted > 0) {
+      if (compactedRevision > 0) {
         if (compactedVersions == null) {
           compactedVersions = new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES);
-          addCompactedVersions(compacted, history, compactedVersions);
+          addCompactedVersions(compactedRevision, history, compactedVersions);
         }
         compactedVersions.forEach(consumer);
       }
-      try (HistoryIterator changes = history.scan(compacted + 1, metadata.currentRevision())) {
-        for (HistoryEntry next = changes.next(); next != null; next = changes.next()) {
-          consumer.accept(Version.of(next.key(), next.newRecord()));
+      try (HistoryIterator changes =
+          history.scan(compactedRevision + 1, metadata.currentRevision())) {
+        for (HistoryEntry entry = changes.next(); entry != null; entry = changes.next()) {
+          consumer.accept(Version.of(entry.key(), entry.newRecord()));
         }
       }
-    } catch (HistoryGapException gap) {
-      throw StorageException.corruption("%s", String.valueOf(gap.getMessage()));
+    } catch (HistoryGapException e) {
+      throw StorageException.corruption("%s", String.valueOf(e.getMessage()));
     }
   }
 
   /// Adds the versions at or below the compacted revision. Keys unchanged since then are read from
   /// the `latest` column family; for the rest, the version is the previous record in the first
   /// later history entry.
-  private void addCompactedVersions(long compacted, HistoryTable history, VersionSorter sorter)
-      throws IOException {
+  private void addCompactedVersions(
+      long compactedRevision, HistoryTable history, VersionSorter sorter) throws IOException {
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, MIN_KEY, null)) {
       for (; rows.isValid(); rows.next()) {
         StoredRecord latest = StoredRecord.parse(rows.value());
-        if (latest.modMain() <= compacted) {
+        if (latest.modRevision() <= compactedRevision) {
           sorter.add(rows.key(), latest);
         }
       }
     }
-    try (HistoryIterator changes = history.scan(compacted, metadata.currentRevision())) {
-      for (HistoryEntry next = changes.next(); next != null; next = changes.next()) {
-        StoredRecord old = next.oldRecord();
-        if (next.main() == compacted) {
-          if (!next.newRecord().isLive()) {
-            sorter.add(next.key(), next.newRecord());
+    try (HistoryIterator changes = history.scan(compactedRevision, metadata.currentRevision())) {
+      for (HistoryEntry entry = changes.next(); entry != null; entry = changes.next()) {
+        StoredRecord oldRecord = entry.oldRecord();
+        if (entry.mainRevision() == compactedRevision) {
+          if (!entry.newRecord().isLive()) {
+            sorter.add(entry.key(), entry.newRecord());
           }
-        } else if (old != null && old.isLive() && old.modMain() <= compacted) {
-          sorter.add(next.key(), old);
+        } else if (oldRecord != null
+            && oldRecord.isLive()
+            && oldRecord.modRevision() <= compactedRevision) {
+          sorter.add(entry.key(), oldRecord);
         }
       }
     }

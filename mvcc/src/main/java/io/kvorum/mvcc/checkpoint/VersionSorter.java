@@ -37,17 +37,17 @@ final class VersionSorter implements Closeable {
 
   private final FileChannel file;
   private final OutputStream out;
-  private final List<Row> buffered = new ArrayList<>();
+  private final List<Row> bufferedRows = new ArrayList<>();
   private final List<Run> runs = new ArrayList<>();
   private ByteBuffer rows;
   private long fileBytes;
 
   /// The location of a version in the buffer. The revision is duplicated here to avoid random
   /// memory access while sorting.
-  private record Row(long main, int sub, int start, int size) {}
+  private record Row(long mainRevision, int subRevision, int start, int size) {}
 
   /// A sorted run in the spill file.
-  private record Run(long from, int count) {}
+  private record Run(long fileOffset, int count) {}
 
   /// @param path a temporary file to create; it is deleted on [#close] or when the process exits
   /// @param memoryBytes the size of the sort buffer. Its index can double the heap usage
@@ -72,8 +72,11 @@ final class VersionSorter implements Closeable {
     }
   }
 
-  private static int compare(long main, int sub, long otherMain, int otherSub) {
-    return main != otherMain ? Long.compare(main, otherMain) : Integer.compare(sub, otherSub);
+  private static int compare(
+      long mainRevision, int subRevision, long otherMainRevision, int otherSubRevision) {
+    return mainRevision != otherMainRevision
+        ? Long.compare(mainRevision, otherMainRevision)
+        : Integer.compare(subRevision, otherSubRevision);
   }
 
   void add(byte[] key, StoredRecord record) throws IOException {
@@ -83,9 +86,9 @@ final class VersionSorter implements Closeable {
       ensureCapacity(size);
     }
     int start = rows.position();
-    buffered.add(new Row(record.modMain(), record.modSub(), start, size));
-    rows.putLong(record.modMain())
-        .putInt(record.modSub())
+    bufferedRows.add(new Row(record.modRevision(), record.modSubRevision(), start, size));
+    rows.putLong(record.modRevision())
+        .putInt(record.modSubRevision())
         .putInt(key.length)
         .putInt(record.encodedSize())
         .put(key);
@@ -93,16 +96,17 @@ final class VersionSorter implements Closeable {
   }
 
   private void spillRun() throws IOException {
-    if (buffered.isEmpty()) {
+    if (bufferedRows.isEmpty()) {
       return;
     }
-    buffered.sort((a, b) -> compare(a.main(), a.sub(), b.main(), b.sub()));
-    runs.add(new Run(fileBytes, buffered.size()));
-    for (Row row : buffered) {
+    bufferedRows.sort(
+        (a, b) -> compare(a.mainRevision(), a.subRevision(), b.mainRevision(), b.subRevision()));
+    runs.add(new Run(fileBytes, bufferedRows.size()));
+    for (Row row : bufferedRows) {
       out.write(rows.array(), row.start(), row.size());
     }
     fileBytes += rows.position();
-    buffered.clear();
+    bufferedRows.clear();
     rows.clear();
   }
 
@@ -114,14 +118,15 @@ final class VersionSorter implements Closeable {
     ensureCapacity(runs.size() * MIN_BUFFER_BYTES);
     int bufferBytes = Math.min(rows.capacity() / Math.max(1, runs.size()), MAX_BUFFER_BYTES);
     PriorityQueue<RunReader> readers =
-        new PriorityQueue<>((a, b) -> compare(a.main, a.sub, b.main, b.sub));
+        new PriorityQueue<>(
+            (a, b) -> compare(a.mainRevision, a.subRevision, b.mainRevision, b.subRevision));
     for (int i = 0; i < runs.size(); i++) {
       readers.add(new RunReader(runs.get(i), rows.slice(i * bufferBytes, bufferBytes)));
     }
-    for (RunReader first = readers.poll(); first != null; first = readers.poll()) {
-      consumer.accept(first.next());
-      if (first.remaining > 0) {
-        readers.add(first);
+    for (RunReader reader = readers.poll(); reader != null; reader = readers.poll()) {
+      consumer.accept(reader.next());
+      if (reader.remaining > 0) {
+        readers.add(reader);
       }
     }
   }
@@ -131,12 +136,12 @@ final class VersionSorter implements Closeable {
     private final ByteBuffer buffer;
     private long position; // file offset of the first unbuffered byte
     private int remaining;
-    private long main;
-    private int sub;
+    private long mainRevision;
+    private int subRevision;
 
     RunReader(Run run, ByteBuffer buffer) throws IOException {
       this.buffer = buffer.limit(0);
-      this.position = run.from();
+      this.position = run.fileOffset();
       this.remaining = run.count();
       readRevision();
     }
@@ -146,8 +151,8 @@ final class VersionSorter implements Closeable {
       while (buffer.remaining() < HEADER_BYTES) {
         refill();
       }
-      main = buffer.getLong();
-      sub = buffer.getInt();
+      mainRevision = buffer.getLong();
+      subRevision = buffer.getInt();
     }
 
     Version next() throws IOException {
@@ -163,13 +168,13 @@ final class VersionSorter implements Closeable {
     }
 
     private void readFully(byte[] target) throws IOException {
-      for (int filled = 0; filled < target.length; ) {
+      for (int offset = 0; offset < target.length; ) {
         if (!buffer.hasRemaining()) {
           refill();
         }
-        int bytes = Math.min(buffer.remaining(), target.length - filled);
-        buffer.get(target, filled, bytes);
-        filled += bytes;
+        int bytes = Math.min(buffer.remaining(), target.length - offset);
+        buffer.get(target, offset, bytes);
+        offset += bytes;
       }
     }
 

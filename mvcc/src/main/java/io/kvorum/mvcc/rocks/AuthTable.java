@@ -22,7 +22,7 @@ public final class AuthTable {
   }
 
   /// Returns a cursor over all rows in key order. The caller must close it.
-  public static RowCursor all(StateView view) {
+  public static RowCursor scan(StateView view) {
     return view.scan(ColumnFamily.AUTH, MIN_KEY, null);
   }
 }

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 /// ones. At most one write is in flight. Confined to the `apply` thread.
 final class BackgroundWriter implements AutoCloseable {
   private CompletableFuture<Long> inFlight = CompletableFuture.completedFuture(0L);
-  private long bytes;
+  private long bytesWritten;
 
   /// Starts a write once the previous one has completed.
   ///
@@ -24,7 +24,7 @@ final class BackgroundWriter implements AutoCloseable {
   /// Waits for the in-flight write. Throws [StorageException] if it failed.
   void await() {
     try {
-      bytes += inFlight.join();
+      bytesWritten += inFlight.join();
     } catch (CompletionException e) {
       if (e.getCause() instanceof StorageException failure) {
         throw failure;
@@ -36,15 +36,15 @@ final class BackgroundWriter implements AutoCloseable {
   }
 
   /// Returns the number of bytes written since the last call.
-  long getAndResetBytes() {
-    long written = bytes;
-    bytes = 0;
-    return written;
+  long getAndResetBytesWritten() {
+    long result = bytesWritten;
+    bytesWritten = 0;
+    return result;
   }
 
   /// Waits for the in-flight write, ignoring any failure since its result is no longer needed.
   @Override
   public void close() {
-    inFlight.handle((written, failure) -> written).join();
+    inFlight.handle((result, failure) -> result).join();
   }
 }

@@ -8,14 +8,14 @@ final class BlockChunk {
   /// A chunk is split in two when it exceeds this many blocks.
   static final int MAX_BLOCKS = 128;
 
-  private byte[][] fences;
+  private byte[][] fenceKeys;
   private int[] counts;
   private int size;
   private long sum;
   private boolean shared;
 
-  private BlockChunk(byte[][] fences, int[] counts, int size) {
-    this.fences = fences;
+  private BlockChunk(byte[][] fenceKeys, int[] counts, int size) {
+    this.fenceKeys = fenceKeys;
     this.counts = counts;
     this.size = size;
     for (int block = 0; block < size; block++) {
@@ -33,7 +33,7 @@ final class BlockChunk {
 
   BlockChunk copyOfRange(int from, int to) {
     return new BlockChunk(
-        Arrays.copyOfRange(fences, from, to), Arrays.copyOfRange(counts, from, to), to - from);
+        Arrays.copyOfRange(fenceKeys, from, to), Arrays.copyOfRange(counts, from, to), to - from);
   }
 
   int size() {
@@ -44,8 +44,8 @@ final class BlockChunk {
     return sum;
   }
 
-  byte[] fence(int block) {
-    return fences[block];
+  byte[] fenceKey(int block) {
+    return fenceKeys[block];
   }
 
   int count(int block) {
@@ -61,12 +61,12 @@ final class BlockChunk {
   }
 
   /// Returns the last block whose fence key is at or before `key`, or −1 if there is none.
-  int blockOf(byte[] key) {
+  int findBlock(byte[] key) {
     int low = 0;
     int high = size - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(fences[middle], key) <= 0) {
+      if (Arrays.compareUnsigned(fenceKeys[middle], key) <= 0) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -80,15 +80,15 @@ final class BlockChunk {
     sum += keys;
   }
 
-  void insert(int block, byte[] fence, int count) {
-    if (size == fences.length) {
+  void insert(int block, byte[] fenceKey, int count) {
+    if (size == fenceKeys.length) {
       int capacity = 2 * size;
-      fences = Arrays.copyOf(fences, capacity);
+      fenceKeys = Arrays.copyOf(fenceKeys, capacity);
       counts = Arrays.copyOf(counts, capacity);
     }
-    System.arraycopy(fences, block, fences, block + 1, size - block);
+    System.arraycopy(fenceKeys, block, fenceKeys, block + 1, size - block);
     System.arraycopy(counts, block, counts, block + 1, size - block);
-    fences[block] = fence;
+    fenceKeys[block] = fenceKey;
     counts[block] = count;
     sum += count;
     size++;
@@ -97,8 +97,8 @@ final class BlockChunk {
   void remove(int block) {
     sum -= counts[block];
     size--;
-    System.arraycopy(fences, block + 1, fences, block, size - block);
+    System.arraycopy(fenceKeys, block + 1, fenceKeys, block, size - block);
     System.arraycopy(counts, block + 1, counts, block, size - block);
-    fences[size] = new byte[0];
+    fenceKeys[size] = new byte[0];
   }
 }

@@ -16,34 +16,34 @@ public final class BlockCountTracker implements KeyCounter {
   /// The target number of keys per block. Part of the format: all members must use the same value.
   public static final int TARGET_BLOCK_KEYS = 512;
 
-  private static final byte[] FIRST_FENCE = {};
-  private static final int LOADED_CHUNK_BLOCKS = 64;
+  private static final byte[] FIRST_FENCE_KEY = {};
+  private static final int INITIAL_BLOCKS_PER_CHUNK = 64;
 
   private final StateBatch batch;
-  private final int target;
+  private final int targetBlockKeys;
   private List<BlockChunk> chunks;
-  private BlockCounts published;
+  private BlockCounts publishedCounts;
   private boolean changed;
 
   // The most recently changed count, buffered because a large command updates the same block
   // hundreds of times in a row and only the final value needs to be written.
-  private byte @Nullable [] dirtyFence;
+  private byte @Nullable [] dirtyFenceKey;
   private int dirtyCount;
 
   /// Loads the counts visible to `batch`.
-  public BlockCountTracker(StateBatch batch, int target) {
+  public BlockCountTracker(StateBatch batch, int targetBlockKeys) {
     this.batch = batch;
-    this.target = target;
+    this.targetBlockKeys = targetBlockKeys;
     this.chunks = load(batch);
-    this.published = freeze(chunks);
+    this.publishedCounts = freeze(chunks);
   }
 
   private static List<BlockChunk> load(StateView view) {
     List<BlockChunk> chunks = new ArrayList<>();
     BlockChunk current = BlockChunk.empty();
-    try (RowCursor rows = view.scan(ColumnFamily.COUNT, FIRST_FENCE, null)) {
+    try (RowCursor rows = view.scan(ColumnFamily.COUNT, FIRST_FENCE_KEY, null)) {
       while (rows.isValid()) {
-        if (current.size() == LOADED_CHUNK_BLOCKS) {
+        if (current.size() == INITIAL_BLOCKS_PER_CHUNK) {
           chunks.add(current);
           current = BlockChunk.empty();
         }
@@ -52,7 +52,7 @@ public final class BlockCountTracker implements KeyCounter {
       }
     }
     if (current.size() == 0 && chunks.isEmpty()) {
-      current.insert(0, FIRST_FENCE, 0);
+      current.insert(0, FIRST_FENCE_KEY, 0);
     }
     if (current.size() > 0) {
       chunks.add(current);
@@ -62,18 +62,18 @@ public final class BlockCountTracker implements KeyCounter {
 
   private static int parseCount(byte[] value) {
     ByteReader in = new ByteReader(value, 0, value.length);
-    int count = in.varint31();
+    int count = in.readVarint31();
     in.expectEnd();
     return count;
   }
 
   @Override
   public void onKeyCreated(byte[] key) {
-    int chunk = chunkOf(key);
-    BlockChunk blocks = writable(chunk);
-    int block = blocks.blockOf(key);
+    int chunk = findChunk(key);
+    BlockChunk blocks = mutableChunk(chunk);
+    int block = blocks.findBlock(key);
     blocks.add(block, 1);
-    if (blocks.count(block) > 2 * target) {
+    if (blocks.count(block) > 2 * targetBlockKeys) {
       split(chunk, block);
     } else {
       markDirty(blocks, block);
@@ -82,22 +82,22 @@ public final class BlockCountTracker implements KeyCounter {
 
   @Override
   public void onKeyRemoved(byte[] key) {
-    int chunk = chunkOf(key);
-    BlockChunk blocks = writable(chunk);
-    int block = blocks.blockOf(key);
+    int chunk = findChunk(key);
+    BlockChunk blocks = mutableChunk(chunk);
+    int block = blocks.findBlock(key);
     blocks.add(block, -1);
     int left = blocks.count(block);
     Invariant.check(left >= 0, "negative block count: %d", left);
-    if (left > target / 2 || !mergeLeft(chunk, block)) {
+    if (left > targetBlockKeys / 2 || !mergeLeft(chunk, block)) {
       markDirty(blocks, block);
     }
   }
 
   private void split(int chunk, int block) {
-    BlockChunk blocks = writable(chunk);
+    BlockChunk blocks = mutableChunk(chunk);
     int total = blocks.count(block);
     int left = total / 2;
-    byte[] median = medianKey(blocks.fence(block), fenceAfter(chunk, block), left, total);
+    byte[] median = medianKey(blocks.fenceKey(block), nextFenceKey(chunk, block), left, total);
     blocks.add(block, left - total);
     blocks.insert(block + 1, median, total - left);
     markDirty(blocks, block);
@@ -110,10 +110,10 @@ public final class BlockCountTracker implements KeyCounter {
   }
 
   /// Returns the key at `position` in a block, which must contain exactly `total` keys.
-  private byte[] medianKey(byte[] fence, byte @Nullable [] end, int position, int total) {
-    byte[] median = FIRST_FENCE;
+  private byte[] medianKey(byte[] fenceKey, byte @Nullable [] end, int position, int total) {
+    byte[] median = FIRST_FENCE_KEY;
     int scanned = 0;
-    try (RowCursor rows = batch.scan(ColumnFamily.LATEST, fence, end)) {
+    try (RowCursor rows = batch.scan(ColumnFamily.LATEST, fenceKey, end)) {
       while (rows.isValid()) {
         if (scanned == position) {
           median = rows.key();
@@ -133,16 +133,16 @@ public final class BlockCountTracker implements KeyCounter {
     if (leftChunk < 0) {
       return false;
     }
-    BlockChunk blocks = writable(chunk);
+    BlockChunk blocks = mutableChunk(chunk);
     int leftBlock = block > 0 ? block - 1 : chunks.get(leftChunk).size() - 1;
     int count = blocks.count(block);
-    if (count > 0 && chunks.get(leftChunk).count(leftBlock) + count > target) {
+    if (count > 0 && chunks.get(leftChunk).count(leftBlock) + count > targetBlockKeys) {
       return false;
     }
-    BlockChunk left = writable(leftChunk);
+    BlockChunk left = mutableChunk(leftChunk);
     left.add(leftBlock, count);
     markDirty(left, leftBlock);
-    batch.remove(ColumnFamily.COUNT, blocks.fence(block));
+    batch.remove(ColumnFamily.COUNT, blocks.fenceKey(block));
     blocks.remove(block);
     if (blocks.size() == 0) {
       chunks.remove(chunk);
@@ -151,42 +151,42 @@ public final class BlockCountTracker implements KeyCounter {
   }
 
   private void markDirty(BlockChunk blocks, int block) {
-    byte[] fence = blocks.fence(block);
-    if (!Arrays.equals(fence, dirtyFence)) {
+    byte[] fenceKey = blocks.fenceKey(block);
+    if (!Arrays.equals(fenceKey, dirtyFenceKey)) {
       flush();
-      dirtyFence = fence;
+      dirtyFenceKey = fenceKey;
     }
     dirtyCount = blocks.count(block);
   }
 
   /// Adds the buffered count to the batch. Must be called before the batch is written.
   public void flush() {
-    if (dirtyFence != null) {
-      batch.put(ColumnFamily.COUNT, dirtyFence, encode(dirtyCount));
-      dirtyFence = null;
+    if (dirtyFenceKey != null) {
+      batch.put(ColumnFamily.COUNT, dirtyFenceKey, encode(dirtyCount));
+      dirtyFenceKey = null;
     }
   }
 
   static byte[] encode(int count) {
     ByteWriter out = new ByteWriter(ByteWriter.varintSize(count));
-    out.varint(count);
+    out.writeVarint(count);
     return out.finish();
   }
 
-  private byte @Nullable [] fenceAfter(int chunk, int block) {
+  private byte @Nullable [] nextFenceKey(int chunk, int block) {
     BlockChunk blocks = chunks.get(chunk);
     if (block + 1 < blocks.size()) {
-      return blocks.fence(block + 1);
+      return blocks.fenceKey(block + 1);
     }
-    return chunk + 1 < chunks.size() ? chunks.get(chunk + 1).fence(0) : null;
+    return chunk + 1 < chunks.size() ? chunks.get(chunk + 1).fenceKey(0) : null;
   }
 
-  private int chunkOf(byte[] key) {
+  private int findChunk(byte[] key) {
     int low = 0;
     int high = chunks.size() - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(chunks.get(middle).fence(0), key) <= 0) {
+      if (Arrays.compareUnsigned(chunks.get(middle).fenceKey(0), key) <= 0) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -195,7 +195,7 @@ public final class BlockCountTracker implements KeyCounter {
     return high;
   }
 
-  private BlockChunk writable(int chunk) {
+  private BlockChunk mutableChunk(int chunk) {
     changed = true;
     BlockChunk blocks = chunks.get(chunk);
     if (!blocks.isShared()) {
@@ -208,16 +208,16 @@ public final class BlockCountTracker implements KeyCounter {
 
   /// Returns the current counts for reads within the batch. The result must not be retained.
   public BlockCounts current() {
-    return changed ? new BlockCounts(chunks) : published;
+    return changed ? new BlockCounts(chunks) : publishedCounts;
   }
 
   /// Returns an immutable snapshot of the current counts.
   public BlockCounts publish() {
     if (changed) {
-      published = freeze(chunks);
+      publishedCounts = freeze(chunks);
       changed = false;
     }
-    return published;
+    return publishedCounts;
   }
 
   private static BlockCounts freeze(List<BlockChunk> chunks) {
@@ -229,9 +229,9 @@ public final class BlockCountTracker implements KeyCounter {
 
   /// Reverts to the last published counts.
   public void revert() {
-    dirtyFence = null;
+    dirtyFenceKey = null;
     if (changed) {
-      chunks = new ArrayList<>(List.of(published.chunks()));
+      chunks = new ArrayList<>(List.of(publishedCounts.chunks()));
       changed = false;
     }
   }

@@ -25,32 +25,32 @@ public final class BlockCounts {
     if (!KeyLayout.isBefore(from, end)) {
       return 0;
     }
-    int chunk = chunkOf(from);
-    int block = chunks[chunk].blockOf(from);
+    int chunk = findChunk(from);
+    int block = chunks[chunk].findBlock(from);
     long count = 0;
-    if (!Arrays.equals(chunks[chunk].fence(block), from)) {
-      byte[] next = fenceAfter(chunk, block);
+    if (!Arrays.equals(chunks[chunk].fenceKey(block), from)) {
+      byte[] next = nextFenceKey(chunk, block);
       if (next == null || !KeyLayout.isBefore(next, end)) {
-        return scan(view, from, end);
+        return countByScan(view, from, end);
       }
-      count += scan(view, from, next);
+      count += countByScan(view, from, next);
       block++;
     }
-    return count + countFromFence(view, chunk, block, end);
+    return count + countFromBlock(view, chunk, block, end);
   }
 
   /// Returns whether the blocks overlapping `[from, end)` contain at least `keys` live keys. Does
   /// not scan.
   public boolean mightContainAtLeast(byte[] from, byte @Nullable [] end, int keys) {
-    int chunk = chunkOf(from);
-    int block = chunks[chunk].blockOf(from);
+    int chunk = findChunk(from);
+    int block = chunks[chunk].findBlock(from);
     long count = 0;
     while (count < keys && chunk < chunks.length) {
       BlockChunk blocks = chunks[chunk];
       if (block == blocks.size()) {
         chunk++;
         block = 0;
-      } else if (KeyLayout.isBefore(blocks.fence(block), end)) {
+      } else if (KeyLayout.isBefore(blocks.fenceKey(block), end)) {
         count += blocks.count(block);
         block++;
       } else {
@@ -62,22 +62,22 @@ public final class BlockCounts {
 
   /// Counts from the start of a block to `end`. `startBlock` can be one past the last block of its
   /// chunk.
-  private long countFromFence(
+  private long countFromBlock(
       StateView view, int startChunk, int startBlock, byte @Nullable [] end) {
     long count = 0;
     int block = startBlock;
     for (int chunk = startChunk; chunk < chunks.length; chunk++) {
       BlockChunk blocks = chunks[chunk];
-      if (block == 0 && endsWithin(fenceAfter(chunk, blocks.size() - 1), end)) {
+      if (block == 0 && endsWithin(nextFenceKey(chunk, blocks.size() - 1), end)) {
         count += blocks.sum();
         continue;
       }
       for (; block < blocks.size(); block++) {
-        if (!KeyLayout.isBefore(blocks.fence(block), end)) {
+        if (!KeyLayout.isBefore(blocks.fenceKey(block), end)) {
           return count;
         }
-        if (!endsWithin(fenceAfter(chunk, block), end)) {
-          return count + scan(view, blocks.fence(block), end);
+        if (!endsWithin(nextFenceKey(chunk, block), end)) {
+          return count + countByScan(view, blocks.fenceKey(block), end);
         }
         count += blocks.count(block);
       }
@@ -86,24 +86,24 @@ public final class BlockCounts {
     return count;
   }
 
-  /// Returns whether the blocks before `fence` lie entirely below `end`; `null` means unbounded.
-  private static boolean endsWithin(byte @Nullable [] fence, byte @Nullable [] end) {
-    return end == null || (fence != null && Arrays.compareUnsigned(fence, end) <= 0);
+  /// Returns whether the blocks before `fenceKey` lie entirely below `end`; `null` means unbounded.
+  private static boolean endsWithin(byte @Nullable [] fenceKey, byte @Nullable [] end) {
+    return end == null || (fenceKey != null && Arrays.compareUnsigned(fenceKey, end) <= 0);
   }
 
-  private byte @Nullable [] fenceAfter(int chunk, int block) {
+  private byte @Nullable [] nextFenceKey(int chunk, int block) {
     if (block + 1 < chunks[chunk].size()) {
-      return chunks[chunk].fence(block + 1);
+      return chunks[chunk].fenceKey(block + 1);
     }
-    return chunk + 1 < chunks.length ? chunks[chunk + 1].fence(0) : null;
+    return chunk + 1 < chunks.length ? chunks[chunk + 1].fenceKey(0) : null;
   }
 
-  private int chunkOf(byte[] key) {
+  private int findChunk(byte[] key) {
     int low = 0;
     int high = chunks.length - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(chunks[middle].fence(0), key) <= 0) {
+      if (Arrays.compareUnsigned(chunks[middle].fenceKey(0), key) <= 0) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -112,7 +112,7 @@ public final class BlockCounts {
     return high;
   }
 
-  private static long scan(StateView view, byte[] from, byte @Nullable [] end) {
+  private static long countByScan(StateView view, byte[] from, byte @Nullable [] end) {
     long count = 0;
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, from, end)) {
       while (rows.isValid()) {

@@ -24,16 +24,16 @@ final class ByteReader {
     return end;
   }
 
-  int u8() {
-    require(1);
+  int readUnsignedByte() {
+    checkRemaining(1);
     return bytes[position++] & 0xff;
   }
 
   /// Reads a canonical unsigned LEB128 value of at most 63 bits.
-  long varint() {
+  long readVarint() {
     long value = 0;
     for (int shift = 0; shift < 7 * MAX_VARINT_BYTES; shift += 7) {
-      int next = u8();
+      int next = readUnsignedByte();
       value |= (long) (next & 0x7f) << shift;
       if (next < 0x80) {
         if (value < 0 || (next == 0 && shift > 0)) {
@@ -45,16 +45,16 @@ final class ByteReader {
     throw StorageException.corruption("varint longer than %d bytes", MAX_VARINT_BYTES);
   }
 
-  int varint31() {
-    long value = varint();
+  int readVarint31() {
+    long value = readVarint();
     if (value > Integer.MAX_VALUE) {
       throw StorageException.corruption("varint %d does not fit in 31 bits", value);
     }
     return (int) value;
   }
 
-  long fixed64() {
-    require(Long.BYTES);
+  long readFixed64() {
+    checkRemaining(Long.BYTES);
     long value = KeyLayout.getFixed64(bytes, position);
     position += Long.BYTES;
     return value;
@@ -62,7 +62,7 @@ final class ByteReader {
 
   /// Skips `length` bytes and returns their start offset.
   int skip(int length) {
-    require(length);
+    checkRemaining(length);
     int from = position;
     position += length;
     return from;
@@ -74,7 +74,7 @@ final class ByteReader {
     }
   }
 
-  private void require(int length) {
+  private void checkRemaining(int length) {
     if (length > end - position) {
       throw StorageException.corruption(
           "truncated value: %d bytes required, %d remaining", length, end - position);

@@ -16,11 +16,11 @@ final class ByteWriter {
     return value == 0 ? 1 : (Long.SIZE - Long.numberOfLeadingZeros(value) + 6) / 7;
   }
 
-  void u8(int value) {
+  void writeByte(int value) {
     bytes[position++] = (byte) value;
   }
 
-  void varint(long value) {
+  void writeVarint(long value) {
     long remaining = value;
     while (remaining >= 0x80) {
       bytes[position++] = (byte) (remaining | 0x80);
@@ -29,17 +29,17 @@ final class ByteWriter {
     bytes[position++] = (byte) remaining;
   }
 
-  void fixed64(long value) {
+  void writeFixed64(long value) {
     KeyLayout.putFixed64(bytes, position, value);
     position += Long.BYTES;
   }
 
-  void raw(byte[] source, int from, int to) {
+  void writeBytes(byte[] source, int from, int to) {
     System.arraycopy(source, from, bytes, position, to - from);
     position += to - from;
   }
 
-  void raw(ByteString source) {
+  void writeBytes(ByteString source) {
     source.copyTo(bytes, position);
     position += source.size();
   }

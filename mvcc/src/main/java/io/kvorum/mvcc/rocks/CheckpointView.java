@@ -32,7 +32,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
   private CheckpointView(RocksDbConfig config, RocksDB db, List<ColumnFamilyHandle> handles) {
     this.config = config;
     this.db = db;
-    this.families = StateDb.byFamily(handles);
+    this.families = StateDb.indexByFamily(handles);
     this.handles = handles;
   }
 
@@ -98,7 +98,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
         metadata.put(KeyLayout.metaName(rows.key()), rows.value());
       }
     }
-    metadata.remove(KeyLayout.STATE);
+    metadata.remove(KeyLayout.STATE_KEY);
     return metadata;
   }
 
@@ -114,7 +114,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
   @Override
   public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
     ReadOptions options = new ReadOptions().setFillCache(false);
-    return DbCursor.of(
+    return DbCursor.open(
         db,
         requireNonNull(families.get(columnFamily)),
         from,

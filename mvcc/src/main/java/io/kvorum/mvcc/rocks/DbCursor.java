@@ -36,7 +36,7 @@ final class DbCursor implements RowCursor {
   }
 
   /// Opens a cursor positioned at the first row of `[from, end)`. Takes ownership of `options`.
-  static DbCursor of(
+  static DbCursor open(
       RocksDB db,
       ColumnFamilyHandle family,
       byte[] from,

@@ -56,10 +56,10 @@ final class ExternalSstFile implements AutoCloseable {
   }
 
   /// Copies bytes to a direct buffer, which RocksDB can read without another copy.
-  private static ByteBuffer toDirect(ByteBuffer bytes, ByteBuffer reusable) {
+  private static ByteBuffer toDirect(ByteBuffer bytes, ByteBuffer buffer) {
     ByteBuffer copy =
-        bytes.remaining() <= reusable.capacity()
-            ? reusable.clear()
+        bytes.remaining() <= buffer.capacity()
+            ? buffer.clear()
             : ByteBuffer.allocateDirect(bytes.remaining());
     return copy.put(bytes).flip();
   }

@@ -7,20 +7,20 @@ import java.util.function.Consumer;
 /// Latches a store's first failure. Every storage error is reported here before it is thrown, so
 /// the member stops no matter how the caller handles the exception (decision 41). Thread-safe.
 public final class FailureLatch {
-  private final CompletableFuture<Throwable> first = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> firstFailure = new CompletableFuture<>();
 
   /// Records a failure and notifies the listeners. Only the first call has any effect.
   public void report(Throwable failure) {
-    first.complete(failure);
+    firstFailure.complete(failure);
   }
 
   /// Registers a listener for the first failure. It is invoked immediately if one has already
   /// occurred.
-  public void onFailure(Consumer<Throwable> listener) {
-    var unused = first.thenAccept(listener);
+  public void addListener(Consumer<Throwable> listener) {
+    var unused = firstFailure.thenAccept(listener);
   }
 
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(first.getNow(null));
+    return Optional.ofNullable(firstFailure.getNow(null));
   }
 }

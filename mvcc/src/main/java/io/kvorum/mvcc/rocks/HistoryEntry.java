@@ -18,35 +18,35 @@ public final class HistoryEntry {
 
   /// The fixed overhead charged per history entry and per live key (spec/mvcc.md §8). Part of the
   /// format.
-  static final int ROW_COST = 64;
+  static final int ROW_OVERHEAD_BYTES = 64;
 
-  private final long main;
-  private final int sub;
-  private final long cumulativeCost;
+  private final long mainRevision;
+  private final int subRevision;
+  private final long cumulativeSize;
   private final byte[] key;
   private final StoredRecord newRecord;
   private final @Nullable StoredRecord oldRecord;
 
   private HistoryEntry(byte[] rowKey, byte[] value) {
-    this.main = KeyLayout.historyMain(rowKey);
-    this.sub = KeyLayout.historySub(rowKey);
+    this.mainRevision = KeyLayout.parseMainRevision(rowKey);
+    this.subRevision = KeyLayout.parseSubRevision(rowKey);
     ByteReader in = new ByteReader(value, 0, value.length);
-    int flags = in.u8();
+    int flags = in.readUnsignedByte();
     if ((flags & ~OLD_PRESENT) != 0) {
       throw StorageException.corruption(
-          "history entry %d.%d has invalid flags %02x", main, sub, flags);
+          "history entry %d.%d has invalid flags %02x", mainRevision, subRevision, flags);
     }
-    this.cumulativeCost = in.varint();
-    int keySize = in.varint31();
+    this.cumulativeSize = in.readVarint();
+    int keySize = in.readVarint31();
     int keyOffset = in.skip(keySize);
     this.key = Arrays.copyOfRange(value, keyOffset, keyOffset + keySize);
-    int newSize = in.varint31();
+    int newSize = in.readVarint31();
     int newOffset = in.skip(newSize);
     this.newRecord = StoredRecord.parse(value, newOffset, newOffset + newSize);
-    if (newRecord.modMain() != main || newRecord.modSub() != sub) {
+    if (newRecord.modRevision() != mainRevision || newRecord.modSubRevision() != subRevision) {
       throw StorageException.corruption(
           "history entry %d.%d does not match record revision %d.%d",
-          main, sub, newRecord.modMain(), newRecord.modSub());
+          mainRevision, subRevision, newRecord.modRevision(), newRecord.modSubRevision());
     }
     if (flags == OLD_PRESENT) {
       this.oldRecord = StoredRecord.parse(value, in.position(), in.end());
@@ -60,54 +60,55 @@ public final class HistoryEntry {
     return new HistoryEntry(rowKey, value);
   }
 
-  /// Encodes an entry. `cumulativeCost` must already include the size of this entry.
+  /// Encodes an entry. `cumulativeSize` must already include the size of this entry.
   public static byte[] encode(
-      long cumulativeCost, byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
+      long cumulativeSize, byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
     int size =
         1
-            + ByteWriter.varintSize(cumulativeCost)
+            + ByteWriter.varintSize(cumulativeSize)
             + ByteWriter.varintSize(key.length)
             + key.length
             + ByteWriter.varintSize(newRecord.encodedSize())
             + newRecord.encodedSize()
             + (oldRecord == null ? 0 : oldRecord.encodedSize());
     ByteWriter out = new ByteWriter(size);
-    out.u8(oldRecord == null ? 0 : OLD_PRESENT);
-    out.varint(cumulativeCost);
-    out.varint(key.length);
-    out.raw(key, 0, key.length);
-    out.varint(newRecord.encodedSize());
-    out.raw(newRecord.bytes(), newRecord.from(), newRecord.to());
+    out.writeByte(oldRecord == null ? 0 : OLD_PRESENT);
+    out.writeVarint(cumulativeSize);
+    out.writeVarint(key.length);
+    out.writeBytes(key, 0, key.length);
+    out.writeVarint(newRecord.encodedSize());
+    out.writeBytes(newRecord.bytes(), newRecord.from(), newRecord.to());
     if (oldRecord != null) {
-      out.raw(oldRecord.bytes(), oldRecord.from(), oldRecord.to());
+      out.writeBytes(oldRecord.bytes(), oldRecord.from(), oldRecord.to());
     }
     return out.finish();
   }
 
   /// Re-encodes this entry without the replaced record.
   public byte[] encodeWithoutOldRecord() {
-    return encode(cumulativeCost, key, newRecord, null);
+    return encode(cumulativeSize, key, newRecord, null);
   }
 
   /// Returns an entry's contribution to the history size (spec/mvcc.md §8), based on logical rather
   /// than encoded lengths.
-  public static long cost(byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
-    return ROW_COST
+  public static long logicalSize(
+      byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
+    return ROW_OVERHEAD_BYTES
         + (long) key.length
         + newRecord.valueSize()
         + (oldRecord == null ? 0 : oldRecord.valueSize());
   }
 
-  public long main() {
-    return main;
+  public long mainRevision() {
+    return mainRevision;
   }
 
-  public int sub() {
-    return sub;
+  public int subRevision() {
+    return subRevision;
   }
 
-  public long cumulativeCost() {
-    return cumulativeCost;
+  public long cumulativeSize() {
+    return cumulativeSize;
   }
 
   /// Returns the user key, which must not be modified.

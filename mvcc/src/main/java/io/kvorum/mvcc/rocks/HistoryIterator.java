@@ -10,29 +10,29 @@ public final class HistoryIterator implements AutoCloseable {
   private static final long FIRST_REVISION = 2;
 
   private final RowCursor rows;
-  private final long lastMain;
+  private final long lastRevision;
 
   // The next row must be (mainRevision, subRevision) or, if that revision is complete,
   // (mainRevision + 1, 0).
-  private long main;
-  private int sub;
+  private long mainRevision;
+  private int subRevision;
   private boolean started;
 
-  HistoryIterator(StateView view, long from, long endMain, int endSub) {
+  HistoryIterator(StateView view, long from, long endRevision, int endSubRevision) {
     this(
         view.scan(
             ColumnFamily.HISTORY,
             KeyLayout.historyKey(Math.max(from, FIRST_REVISION), 0),
-            KeyLayout.historyKey(endMain, endSub)),
+            KeyLayout.historyKey(endRevision, endSubRevision)),
         Math.max(from, FIRST_REVISION),
-        endSub > 0 ? endMain : endMain - 1);
+        endSubRevision > 0 ? endRevision : endRevision - 1);
   }
 
-  /// Wraps `rows`, which must be positioned at the first entry of `main`.
-  HistoryIterator(RowCursor rows, long main, long lastMain) {
+  /// Wraps `rows`, which must be positioned at the first entry of `mainRevision`.
+  HistoryIterator(RowCursor rows, long mainRevision, long lastRevision) {
     this.rows = rows;
-    this.main = main;
-    this.lastMain = lastMain;
+    this.mainRevision = mainRevision;
+    this.lastRevision = lastRevision;
   }
 
   /// Returns the next entry, or `null` at the end.
@@ -42,23 +42,28 @@ public final class HistoryIterator implements AutoCloseable {
       return null;
     }
     HistoryEntry entry = HistoryEntry.parse(rows.key(), rows.value());
-    boolean isNextSub = entry.main() == main && entry.sub() == sub;
-    boolean isNextMain = started && sub > 0 && entry.main() == main + 1 && entry.sub() == 0;
-    if (!isNextSub && !isNextMain) {
-      throw new HistoryGapException(main, sub);
+    boolean continuesRevision =
+        entry.mainRevision() == mainRevision && entry.subRevision() == subRevision;
+    boolean startsNextRevision =
+        started
+            && subRevision > 0
+            && entry.mainRevision() == mainRevision + 1
+            && entry.subRevision() == 0;
+    if (!continuesRevision && !startsNextRevision) {
+      throw new HistoryGapException(mainRevision, subRevision);
     }
-    main = entry.main();
-    sub = entry.sub() + 1;
+    mainRevision = entry.mainRevision();
+    subRevision = entry.subRevision() + 1;
     started = true;
     rows.next();
     return entry;
   }
 
   private void checkComplete() {
-    boolean empty = !started && main > lastMain;
-    boolean complete = started && main == lastMain;
+    boolean empty = !started && mainRevision > lastRevision;
+    boolean complete = started && mainRevision == lastRevision;
     if (!empty && !complete) {
-      throw new HistoryGapException(main, sub);
+      throw new HistoryGapException(mainRevision, subRevision);
     }
   }
 

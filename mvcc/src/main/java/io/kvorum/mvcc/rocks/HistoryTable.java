@@ -9,12 +9,13 @@ public final class HistoryTable {
     this.view = view;
   }
 
-  /// Returns the entry at (`main`, `sub`). Throws [HistoryGapException] if it is missing.
-  public HistoryEntry entry(long main, int sub) {
-    byte[] rowKey = KeyLayout.historyKey(main, sub);
+  /// Returns the entry at (`mainRevision`, `subRevision`). Throws [HistoryGapException] if it is
+  /// missing.
+  public HistoryEntry entry(long mainRevision, int subRevision) {
+    byte[] rowKey = KeyLayout.historyKey(mainRevision, subRevision);
     byte[] value = view.get(ColumnFamily.HISTORY, rowKey);
     if (value == null) {
-      throw new HistoryGapException(main, sub);
+      throw new HistoryGapException(mainRevision, subRevision);
     }
     return HistoryEntry.parse(rowKey, value);
   }
@@ -24,9 +25,9 @@ public final class HistoryTable {
     return new HistoryIterator(view, from, last + 1, 0);
   }
 
-  /// Scans from main revision `from` up to (`endMain`, `endSub`), exclusive. The applier needs this
-  /// bound because a crash can leave rows beyond its current position (mvcc-W3).
-  public HistoryIterator scanUpTo(long from, long endMain, int endSub) {
-    return new HistoryIterator(view, from, endMain, endSub);
+  /// Scans from main revision `from` up to (`endRevision`, `endSubRevision`), exclusive. The
+  /// applier needs this bound because a crash can leave rows beyond its current position (mvcc-W3).
+  public HistoryIterator scanUpTo(long from, long endRevision, int endSubRevision) {
+    return new HistoryIterator(view, from, endRevision, endSubRevision);
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 public final class KeyLayout {
   /// The key of the [StateRecord] in the `meta` column family.
-  public static final String STATE = "state";
+  public static final String STATE_KEY = "state";
 
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -27,19 +27,19 @@ public final class KeyLayout {
 
   private KeyLayout() {}
 
-  public static byte[] historyKey(long main, int sub) {
+  public static byte[] historyKey(long mainRevision, int subRevision) {
     byte[] key = new byte[HISTORY_KEY_BYTES];
-    LONG.set(key, 0, main);
-    INT.set(key, Long.BYTES, sub);
+    LONG.set(key, 0, mainRevision);
+    INT.set(key, Long.BYTES, subRevision);
     return key;
   }
 
-  static long historyMain(byte[] key) {
+  static long parseMainRevision(byte[] key) {
     checkHistoryKey(key);
     return (long) LONG.get(key, 0);
   }
 
-  static int historySub(byte[] key) {
+  static int parseSubRevision(byte[] key) {
     checkHistoryKey(key);
     return (int) INT.get(key, Long.BYTES);
   }
@@ -51,7 +51,7 @@ public final class KeyLayout {
   }
 
   public static byte[] stateKey() {
-    return metaKey(STATE);
+    return metaKey(STATE_KEY);
   }
 
   static byte[] metaKey(String name) {

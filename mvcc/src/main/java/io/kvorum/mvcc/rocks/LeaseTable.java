@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariant: `A`‖id‖k exists if and only if the live record of k references that lease.
 public final class LeaseTable {
-  private static final int FORMAT = 1;
-  private static final int FIELDS = 3;
-  private static final byte[] ATTACHED = {1};
+  private static final int FORMAT_VERSION = 1;
+  private static final int FIELD_COUNT = 3;
+  private static final byte[] ATTACHMENT_VALUE = {1};
   private static final byte[] LEASES_START = {'L'};
   private static final byte[] LEASES_END = {'L' + 1};
 
@@ -31,11 +31,11 @@ public final class LeaseTable {
   }
 
   public static void put(StateBatch batch, Row lease) {
-    ByteWriter out = new ByteWriter(1 + FIELDS * Long.BYTES);
-    out.u8(FORMAT);
-    out.fixed64(lease.ttlSeconds());
-    out.fixed64(lease.remainingMillis());
-    out.fixed64(lease.generation());
+    ByteWriter out = new ByteWriter(1 + FIELD_COUNT * Long.BYTES);
+    out.writeByte(FORMAT_VERSION);
+    out.writeFixed64(lease.ttlSeconds());
+    out.writeFixed64(lease.remainingMillis());
+    out.writeFixed64(lease.generation());
     batch.put(ColumnFamily.LEASE, KeyLayout.leaseKey(lease.id()), out.finish());
   }
 
@@ -48,7 +48,7 @@ public final class LeaseTable {
     List<Row> leases = new ArrayList<>();
     try (RowCursor rows = rows(view)) {
       for (; rows.isValid(); rows.next()) {
-        leases.add(current(rows));
+        leases.add(decodeRow(rows));
       }
     }
     return leases;
@@ -60,12 +60,12 @@ public final class LeaseTable {
   }
 
   /// Decodes the current row of a cursor from [#rows].
-  public static Row current(RowCursor rows) {
+  public static Row decodeRow(RowCursor rows) {
     return parse(KeyLayout.leaseId(rows.key()), rows.value());
   }
 
   public static void attach(WritableView batch, long leaseId, byte[] userKey) {
-    batch.put(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHED);
+    batch.put(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHMENT_VALUE);
   }
 
   public static void detach(WritableView batch, long leaseId, byte[] userKey) {
@@ -74,7 +74,7 @@ public final class LeaseTable {
 
   /// Returns the range of attachment rows for the keys in (`after`, `last`]. A `null` lower bound
   /// starts at the first key.
-  public static RowRange attachments(long leaseId, byte @Nullable [] after, byte[] last) {
+  public static RowRange attachmentRange(long leaseId, byte @Nullable [] after, byte[] last) {
     return new RowRange(ColumnFamily.LEASE, startAfter(leaseId, after), startAfter(leaseId, last));
   }
 
@@ -146,11 +146,11 @@ public final class LeaseTable {
 
   private static Row parse(long id, byte[] value) {
     ByteReader in = new ByteReader(value, 0, value.length);
-    int format = in.u8();
-    if (format != FORMAT) {
+    int format = in.readUnsignedByte();
+    if (format != FORMAT_VERSION) {
       throw StorageException.corruption("unknown lease format %d", format);
     }
-    Row lease = new Row(id, in.fixed64(), in.fixed64(), in.fixed64());
+    Row lease = new Row(id, in.readFixed64(), in.readFixed64(), in.readFixed64());
     in.expectEnd();
     return lease;
   }

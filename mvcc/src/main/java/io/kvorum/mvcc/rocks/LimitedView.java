@@ -9,8 +9,8 @@ final class LimitedView implements StateView {
   private final StateDb db;
   private final ReadOptions options;
   private final ReadLimit limit;
-  private int rows;
-  private long bytes;
+  private int rowsRead;
+  private long bytesRead;
 
   /// @param options selects the snapshot and read tier; the caller retains ownership
   LimitedView(StateDb db, ReadOptions options, ReadLimit limit) {
@@ -35,17 +35,17 @@ final class LimitedView implements StateView {
   }
 
   private void countRow() {
-    if (++rows > limit.rows()) {
+    if (++rowsRead > limit.rows()) {
       throw new ReadLimit.ExceededException();
     }
   }
 
-  private byte[] countBytes(byte[] copy) {
-    bytes += copy.length;
-    if (bytes > limit.bytes()) {
+  private byte[] countBytes(byte[] data) {
+    bytesRead += data.length;
+    if (bytesRead > limit.bytes()) {
       throw new ReadLimit.ExceededException();
     }
-    return copy;
+    return data;
   }
 
   private final class Cursor implements RowCursor {

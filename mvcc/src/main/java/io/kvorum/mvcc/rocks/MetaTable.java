@@ -28,7 +28,7 @@ public final class MetaTable {
 
   private static byte[] validatedKey(String name) {
     Invariant.check(
-        !name.isEmpty() && !name.equals(KeyLayout.STATE), "the name '%s' is reserved", name);
+        !name.isEmpty() && !name.equals(KeyLayout.STATE_KEY), "the name '%s' is reserved", name);
     return KeyLayout.metaKey(name);
   }
 }

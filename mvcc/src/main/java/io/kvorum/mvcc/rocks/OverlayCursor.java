@@ -6,78 +6,77 @@ import org.jspecify.annotations.Nullable;
 /// Merges stored rows with the current batch's pending rows. A pending put shadows the stored row
 /// with the same key, and a pending delete hides it.
 final class OverlayCursor implements RowCursor {
-  private final RowCursor stored;
+  private final RowCursor base;
   private final PendingRows pending;
   private final int pendingEnd;
   private int pendingRow;
 
   // The current stored key, or null once exhausted. Cached so that each key is copied only once.
-  private byte @Nullable [] storedKey;
-  private boolean onPending;
+  private byte @Nullable [] baseKey;
+  private boolean isOnPendingRow;
 
   /// @param first the first visible pending row
   /// @param end the exclusive end of the visible pending rows
-  OverlayCursor(RowCursor stored, PendingRows pending, int first, int end) {
-    this.stored = stored;
+  OverlayCursor(RowCursor base, PendingRows pending, int first, int end) {
+    this.base = base;
     this.pending = pending;
     this.pendingRow = first;
     this.pendingEnd = end;
-    this.storedKey = stored.isValid() ? stored.key() : null;
+    this.baseKey = base.isValid() ? base.key() : null;
     findNextVisible();
   }
 
   /// Positions the cursor on the smaller of the two current keys, skipping deleted rows.
   private void findNextVisible() {
     while (pendingRow < pendingEnd) {
-      int order =
-          storedKey == null ? -1 : Arrays.compareUnsigned(pending.key(pendingRow), storedKey);
+      int order = baseKey == null ? -1 : Arrays.compareUnsigned(pending.key(pendingRow), baseKey);
       if (order > 0) {
-        onPending = false;
+        isOnPendingRow = false;
         return;
       }
       if (order == 0) {
-        advanceStored();
+        advanceBase();
       }
       if (!StateBatch.isRemoved(pending.value(pendingRow))) {
-        onPending = true;
+        isOnPendingRow = true;
         return;
       }
       pendingRow++;
     }
-    onPending = false;
+    isOnPendingRow = false;
   }
 
   @Override
   public void seek(byte[] key) {
-    stored.seek(key);
-    storedKey = stored.isValid() ? stored.key() : null;
+    base.seek(key);
+    baseKey = base.isValid() ? base.key() : null;
     pendingRow = Math.clamp(pending.ceiling(key), pendingRow, pendingEnd);
     findNextVisible();
   }
 
-  private void advanceStored() {
-    stored.next();
-    storedKey = stored.isValid() ? stored.key() : null;
+  private void advanceBase() {
+    base.next();
+    baseKey = base.isValid() ? base.key() : null;
   }
 
   @Override
   public boolean isValid() {
-    return onPending || storedKey != null;
+    return isOnPendingRow || baseKey != null;
   }
 
   @Override
   public void next() {
-    if (onPending) {
+    if (isOnPendingRow) {
       pendingRow++;
     } else {
-      advanceStored();
+      advanceBase();
     }
     findNextVisible();
   }
 
   @Override
   public byte[] key() {
-    byte[] key = onPending ? pending.key(pendingRow) : storedKey;
+    byte[] key = isOnPendingRow ? pending.key(pendingRow) : baseKey;
     if (key == null) {
       throw new IllegalStateException("the cursor is exhausted");
     }
@@ -86,11 +85,11 @@ final class OverlayCursor implements RowCursor {
 
   @Override
   public byte[] value() {
-    return onPending ? pending.value(pendingRow) : stored.value();
+    return isOnPendingRow ? pending.value(pendingRow) : base.value();
   }
 
   @Override
   public void close() {
-    stored.close();
+    base.close();
   }
 }

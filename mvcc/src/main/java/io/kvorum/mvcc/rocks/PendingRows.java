@@ -99,27 +99,27 @@ final class PendingRows {
 
   private void grow() {
     int capacity = 2 * keys.length;
-    keys = withLargerGap(keys, capacity);
-    values = withLargerGap(values, capacity);
+    keys = expand(keys, capacity);
+    values = expand(values, capacity);
     gapEnd += capacity / 2;
   }
 
-  private byte[] @Nullable [] withLargerGap(byte[] @Nullable [] rows, int capacity) {
-    byte[] @Nullable [] larger = Arrays.copyOf(rows, capacity);
+  private byte[] @Nullable [] expand(byte[] @Nullable [] rows, int capacity) {
+    byte[] @Nullable [] expanded = Arrays.copyOf(rows, capacity);
     int tailLength = rows.length - gapEnd;
-    System.arraycopy(rows, gapEnd, larger, capacity - tailLength, tailLength);
-    Arrays.fill(larger, gapEnd, capacity - tailLength, null);
-    return larger;
+    System.arraycopy(rows, gapEnd, expanded, capacity - tailLength, tailLength);
+    Arrays.fill(expanded, gapEnd, capacity - tailLength, null);
+    return expanded;
   }
 
   /// Moves the gap to just before `row`.
   private void moveGap(int row) {
     if (row != gap) {
-      int moved = Math.abs(row - gap);
+      int count = Math.abs(row - gap);
       int from = row < gap ? row : gapEnd;
-      int to = row < gap ? gapEnd - moved : gap;
-      move(keys, from, to, moved);
-      move(values, from, to, moved);
+      int to = row < gap ? gapEnd - count : gap;
+      move(keys, from, to, count);
+      move(values, from, to, count);
       gapEnd += row - gap;
       gap = row;
     }

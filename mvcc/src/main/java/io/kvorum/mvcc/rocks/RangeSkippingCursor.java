@@ -4,54 +4,54 @@ import org.jspecify.annotations.Nullable;
 
 /// A cursor over stored rows that skips the ranges deleted by the current batch.
 final class RangeSkippingCursor implements RowCursor {
-  private final DbCursor stored;
+  private final DbCursor delegate;
   private final RangeTombstones tombstones;
 
-  RangeSkippingCursor(DbCursor stored, RangeTombstones tombstones) {
-    this.stored = stored;
+  RangeSkippingCursor(DbCursor delegate, RangeTombstones tombstones) {
+    this.delegate = delegate;
     this.tombstones = tombstones;
     skipDeleted();
   }
 
   private void skipDeleted() {
-    while (stored.isValid()) {
-      byte @Nullable [] end = tombstones.coveringRangeEnd(stored.key());
+    while (delegate.isValid()) {
+      byte @Nullable [] end = tombstones.coveringRangeEnd(delegate.key());
       if (end == null) {
         return;
       }
-      stored.seek(end);
+      delegate.seek(end);
     }
   }
 
   @Override
   public boolean isValid() {
-    return stored.isValid();
+    return delegate.isValid();
   }
 
   @Override
   public void next() {
-    stored.next();
+    delegate.next();
     skipDeleted();
   }
 
   @Override
   public void seek(byte[] key) {
-    stored.seek(key);
+    delegate.seek(key);
     skipDeleted();
   }
 
   @Override
   public byte[] key() {
-    return stored.key();
+    return delegate.key();
   }
 
   @Override
   public byte[] value() {
-    return stored.value();
+    return delegate.value();
   }
 
   @Override
   public void close() {
-    stored.close();
+    delegate.close();
   }
 }

@@ -17,29 +17,29 @@ final class RangeTombstones {
   /// Adds `[from, end)`, which must not be empty.
   void add(byte[] from, byte[] end) {
     byte[] start = from;
-    byte[] last = end;
-    Map.Entry<byte[], byte[]> before = endByStart.floorEntry(from);
-    if (before != null && !KeyLayout.isBefore(before.getValue(), from)) {
-      start = before.getKey();
+    byte[] mergedEnd = end;
+    Map.Entry<byte[], byte[]> floor = endByStart.floorEntry(from);
+    if (floor != null && !KeyLayout.isBefore(floor.getValue(), from)) {
+      start = floor.getKey();
     }
     NavigableMap<byte[], byte[]> overlapping = endByStart.subMap(start, true, end, true);
     for (byte[] rangeEnd : overlapping.values()) {
-      last = KeyLayout.isBefore(last, rangeEnd) ? rangeEnd : last;
+      mergedEnd = KeyLayout.isBefore(mergedEnd, rangeEnd) ? rangeEnd : mergedEnd;
     }
     overlapping.clear();
-    endByStart.put(start, last);
+    endByStart.put(start, mergedEnd);
   }
 
   /// Coalesces runs of point deletes in `pending` into range tombstones. A run must have at least
   /// `minLength` rows, with no other stored row between them.
   ///
-  /// @param stored the rows that `pending` applies to
-  void coalesce(PendingRows pending, DbCursor stored, int minLength) {
+  /// @param storedRows the rows that `pending` applies to
+  void coalesce(PendingRows pending, DbCursor storedRows, int minLength) {
     if (pending.size() < 2 * uncoalescedRows) {
       return; // avoid repeatedly rescanning rows that never form a run
     }
     List<Run> runs = new ArrayList<>();
-    byte @Nullable [] nextStored = null;
+    byte @Nullable [] nextStoredKey = null;
     int first = 0;
     for (int row = 0; row < pending.size(); row++) {
       byte[] key = pending.key(row);
@@ -47,14 +47,14 @@ final class RangeTombstones {
         first = addRun(runs, first, row, minLength) + 1;
         continue;
       }
-      if (row == first || (nextStored != null && KeyLayout.isBefore(nextStored, key))) {
+      if (row == first || (nextStoredKey != null && KeyLayout.isBefore(nextStoredKey, key))) {
         first = addRun(runs, first, row, minLength);
-        stored.seek(key);
-        nextStored = stored.isValid() ? stored.key() : null;
+        storedRows.seek(key);
+        nextStoredKey = storedRows.isValid() ? storedRows.key() : null;
       }
-      if (Arrays.equals(nextStored, key)) {
-        stored.next();
-        nextStored = stored.isValid() ? stored.key() : null;
+      if (Arrays.equals(nextStoredKey, key)) {
+        storedRows.next();
+        nextStoredKey = storedRows.isValid() ? storedRows.key() : null;
       }
     }
     addRun(runs, first, pending.size(), minLength);

@@ -13,8 +13,8 @@ public final class RevisionEntries implements AutoCloseable {
   private final DbCursor lookupCursor;
   private final HistoryTable table = new HistoryTable(new PointLookupView());
 
-  RevisionEntries(DbCursor scanCursor, DbCursor lookupCursor, long main) {
-    this.scan = new HistoryIterator(scanCursor, main, main);
+  RevisionEntries(DbCursor scanCursor, DbCursor lookupCursor, long revision) {
+    this.scan = new HistoryIterator(scanCursor, revision, revision);
     this.lookupCursor = lookupCursor;
   }
 

@@ -52,7 +52,7 @@ final class RocksDbConfig implements AutoCloseable {
 
   private final Deque<AbstractNativeReference> resources = new ArrayDeque<>();
   private final NativeMemory memory;
-  private final BloomFilter bloom;
+  private final BloomFilter bloomFilter;
   private final DBOptions options;
   private final Map<ColumnFamily, ColumnFamilyOptions> optionsByFamily =
       new EnumMap<>(ColumnFamily.class);
@@ -64,7 +64,7 @@ final class RocksDbConfig implements AutoCloseable {
   RocksDbConfig(NativeMemory memory) {
     this.memory = memory;
     this.memtableBytes = Math.min(MAX_MEMTABLE_BYTES, memory.memtableBytes());
-    this.bloom = register(new BloomFilter(BLOOM_BITS_PER_KEY, false));
+    this.bloomFilter = register(new BloomFilter(BLOOM_BITS_PER_KEY, false));
     this.options = register(new DBOptions());
     options
         .setCreateIfMissing(true)
@@ -114,7 +114,7 @@ final class RocksDbConfig implements AutoCloseable {
 
   /// Options for randomly ordered keys, with point lookups that often miss.
   private ColumnFamilyOptions userKeyOptions() {
-    return commonOptions(tableConfig().setFilterPolicy(bloom))
+    return commonOptions(tableConfig().setFilterPolicy(bloomFilter))
         .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES)
         .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
         .setMemtableWholeKeyFiltering(true);
@@ -122,7 +122,7 @@ final class RocksDbConfig implements AutoCloseable {
 
   /// Options for small column families, whose memtables must not take memory from the large ones.
   private ColumnFamilyOptions smallFamilyOptions() {
-    return commonOptions(tableConfig().setFilterPolicy(bloom))
+    return commonOptions(tableConfig().setFilterPolicy(bloomFilter))
         .setArenaBlockSize(SMALL_ARENA_BLOCK_BYTES);
   }
 
@@ -159,15 +159,16 @@ final class RocksDbConfig implements AutoCloseable {
 
   private ColumnFamilyOptions commonOptions(
       ColumnFamilyOptions options, BlockBasedTableConfig table) {
-    List<CompressionType> perLevel = new ArrayList<>();
+    List<CompressionType> compressionPerLevel = new ArrayList<>();
     for (int level = 0; level < LEVELS; level++) {
-      perLevel.add(level < 2 ? CompressionType.NO_COMPRESSION : CompressionType.LZ4_COMPRESSION);
+      compressionPerLevel.add(
+          level < 2 ? CompressionType.NO_COMPRESSION : CompressionType.LZ4_COMPRESSION);
     }
     return register(options)
         .setTableFormatConfig(table)
         .setWriteBufferSize(memtableBytes)
         .setNumLevels(LEVELS)
-        .setCompressionPerLevel(perLevel);
+        .setCompressionPerLevel(compressionPerLevel);
   }
 
   /// Returns the options for writing an external SST file for ingestion. The caller must close

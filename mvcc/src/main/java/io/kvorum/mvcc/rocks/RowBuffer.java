@@ -21,19 +21,19 @@ import org.jspecify.annotations.Nullable;
 final class RowBuffer {
   private static final ColumnFamily[] FAMILIES = ColumnFamily.values();
   private static final int HASH_MULTIPLIER = 0x9e3779b9;
-  private static final int FREE = 0;
+  private static final int EMPTY_SLOT = 0;
   private static final int ROW_OVERHEAD_BYTES = 48; // per-row overhead in the index arrays
   private static final int INITIAL_BYTES = 1 << 20;
   private static final int INITIAL_CAPACITY = 1 << 10;
 
   private final int limit;
   private byte[] bytes;
-  private int[] starts = new int[INITIAL_CAPACITY];
+  private int[] rowOffsets = new int[INITIAL_CAPACITY];
   private int[] valueOffsets = new int[INITIAL_CAPACITY];
   private long[] slots = new long[2 * INITIAL_CAPACITY]; // key hash 4 B, row 4 B
   private int lastRow;
-  private final BitSet removed = new BitSet(); // deletion markers
-  private final BitSet replaced = new BitSet(); // superseded by a later row
+  private final BitSet deletedRows = new BitSet(); // deletion markers
+  private final BitSet supersededRows = new BitSet(); // superseded by a later row
 
   /// @param limit the soft size limit in bytes, including per-row overhead
   RowBuffer(int limit) {
@@ -47,7 +47,7 @@ final class RowBuffer {
 
   /// Returns whether the row fits. An empty buffer accepts any row.
   boolean hasCapacity(byte[] key, byte[] value) {
-    long size = starts[lastRow + 1] + 1L + key.length + value.length;
+    long size = rowOffsets[lastRow + 1] + 1L + key.length + value.length;
     return lastRow == 0 || size + (long) ROW_OVERHEAD_BYTES * lastRow <= limit;
   }
 
@@ -56,39 +56,39 @@ final class RowBuffer {
   /// @param value [StateBatch#REMOVED] for a delete
   void put(ColumnFamily columnFamily, byte[] key, byte[] value) {
     int row = ++lastRow;
-    if (row + 1 == starts.length) {
+    if (row + 1 == rowOffsets.length) {
       grow();
     }
-    int start = starts[row];
+    int start = rowOffsets[row];
     int valueOffset = start + 1 + key.length;
     int end = valueOffset + value.length;
     if (end > bytes.length) {
       bytes = Arrays.copyOf(bytes, Math.max(end, limit));
     }
-    bytes[start] = idOf(columnFamily);
+    bytes[start] = familyId(columnFamily);
     System.arraycopy(key, 0, bytes, start + 1, key.length);
     System.arraycopy(value, 0, bytes, valueOffset, value.length);
     valueOffsets[row] = valueOffset;
-    starts[row + 1] = end;
-    removed.set(row, isRemoved(value));
+    rowOffsets[row + 1] = end;
+    deletedRows.set(row, isRemoved(value));
 
     int hash = Arrays.hashCode(key);
-    int slot = slotOf(columnFamily, key, hash);
-    if (slots[slot] != FREE) {
-      replaced.set((int) slots[slot]);
+    int slot = findSlot(columnFamily, key, hash);
+    if (slots[slot] != EMPTY_SLOT) {
+      supersededRows.set((int) slots[slot]);
     }
     slots[slot] = (long) hash << Integer.SIZE | row;
   }
 
   @SuppressWarnings("EnumOrdinal") // never persisted
-  private static byte idOf(ColumnFamily columnFamily) {
+  private static byte familyId(ColumnFamily columnFamily) {
     return (byte) columnFamily.ordinal();
   }
 
   /// Returns the slot that holds this key, or the empty slot to insert it into.
-  private int slotOf(ColumnFamily columnFamily, byte[] key, int hash) {
+  private int findSlot(ColumnFamily columnFamily, byte[] key, int hash) {
     int slot = firstSlot(hash);
-    while (slots[slot] != FREE && !matches(slots[slot], columnFamily, key, hash)) {
+    while (slots[slot] != EMPTY_SLOT && !matches(slots[slot], columnFamily, key, hash)) {
       slot = (slot + 1) & (slots.length - 1);
     }
     return slot;
@@ -103,20 +103,20 @@ final class RowBuffer {
       return false;
     }
     int row = (int) slot;
-    int start = starts[row];
-    return bytes[start] == idOf(columnFamily)
+    int start = rowOffsets[row];
+    return bytes[start] == familyId(columnFamily)
         && Arrays.equals(bytes, start + 1, valueOffsets[row], key, 0, key.length);
   }
 
   private void grow() {
-    starts = Arrays.copyOf(starts, 2 * starts.length);
-    valueOffsets = Arrays.copyOf(valueOffsets, starts.length);
+    rowOffsets = Arrays.copyOf(rowOffsets, 2 * rowOffsets.length);
+    valueOffsets = Arrays.copyOf(valueOffsets, rowOffsets.length);
     long[] rows = slots;
-    slots = new long[2 * starts.length];
+    slots = new long[2 * rowOffsets.length];
     for (long row : rows) {
-      if (row != FREE) {
+      if (row != EMPTY_SLOT) {
         int slot = firstSlot((int) (row >> Integer.SIZE));
-        while (slots[slot] != FREE) {
+        while (slots[slot] != EMPTY_SLOT) {
           slot = (slot + 1) & (slots.length - 1);
         }
         slots[slot] = row;
@@ -126,13 +126,13 @@ final class RowBuffer {
 
   /// Returns the key's latest value, [StateBatch#REMOVED], or `null` if it is not in this buffer.
   byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
-    int row = (int) slots[slotOf(columnFamily, key, Arrays.hashCode(key))];
-    if (row == FREE) {
+    int row = (int) slots[findSlot(columnFamily, key, Arrays.hashCode(key))];
+    if (row == EMPTY_SLOT) {
       return null;
     }
-    return removed.get(row)
+    return deletedRows.get(row)
         ? REMOVED
-        : Arrays.copyOfRange(bytes, valueOffsets[row], starts[row + 1]);
+        : Arrays.copyOfRange(bytes, valueOffsets[row], rowOffsets[row + 1]);
   }
 
   /// Ingests the rows into the database as one SST file per column family.
@@ -147,19 +147,19 @@ final class RowBuffer {
   /// Writes one column family's rows, starting at `from`. Returns the start of the next column
   /// family.
   private int writeFamily(StateDb db, int[] rows, int from) {
-    byte family = bytes[starts[rows[from]]];
+    byte family = bytes[rowOffsets[rows[from]]];
     int next = from;
     try (ExternalSstFile file = db.newExternalFile(FAMILIES[family])) {
-      while (next < rows.length && bytes[starts[rows[next]]] == family) {
+      while (next < rows.length && bytes[rowOffsets[rows[next]]] == family) {
         int row = rows[next++];
-        int keyOffset = starts[row] + 1;
+        int keyOffset = rowOffsets[row] + 1;
         int valueOffset = valueOffsets[row];
-        if (removed.get(row)) {
+        if (deletedRows.get(row)) {
           file.remove(Arrays.copyOfRange(bytes, keyOffset, valueOffset));
         } else {
           file.put(
               ByteBuffer.wrap(bytes, keyOffset, valueOffset - keyOffset),
-              ByteBuffer.wrap(bytes, valueOffset, starts[row + 1] - valueOffset));
+              ByteBuffer.wrap(bytes, valueOffset, rowOffsets[row + 1] - valueOffset));
         }
       }
       file.ingest();
@@ -207,22 +207,24 @@ final class RowBuffer {
     int left = start;
     int right = middle;
     for (int i = start; i < end; i++) {
-      boolean isLeft = right == end || (left < middle && compare(from[left], from[right]) < 0);
-      to[i] = isLeft ? from[left++] : from[right++];
+      boolean takeLeft = right == end || (left < middle && compare(from[left], from[right]) < 0);
+      to[i] = takeLeft ? from[left++] : from[right++];
     }
   }
 
   /// Orders by column family, then by key.
   private int compare(int a, int b) {
     return Arrays.compareUnsigned(
-        bytes, starts[a], valueOffsets[a], bytes, starts[b], valueOffsets[b]);
+        bytes, rowOffsets[a], valueOffsets[a], bytes, rowOffsets[b], valueOffsets[b]);
   }
 
   /// Returns the latest row for each key in insertion order, which is often already key order.
   private int[] latestRows() {
-    int[] rows = new int[lastRow - replaced.cardinality()];
+    int[] rows = new int[lastRow - supersededRows.cardinality()];
     int count = 0;
-    for (int row = replaced.nextClearBit(1); row <= lastRow; row = replaced.nextClearBit(row + 1)) {
+    for (int row = supersededRows.nextClearBit(1);
+        row <= lastRow;
+        row = supersededRows.nextClearBit(row + 1)) {
       rows[count++] = row;
     }
     return rows;
@@ -233,9 +235,9 @@ final class RowBuffer {
     if (bytes.length > limit) {
       bytes = new byte[limit];
     }
-    Arrays.fill(slots, FREE);
-    removed.clear();
-    replaced.clear();
+    Arrays.fill(slots, EMPTY_SLOT);
+    deletedRows.clear();
+    supersededRows.clear();
     lastRow = 0;
   }
 }

@@ -51,20 +51,20 @@ public final class SnapshotView implements StateView, AutoCloseable {
 
   /// Returns a single-threaded view of the same snapshot that enforces `limit`. Valid until this
   /// view is closed.
-  public StateView limitedTo(ReadLimit limit) {
+  public StateView withLimit(ReadLimit limit) {
     return new LimitedView(
         db, limit.tier() == ReadLimit.Tier.MEMORY ? cacheOnlyOptions : readOptions, limit);
   }
 
   /// Opens the entries of one main revision for a potentially long read; see [RevisionEntries]. The
   /// result must be closed before this view.
-  public RevisionEntries revision(long main) {
-    byte[] from = KeyLayout.historyKey(main, 0);
-    byte[] end = KeyLayout.historyKey(main + 1, 0);
+  public RevisionEntries openRevision(long mainRevision) {
+    byte[] from = KeyLayout.historyKey(mainRevision, 0);
+    byte[] end = KeyLayout.historyKey(mainRevision + 1, 0);
     return new RevisionEntries(
         db.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end, snapshot),
         db.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end, snapshot),
-        main);
+        mainRevision);
   }
 
   /// Returns the underlying database, which stays open as long as this view does.

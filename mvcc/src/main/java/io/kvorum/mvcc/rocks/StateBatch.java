@@ -65,7 +65,7 @@ public final class StateBatch implements WritableView, AutoCloseable {
 
   /// Returns the database, after waiting for any in-flight spill that could affect this column
   /// family.
-  private StateDb stored(ColumnFamily columnFamily) {
+  private StateDb dbAfterSpills(ColumnFamily columnFamily) {
     if (isSpillable(columnFamily)) {
       spills.await();
     }
@@ -94,7 +94,7 @@ public final class StateBatch implements WritableView, AutoCloseable {
     byte[] value = pending(columnFamily).get(key);
     if (value == null) {
       return rangeTombstones(columnFamily).coveringRangeEnd(key) == null
-          ? stored(columnFamily).get(columnFamily, key)
+          ? dbAfterSpills(columnFamily).get(columnFamily, key)
           : null;
     }
     return isRemoved(value) ? null : value;
@@ -108,24 +108,24 @@ public final class StateBatch implements WritableView, AutoCloseable {
     PendingRows overlay = pending(columnFamily);
     int first = overlay.ceiling(from);
     int last = end == null ? overlay.size() : overlay.ceiling(end);
-    DbCursor all = stored(columnFamily).scan(columnFamily, from, end, null);
+    DbCursor all = dbAfterSpills(columnFamily).scan(columnFamily, from, end, null);
     RangeTombstones tombstones = rangeTombstones(columnFamily);
     RowCursor stored =
         tombstones.overlaps(from, end) ? new RangeSkippingCursor(all, tombstones) : all;
     return first == last ? stored : new OverlayCursor(stored, overlay, first, last);
   }
 
-  /// Returns the last history entry of main revision `main`, or `null` if it has none.
-  public @Nullable HistoryEntry lastHistoryEntry(long main) {
-    byte[] from = KeyLayout.historyKey(main, 0);
-    byte[] end = KeyLayout.historyKey(main + 1, 0);
+  /// Returns the last history entry of main revision `revision`, or `null` if it has none.
+  public @Nullable HistoryEntry lastHistoryEntry(long revision) {
+    byte[] from = KeyLayout.historyKey(revision, 0);
+    byte[] end = KeyLayout.historyKey(revision + 1, 0);
     PendingRows history = pending(ColumnFamily.HISTORY);
     int row = history.ceiling(end) - 1;
     if (row >= 0 && !KeyLayout.isBefore(history.key(row), from)) {
       return HistoryEntry.parse(history.key(row), history.value(row));
     }
     try (RowCursor last =
-        stored(ColumnFamily.HISTORY).seekToLast(ColumnFamily.HISTORY, from, end)) {
+        dbAfterSpills(ColumnFamily.HISTORY).seekToLast(ColumnFamily.HISTORY, from, end)) {
       return last.isValid() ? HistoryEntry.parse(last.key(), last.value()) : null;
     }
   }
@@ -185,7 +185,7 @@ public final class StateBatch implements WritableView, AutoCloseable {
       lastSpilledKey = history.key(history.size() - 1);
     }
     pending.put(ColumnFamily.HISTORY, new PendingRows());
-    PendingRows tombstones = takeSpillableTombstones();
+    PendingRows tombstones = drainSpillableTombstones();
     spills.submit(() -> write(history, tombstones));
     spillableBytes = 0;
     coalesceDeletedRanges();
@@ -195,34 +195,34 @@ public final class StateBatch implements WritableView, AutoCloseable {
 
   private void coalesceDeletedRanges() {
     for (RowRange range : deletedRanges.reversed()) {
-      PendingRows changes = pending(range.columnFamily());
-      int first = changes.ceiling(range.from());
-      int end = changes.ceiling(range.end());
-      if (shouldCoalesce(changes, first, end) && allRemoved(changes, first, end)) {
-        changes.removeRange(first, end);
+      PendingRows rows = pending(range.columnFamily());
+      int first = rows.ceiling(range.from());
+      int end = rows.ceiling(range.end());
+      if (shouldCoalesce(rows, first, end) && allRemoved(rows, first, end)) {
+        rows.removeRange(first, end);
         rangeTombstones(range.columnFamily()).add(range.from(), range.end());
       }
     }
     deletedRanges.clear();
   }
 
-  private boolean shouldCoalesce(PendingRows changes, int first, int end) {
+  private boolean shouldCoalesce(PendingRows rows, int first, int end) {
     return end - first >= minRangeDeleteKeys
-        || IntStream.range(first, end).mapToLong(row -> changes.key(row).length).sum()
+        || IntStream.range(first, end).mapToLong(row -> rows.key(row).length).sum()
             >= MIN_RANGE_DELETE_BYTES;
   }
 
   /// Returns whether all rows in `[first, end)` are still deletes.
-  private static boolean allRemoved(PendingRows changes, int first, int end) {
+  private static boolean allRemoved(PendingRows rows, int first, int end) {
     for (int row = first; row < end; row++) {
-      if (!isRemoved(changes.value(row))) {
+      if (!isRemoved(rows.value(row))) {
         return false;
       }
     }
     return true;
   }
 
-  private PendingRows takeSpillableTombstones() {
+  private PendingRows drainSpillableTombstones() {
     PendingRows all = pending(ColumnFamily.DELETED);
     if (canSpillAll(all)) {
       pending.put(ColumnFamily.DELETED, new PendingRows());
@@ -260,12 +260,12 @@ public final class StateBatch implements WritableView, AutoCloseable {
   }
 
   private void coalesceDeletes(ColumnFamily columnFamily) {
-    PendingRows changes = pending(columnFamily);
-    if (changes.isEmpty()) {
+    PendingRows rows = pending(columnFamily);
+    if (rows.isEmpty()) {
       return;
     }
-    try (DbCursor stored = db.scan(columnFamily, changes.key(0), null, null)) {
-      rangeTombstones(columnFamily).coalesce(changes, stored, minRangeDeleteKeys);
+    try (DbCursor stored = db.scan(columnFamily, rows.key(0), null, null)) {
+      rangeTombstones(columnFamily).coalesce(rows, stored, minRangeDeleteKeys);
     }
   }
 
@@ -278,7 +278,7 @@ public final class StateBatch implements WritableView, AutoCloseable {
       addToBatch(pending(columnFamily), columnFamily, writeBatch);
     }
     spills.await();
-    long bytes = spills.getAndResetBytes() + commitWriteBatch();
+    long bytes = spills.getAndResetBytesWritten() + commitWriteBatch();
     clearPending();
     return bytes;
   }
@@ -293,13 +293,13 @@ public final class StateBatch implements WritableView, AutoCloseable {
     }
   }
 
-  private void addToBatch(PendingRows changes, ColumnFamily columnFamily, WriteBatch writeBatch) {
+  private void addToBatch(PendingRows rows, ColumnFamily columnFamily, WriteBatch writeBatch) {
     try {
-      for (int row = 0; row < changes.size(); row++) {
-        if (isRemoved(changes.value(row))) {
-          writeBatch.delete(db.handle(columnFamily), changes.key(row));
+      for (int row = 0; row < rows.size(); row++) {
+        if (isRemoved(rows.value(row))) {
+          writeBatch.delete(db.handle(columnFamily), rows.key(row));
         } else {
-          writeBatch.put(db.handle(columnFamily), changes.key(row), changes.value(row));
+          writeBatch.put(db.handle(columnFamily), rows.key(row), rows.value(row));
         }
       }
     } catch (RocksDBException e) {
@@ -318,7 +318,7 @@ public final class StateBatch implements WritableView, AutoCloseable {
   /// if a later batch wrote fewer rows.
   public void rollback() {
     spills.await();
-    spills.getAndResetBytes();
+    spills.getAndResetBytesWritten();
     writeBatch.clear();
     byte[] first = firstSpilledKey;
     byte[] last = lastSpilledKey;
@@ -334,7 +334,8 @@ public final class StateBatch implements WritableView, AutoCloseable {
         HistoryEntry entry = HistoryEntry.parse(spills.key(), spills.value());
         remove(ColumnFamily.HISTORY, spills.key());
         byte[] tombstone = db.get(ColumnFamily.DELETED, entry.key());
-        if (tombstone != null && StoredRecord.parse(tombstone).modMain() >= entry.main()) {
+        if (tombstone != null
+            && StoredRecord.parse(tombstone).modRevision() >= entry.mainRevision()) {
           remove(ColumnFamily.DELETED, entry.key());
         }
         spills.next();

@@ -44,7 +44,7 @@ import org.rocksdb.WriteOptions;
 /// Thread-safe, but only the `apply` thread calls [#write(WriteBatch)].
 public final class StateDb implements AutoCloseable {
   /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
-  private static final int FIRST_FAMILY = 1;
+  private static final int FIRST_FAMILY_INDEX = 1;
 
   /// The file that marks a directory as a RocksDB database.
   private static final String CURRENT = "CURRENT";
@@ -58,28 +58,31 @@ public final class StateDb implements AutoCloseable {
   private final RocksDbConfig config;
   private final List<ColumnFamilyHandle> handles;
   private final Map<ColumnFamily, ColumnFamilyHandle> families;
-  private final FailureLatch failures;
-  private final WriteOptions noWal = new WriteOptions().setDisableWAL(true);
+  private final FailureLatch failureLatch;
+  private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
   private final AtomicLong refCount = new AtomicLong(1);
   private final AtomicLong externalFileCount = new AtomicLong();
   private final AtomicLong startedWrites = new AtomicLong();
   private final AtomicLong finishedWrites = new AtomicLong();
-  private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private final CompletableFuture<Void> releaseFuture = new CompletableFuture<>();
 
   private StateDb(
-      RocksDB db, RocksDbConfig config, List<ColumnFamilyHandle> handles, FailureLatch failures) {
+      RocksDB db,
+      RocksDbConfig config,
+      List<ColumnFamilyHandle> handles,
+      FailureLatch failureLatch) {
     this.db = db;
-    this.failures = failures;
+    this.failureLatch = failureLatch;
     this.config = config;
     this.handles = handles;
-    this.families = byFamily(handles);
+    this.families = indexByFamily(handles);
   }
 
-  static Map<ColumnFamily, ColumnFamilyHandle> byFamily(List<ColumnFamilyHandle> handles) {
+  static Map<ColumnFamily, ColumnFamilyHandle> indexByFamily(List<ColumnFamilyHandle> handles) {
     Map<ColumnFamily, ColumnFamilyHandle> families = new EnumMap<>(ColumnFamily.class);
-    ColumnFamily[] inOrder = ColumnFamily.values();
-    for (int i = 0; i < inOrder.length; i++) {
-      families.put(inOrder[i], handles.get(FIRST_FAMILY + i));
+    ColumnFamily[] columnFamilies = ColumnFamily.values();
+    for (int i = 0; i < columnFamilies.length; i++) {
+      families.put(columnFamilies[i], handles.get(FIRST_FAMILY_INDEX + i));
     }
     return families;
   }
@@ -115,15 +118,15 @@ public final class StateDb implements AutoCloseable {
   }
 
   /// Opens the existing database in `directory`, sharing this database's native memory and
-  /// [#failures()]. Throws [StoreOpenException] on failure.
+  /// [#failureLatch()]. Throws [StoreOpenException] on failure.
   public StateDb openSibling(Path directory) {
     if (!Files.exists(directory.resolve(CURRENT))) {
       throw new StoreOpenException(Reason.UNREADABLE, "no database found in " + directory);
     }
-    return open(directory, new RocksDbConfig(config.memory().retain()), failures);
+    return open(directory, new RocksDbConfig(config.memory().retain()), failureLatch);
   }
 
-  private static StateDb open(Path directory, RocksDbConfig config, FailureLatch failures) {
+  private static StateDb open(Path directory, RocksDbConfig config, FailureLatch failureLatch) {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     RocksDB db;
     try {
@@ -136,14 +139,14 @@ public final class StateDb implements AutoCloseable {
       config.close();
       throw e;
     }
-    StateDb opened = new StateDb(db, config, handles, failures);
+    StateDb stateDb = new StateDb(db, config, handles, failureLatch);
     try {
-      opened.checkFormatVersion(directory);
+      stateDb.checkFormatVersion(directory);
     } catch (RuntimeException e) {
-      opened.close();
+      stateDb.close();
       throw e;
     }
-    return opened;
+    return stateDb;
   }
 
   /// Rejects a database with unknown column families, created by a newer version. RocksDB would
@@ -174,14 +177,14 @@ public final class StateDb implements AutoCloseable {
       return;
     }
     int format = state.length == 0 ? 0 : state[0] & 0xff;
-    if (format > StateRecord.FORMAT) {
+    if (format > StateRecord.FORMAT_VERSION) {
       throw new StoreOpenException(
           Reason.NEWER_FORMAT,
           directory
               + " has format "
               + format
               + ", this version reads formats up to "
-              + StateRecord.FORMAT);
+              + StateRecord.FORMAT_VERSION);
     }
     try {
       StateRecord.parse(state);
@@ -207,14 +210,14 @@ public final class StateDb implements AutoCloseable {
   }
 
   /// Returns the latch to which every failure is reported before it is thrown.
-  public FailureLatch failures() {
-    return failures;
+  public FailureLatch failureLatch() {
+    return failureLatch;
   }
 
   /// Reports a failure and returns the exception to throw.
   public StorageException reportFailure(StorageException failure) {
     StorageException withPath = failure.withDirectory(db.getName());
-    failures.report(withPath);
+    failureLatch.report(withPath);
     return withPath;
   }
 
@@ -230,7 +233,7 @@ public final class StateDb implements AutoCloseable {
     try {
       if (db.getLongProperty("rocksdb.background-errors") > 0) {
         try (WriteBatch empty = new WriteBatch()) {
-          db.write(noWal, empty); // throws the original error, which names the file
+          db.write(writeOptions, empty); // throws the original error, which names the file
         }
         throw new RocksDBException("see " + db.getName() + "/LOG");
       }
@@ -255,7 +258,7 @@ public final class StateDb implements AutoCloseable {
     long remaining = refCount.decrementAndGet();
     Invariant.check(remaining >= 0, "negative state database reference count: %d", remaining);
     if (remaining == 0) {
-      released.complete(null);
+      releaseFuture.complete(null);
     }
   }
 
@@ -298,7 +301,7 @@ public final class StateDb implements AutoCloseable {
     if (snapshot != null) {
       options.setSnapshot(snapshot);
     }
-    return DbCursor.of(db, handle(columnFamily), from, end, options, this::reportFailure);
+    return DbCursor.open(db, handle(columnFamily), from, end, options, this::reportFailure);
   }
 
   /// Returns a cursor positioned at the last row of `[from, end)`.
@@ -334,7 +337,7 @@ public final class StateDb implements AutoCloseable {
   void write(WriteBatch batch) {
     startedWrites.incrementAndGet();
     try {
-      db.write(noWal, batch);
+      db.write(writeOptions, batch);
     } catch (RocksDBException e) {
       throw reportFailure("write", e);
     } finally {
@@ -344,8 +347,10 @@ public final class StateDb implements AutoCloseable {
 
   /// Returns the sequence number of the in-flight write, if any. Does not call into RocksDB.
   OptionalLong pendingWrite() {
-    long finished = finishedWrites.get();
-    return startedWrites.get() > finished ? OptionalLong.of(finished) : OptionalLong.empty();
+    long finishedCount = finishedWrites.get();
+    return startedWrites.get() > finishedCount
+        ? OptionalLong.of(finishedCount)
+        : OptionalLong.empty();
   }
 
   /// Raises the L0 compaction trigger to reduce write amplification. The setting lasts until the
@@ -385,11 +390,11 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Drops the SST files that contain only history below main revision `main`. This ignores
+  /// Drops the SST files that contain only history below main revision `revision`. This ignores
   /// snapshots and is immediately durable, so the corresponding compacted revision must already
   /// have been flushed (spec/mvcc.md §11.1).
-  public void dropHistoryFilesBelow(long main) {
-    List<byte[]> range = List.of(KeyLayout.historyKey(0, 0), KeyLayout.historyKey(main, 0));
+  public void dropHistoryFilesBelow(long revision) {
+    List<byte[]> range = List.of(KeyLayout.historyKey(0, 0), KeyLayout.historyKey(revision, 0));
     try {
       db.deleteFilesInRanges(handle(ColumnFamily.HISTORY), range, false);
     } catch (RocksDBException e) {
@@ -397,18 +402,18 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Deletes the history below main revision `main` with a range tombstone. The space is reclaimed
-  /// once the files are compacted and no snapshot references the rows.
-  public void removeHistoryBelow(long main) {
-    if (main <= 0) {
+  /// Deletes the history below main revision `revision` with a range tombstone. The space is
+  /// reclaimed once the files are compacted and no snapshot references the rows.
+  public void removeHistoryBelow(long revision) {
+    if (revision <= 0) {
       return;
     }
     try {
       db.deleteRange(
           handle(ColumnFamily.HISTORY),
-          noWal,
+          writeOptions,
           KeyLayout.historyKey(0, 0),
-          KeyLayout.historyKey(main, 0));
+          KeyLayout.historyKey(revision, 0));
     } catch (RocksDBException e) {
       throw reportFailure("remove history", e);
     }
@@ -427,7 +432,7 @@ public final class StateDb implements AutoCloseable {
   }
 
   /// Flushes and creates a hard-linked checkpoint in `directory`, which must not exist. Errors are
-  /// not reported to [#failures()], since they might affect only the copy.
+  /// not reported to [#failureLatch()], since they might affect only the copy.
   public void checkpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(directory.toString());
@@ -457,15 +462,15 @@ public final class StateDb implements AutoCloseable {
   @Override
   public void close() {
     release();
-    released.join();
+    releaseFuture.join();
     closeHandles();
   }
 
-  /// Like [#close()], but asynchronous: the database is closed on `closer` once the last reference
-  /// is released.
-  public CompletableFuture<Void> closeAsync(Executor closer) {
+  /// Like [#close()], but asynchronous: the database is closed on `executor` once the last
+  /// reference is released.
+  public CompletableFuture<Void> closeAsync(Executor executor) {
     release();
-    return released.thenRunAsync(this::closeHandles, closer);
+    return releaseFuture.thenRunAsync(this::closeHandles, executor);
   }
 
   private void closeHandles() {
@@ -473,7 +478,7 @@ public final class StateDb implements AutoCloseable {
       handle.close();
     }
     db.close();
-    noWal.close();
+    writeOptions.close();
     config.close();
   }
 }

@@ -67,16 +67,16 @@ public final class StorageException extends RuntimeException {
       } else if (message.contains("No space left on device")
           || message.contains("quota exceeded")) {
         return Kind.DISK_FULL;
-      } else if (t instanceof StorageException storage) {
-        return storage.kind;
-      } else if (t instanceof RocksDBException rocks) {
-        return kindOfStatus(rocks.getStatus());
+      } else if (t instanceof StorageException storageException) {
+        return storageException.kind;
+      } else if (t instanceof RocksDBException rocksException) {
+        return classifyStatus(rocksException.getStatus());
       }
     }
     return Kind.IO_ERROR;
   }
 
-  private static Kind kindOfStatus(@Nullable Status status) {
+  private static Kind classifyStatus(@Nullable Status status) {
     if (status == null) {
       return Kind.IO_ERROR;
     }

@@ -28,10 +28,10 @@ public final class StoredRecord {
   private final int from;
   private final int to;
   private final boolean live;
-  private final long modMain;
-  private final int modSub;
-  private final long createMain;
-  private final int createSub;
+  private final long modRevision;
+  private final int modSubRevision;
+  private final long createRevision;
+  private final int createSubRevision;
   private final long ordinal;
   private final long version;
   private final long lease;
@@ -43,22 +43,22 @@ public final class StoredRecord {
     this.from = from;
     this.to = to;
     ByteReader in = new ByteReader(bytes, from, to);
-    int flags = in.u8();
+    int flags = in.readUnsignedByte();
     this.live = isLive(flags);
-    this.modMain = in.varint();
-    this.modSub = in.varint31();
-    this.createMain = resolveDelta(in.varint());
-    this.createSub = in.varint31();
-    this.ordinal = in.varint();
+    this.modRevision = in.readVarint();
+    this.modSubRevision = in.readVarint31();
+    this.createRevision = resolveDelta(in.readVarint());
+    this.createSubRevision = in.readVarint31();
+    this.ordinal = in.readVarint();
     if (ordinal < 1) {
       throw StorageException.corruption("invalid record ordinal: %d", ordinal);
     }
-    this.version = live ? in.varint() : 0;
-    this.lease = (flags & LEASE_FLAG) != 0 ? in.fixed64() : 0;
+    this.version = live ? in.readVarint() : 0;
+    this.lease = (flags & LEASE_FLAG) != 0 ? in.readFixed64() : 0;
     this.pointersOffset = in.position();
     for (int level = levels(ordinal); level > 0; level--) {
-      resolveDelta(in.varint());
-      in.varint31();
+      resolveDelta(in.readVarint());
+      in.readVarint31();
     }
     this.valueOffset = in.position();
     if (!live) {
@@ -82,38 +82,39 @@ public final class StoredRecord {
 
   private static boolean isLive(int flags) {
     int kind = flags & KIND_MASK;
-    int allowed = kind == LIVE ? KIND_MASK | LEASE_FLAG : KIND_MASK;
-    if ((kind != LIVE && kind != TOMBSTONE) || (flags & ~allowed) != 0) {
+    int validFlags = kind == LIVE ? KIND_MASK | LEASE_FLAG : KIND_MASK;
+    if ((kind != LIVE && kind != TOMBSTONE) || (flags & ~validFlags) != 0) {
       throw StorageException.corruption("invalid record flags: %02x", flags);
     }
     return kind == LIVE;
   }
 
   private long resolveDelta(long delta) {
-    if (delta > modMain) {
-      throw StorageException.corruption("revision %d has out-of-range delta %d", modMain, delta);
+    if (delta > modRevision) {
+      throw StorageException.corruption(
+          "revision %d has out-of-range delta %d", modRevision, delta);
     }
-    return modMain - delta;
+    return modRevision - delta;
   }
 
   public boolean isLive() {
     return live;
   }
 
-  public long modMain() {
-    return modMain;
+  public long modRevision() {
+    return modRevision;
   }
 
-  public int modSub() {
-    return modSub;
+  public int modSubRevision() {
+    return modSubRevision;
   }
 
-  public long createMain() {
-    return createMain;
+  public long createRevision() {
+    return createRevision;
   }
 
-  public int createSub() {
-    return createSub;
+  public int createSubRevision() {
+    return createSubRevision;
   }
 
   public long ordinal() {
@@ -133,52 +134,53 @@ public final class StoredRecord {
   /// their value.
   SkipPointers pointers() {
     int levels = levels(ordinal);
-    long[] mains = new long[levels];
-    int[] subs = new int[levels];
+    long[] mainRevisions = new long[levels];
+    int[] subRevisions = new int[levels];
     ByteReader in = new ByteReader(bytes, pointersOffset, valueOffset);
     for (int level = 0; level < levels; level++) {
-      mains[level] = modMain - in.varint();
-      subs[level] = in.varint31();
+      mainRevisions[level] = modRevision - in.readVarint();
+      subRevisions[level] = in.readVarint31();
     }
-    return new SkipPointers(mains, subs);
+    return new SkipPointers(mainRevisions, subRevisions);
   }
 
   /// A record's skip pointers, starting at level 1.
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record SkipPointers(long[] mains, int[] subs) {
+  record SkipPointers(long[] mainRevisions, int[] subRevisions) {
     static final SkipPointers NONE = new SkipPointers(new long[0], new int[0]);
 
     int levels() {
-      return mains.length;
+      return mainRevisions.length;
     }
 
-    long main(int level) {
-      return mains[level - 1];
+    long mainRevision(int level) {
+      return mainRevisions[level - 1];
     }
 
-    int sub(int level) {
-      return subs[level - 1];
+    int subRevision(int level) {
+      return subRevisions[level - 1];
     }
   }
 
-  /// Returns the farthest skip pointer at or after (`endMain`, `endSub`), or the record's own
-  /// revision if there is none (mvcc-K5).
-  public Target farthestPointer(long endMain, int endSub) {
+  /// Returns the farthest skip pointer at or after (`endRevision`, `endSubRevision`), or the
+  /// record's own revision if there is none (mvcc-K5).
+  public SkipTarget farthestPointer(long endRevision, int endSubRevision) {
     SkipPointers skipPointers = pointers();
     for (int level = skipPointers.levels(); level > 0; level--) {
-      long main = skipPointers.main(level);
-      if (main > endMain || (main == endMain && skipPointers.sub(level) >= endSub)) {
-        return new Target(main, skipPointers.sub(level));
+      long mainRevision = skipPointers.mainRevision(level);
+      if (mainRevision > endRevision
+          || (mainRevision == endRevision && skipPointers.subRevision(level) >= endSubRevision)) {
+        return new SkipTarget(mainRevision, skipPointers.subRevision(level));
       }
     }
-    return new Target(modMain, modSub);
+    return new SkipTarget(modRevision, modSubRevision);
   }
 
   /// The revision of the next history entry to read.
-  public record Target(long main, int sub) {}
+  public record SkipTarget(long mainRevision, int subRevision) {}
 
   /// Returns this record, or a copy if it would otherwise retain a much larger backing array.
-  public StoredRecord detached() {
+  public StoredRecord trimToSize() {
     return bytes.length <= 4L * encodedSize() ? this : parse(Arrays.copyOfRange(bytes, from, to));
   }
 

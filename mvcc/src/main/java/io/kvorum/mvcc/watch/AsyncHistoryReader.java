@@ -48,13 +48,13 @@ final class AsyncHistoryReader {
   /// @param currentRevision the current revision when the slice was read
   private record SliceStats(int revisions, long currentRevision, long lagNanos) {}
 
-  sealed interface Slice {
+  sealed interface ReadResult {
     /// Consecutive revisions starting with the requested one, or a single placeholder for an
     /// oversized revision.
-    record Read(List<RevisionBlock> blocks) implements Slice {}
+    record Read(List<RevisionBlock> blocks) implements ReadResult {}
 
     /// The requested revision has been compacted.
-    record Overtaken(long compacted) implements Slice {}
+    record Overtaken(long compactedRevision) implements ReadResult {}
 
     private int revisions() {
       return this instanceof Read(List<RevisionBlock> blocks) ? blocks.size() : 0;
@@ -76,22 +76,22 @@ final class AsyncHistoryReader {
     return historySource.currentRevision();
   }
 
-  /// Reads a slice starting at `from` and passes it to `callback` on the event loop.
+  /// Reads a slice starting at `fromRevision` and passes it to `callback` on the event loop.
   ///
   /// @param readers the number of groups on this loop that need a read, including this one
-  void read(long from, int readers, Executor loop, Consumer<Slice> callback) {
+  void read(long fromRevision, int readers, Executor loop, Consumer<ReadResult> callback) {
     workers.execute(
         () -> {
           backOff(readers);
           if (!closed) {
             long currentRevision = historySource.currentRevision();
-            Slice slice = read(from);
+            ReadResult readResult = read(fromRevision);
             long submittedNanos = nanoClock.getAsLong();
             loop.execute(
                 () -> {
                   long lagNanos = nanoClock.getAsLong() - submittedNanos;
-                  lastStats = new SliceStats(slice.revisions(), currentRevision, lagNanos);
-                  callback.accept(slice);
+                  lastStats = new SliceStats(readResult.revisions(), currentRevision, lagNanos);
+                  callback.accept(readResult);
                 });
           }
         });
@@ -109,19 +109,20 @@ final class AsyncHistoryReader {
     }
   }
 
-  private Slice read(long from) {
-    return switch (historySource.read(from, limits.events(), limits.bytes())) {
-      case HistorySource.Slice.Read(List<ChangeSet> changes) when changes.isEmpty() ->
-          new Slice.Read(List.of(RevisionBlock.tooLarge(from)));
-      case HistorySource.Slice.Read(List<ChangeSet> changes) -> {
+  private ReadResult read(long fromRevision) {
+    return switch (historySource.read(fromRevision, limits.maxEvents(), limits.maxBytes())) {
+      case HistorySource.ReadResult.Read(List<ChangeSet> changes) when changes.isEmpty() ->
+          new ReadResult.Read(List.of(RevisionBlock.placeholder(fromRevision)));
+      case HistorySource.ReadResult.Read(List<ChangeSet> changes) -> {
         Invariant.check(
-            changes.getFirst().revision() == from,
+            changes.getFirst().revision() == fromRevision,
             "history read did not start at revision %d (%d revisions returned)",
-            from,
+            fromRevision,
             changes.size());
-        yield new Slice.Read(changes.stream().map(RevisionBlock::of).toList());
+        yield new ReadResult.Read(changes.stream().map(RevisionBlock::of).toList());
       }
-      case HistorySource.Slice.Compacted(long compacted) -> new Slice.Overtaken(compacted);
+      case HistorySource.ReadResult.Compacted(long compactedRevision) ->
+          new ReadResult.Overtaken(compactedRevision);
     };
   }
 
@@ -140,8 +141,8 @@ final class AsyncHistoryReader {
               close.run();
               dispatch(OptionalLong.empty(), loop, callback);
             }
-            case HistorySource.OpenResult.Compacted(long compacted) ->
-                dispatch(OptionalLong.of(compacted), loop, callback);
+            case HistorySource.OpenResult.Compacted(long compactedRevision) ->
+                dispatch(OptionalLong.of(compactedRevision), loop, callback);
           }
         });
   }
@@ -157,7 +158,7 @@ final class AsyncHistoryReader {
     record Opened(ChunkedEventReader events) implements OpenResult {}
 
     /// The revision has been compacted.
-    record Compacted(long compacted) implements OpenResult {}
+    record Compacted(long compactedRevision) implements OpenResult {}
   }
 
   /// Opens a watcher's events for streaming when they are too large to buffer. Passes them to
@@ -193,8 +194,8 @@ final class AsyncHistoryReader {
               }
               dispatch(new OpenResult.Opened(events), loop, callback);
             }
-            case HistorySource.OpenResult.Compacted(long compacted) ->
-                dispatch(new OpenResult.Compacted(compacted), loop, callback);
+            case HistorySource.OpenResult.Compacted(long compactedRevision) ->
+                dispatch(new OpenResult.Compacted(compactedRevision), loop, callback);
           }
         });
   }

@@ -24,9 +24,9 @@ final class CatchUpScheduler {
   private final Executor loop;
   private final Runnable wakeup;
   private final PendingEventLimiter pendingLimiter;
-  private final LargeRevisionHandler largeRevisions;
+  private final LargeRevisionHandler largeRevisionHandler;
   private final ArrayDeque<WatcherGroup> queue = new ArrayDeque<>();
-  private final List<WatcherGroup> waiting = new ArrayList<>();
+  private final List<WatcherGroup> waitingGroups = new ArrayList<>();
   private final Set<Long> inFlightReads = new HashSet<>();
   private List<RevisionBlock> cachedSlice = List.of();
 
@@ -43,7 +43,8 @@ final class CatchUpScheduler {
     this.loop = loop;
     this.wakeup = wakeup;
     this.pendingLimiter = new PendingEventLimiter(limits.maxPendingBytes());
-    this.largeRevisions = new LargeRevisionHandler(history, limits.largeRevision(), loop, this);
+    this.largeRevisionHandler =
+        new LargeRevisionHandler(history, limits.largeRevision(), loop, this);
   }
 
   /// Schedules another run on the event loop.
@@ -82,10 +83,10 @@ final class CatchUpScheduler {
         group.stream().updateStats();
       }
     }
-    largeRevisions.startSizingPass();
+    largeRevisionHandler.startSizingPass();
     if (!queue.isEmpty()) {
       wakeup.run();
-    } else if (waiting.isEmpty() && inFlightReads.isEmpty()) {
+    } else if (waitingGroups.isEmpty() && inFlightReads.isEmpty()) {
       cachedSlice = List.of();
     }
   }
@@ -107,8 +108,8 @@ final class CatchUpScheduler {
   }
 
   private void advance(WatcherGroup group, long end) {
-    if (largeRevisions.isKnownLarge(group.position())) {
-      largeRevisions.advance(group);
+    if (largeRevisionHandler.isKnownLarge(group.position())) {
+      largeRevisionHandler.advance(group);
       return;
     }
     List<RevisionBlock> blocks = feed.ring().read(group.position(), end, limits.slice());
@@ -119,8 +120,8 @@ final class CatchUpScheduler {
       readOrWait(group);
       return;
     }
-    if (blocks.getFirst().isTooLarge()) {
-      largeRevisions.advance(group);
+    if (blocks.getFirst().isPlaceholder()) {
+      largeRevisionHandler.advance(group);
       return;
     }
     group.match(blocks, history.currentRevision());
@@ -151,35 +152,36 @@ final class CatchUpScheduler {
   }
 
   private void readOrWait(WatcherGroup group) {
-    if (inFlightReads.size() == MAX_CONCURRENT_READS || isBeingRead(group.position())) {
+    if (inFlightReads.size() == MAX_CONCURRENT_READS || hasInFlightRead(group.position())) {
       group.state(State.WAITING_TO_READ);
-      waiting.add(group);
+      waitingGroups.add(group);
     } else {
       group.state(State.READING);
       long from = group.position();
       inFlightReads.add(from);
-      int readers = inFlightReads.size() + waiting.size();
-      history.read(from, readers, loop, slice -> onReadComplete(group, from, slice));
+      int readers = inFlightReads.size() + waitingGroups.size();
+      history.read(from, readers, loop, readResult -> onReadComplete(group, from, readResult));
     }
   }
 
   /// Returns whether an in-flight read is likely to cover the revision.
-  private boolean isBeingRead(long revision) {
+  private boolean hasInFlightRead(long revision) {
     for (long from : inFlightReads) {
-      if (from <= revision && revision < from + limits.slice().events()) {
+      if (from <= revision && revision < from + limits.slice().maxEvents()) {
         return true;
       }
     }
     return false;
   }
 
-  private void onReadComplete(WatcherGroup group, long from, AsyncHistoryReader.Slice slice) {
+  private void onReadComplete(
+      WatcherGroup group, long from, AsyncHistoryReader.ReadResult readResult) {
     inFlightReads.remove(from);
-    switch (slice) {
-      case AsyncHistoryReader.Slice.Read(List<RevisionBlock> blocks) -> cachedSlice = blocks;
-      case AsyncHistoryReader.Slice.Overtaken(long compacted) -> {
+    switch (readResult) {
+      case AsyncHistoryReader.ReadResult.Read(List<RevisionBlock> blocks) -> cachedSlice = blocks;
+      case AsyncHistoryReader.ReadResult.Overtaken(long compactedRevision) -> {
         if (group.state() == State.READING) {
-          onCompacted(group, compacted);
+          onCompacted(group, compactedRevision);
         }
       }
     }
@@ -189,8 +191,8 @@ final class CatchUpScheduler {
       step(group);
       group.stream().updateStats();
     }
-    List<WatcherGroup> waiters = List.copyOf(waiting);
-    waiting.clear();
+    List<WatcherGroup> waiters = List.copyOf(waitingGroups);
+    waitingGroups.clear();
     for (WatcherGroup waiter : waiters) {
       if (waiter.state() == State.WAITING_TO_READ) {
         waiter.state(State.IDLE);
@@ -200,9 +202,9 @@ final class CatchUpScheduler {
   }
 
   /// Called when the revisions that `group` needs next have been compacted.
-  void onCompacted(WatcherGroup group, long compacted) {
-    long compactRevision = Math.max(compacted, feed.latest().compacted());
-    group.stream().groups().cancelBelow(group, compactRevision);
+  void onCompacted(WatcherGroup group, long compactedRevision) {
+    long compactRevision = Math.max(compactedRevision, feed.latest().compactedRevision());
+    group.stream().groups().cancelCompacted(group, compactRevision);
   }
 
   /// Returns an upper bound on the heap used by matched events for streams that are not ready.

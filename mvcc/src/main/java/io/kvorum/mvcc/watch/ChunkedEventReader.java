@@ -23,7 +23,7 @@ public final class ChunkedEventReader {
     CLOSED
   }
 
-  private final Result.Streamed match;
+  private final Result.Streamed sizingResult;
   private final HistorySource.OpenResult.Changes changes;
   private final long chunkBytes;
   private final Executor workers;
@@ -34,33 +34,33 @@ public final class ChunkedEventReader {
 
   /// @param onClosed invoked once, as a task on the event loop
   ChunkedEventReader(
-      Result.Streamed match,
+      Result.Streamed sizingResult,
       HistorySource.OpenResult.Changes changes,
       long chunkBytes,
       Executor workers,
       Executor loop,
       Consumer<ChunkedEventReader> onClosed) {
-    this.match = match;
+    this.sizingResult = sizingResult;
     this.changes = changes;
     this.chunkBytes = chunkBytes;
     this.workers = workers;
     this.loop = loop;
     this.onClosed = onClosed;
-    this.unreadEvents = match.events();
+    this.unreadEvents = sizingResult.eventCount();
   }
 
   long revision() {
-    return match.revision();
+    return sizingResult.revision();
   }
 
   /// Returns the number of events.
   public long count() {
-    return match.events();
+    return sizingResult.eventCount();
   }
 
   /// Returns the total serialized size of the events in responses.
   public long serializedSize() {
-    return match.bytes();
+    return sizingResult.bytes();
   }
 
   /// Reads the next non-empty chunk and passes it to `callback` as a task on the event loop, unless
@@ -88,7 +88,7 @@ public final class ChunkedEventReader {
   }
 
   private List<WatchEvent> read() {
-    Watcher watcher = match.watcher();
+    Watcher watcher = sizingResult.watcher();
     List<WatchEvent> chunk = new ArrayList<>();
     long bytes = 0;
     while (unreadEvents > 0 && bytes < chunkBytes && state.get() == State.READING) {
@@ -96,7 +96,7 @@ public final class ChunkedEventReader {
       Invariant.check(
           next.isPresent(),
           "revision %d has fewer events than the sizing pass counted",
-          match.revision());
+          sizingResult.revision());
       Change change = next.orElseThrow();
       if (watcher.matches(change.kind()) && watcher.range().contains(change.keyValue().key())) {
         WatchEvent event = WatchEvent.of(change);

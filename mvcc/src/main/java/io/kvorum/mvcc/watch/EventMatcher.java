@@ -10,14 +10,14 @@ import java.util.function.Predicate;
 /// Each batch is in revision order, and a revision's events are contiguous.
 final class EventMatcher {
   private final WatcherIndex index;
-  private final Predicate<Watcher> eligible;
+  private final Predicate<Watcher> filter;
   private final Map<Watcher, WatchEventBatch> batches = new LinkedHashMap<>();
   private int eventCount;
 
-  /// @param eligible selects which matching watchers receive events
-  EventMatcher(WatcherIndex index, Predicate<Watcher> eligible) {
+  /// @param filter selects which matching watchers receive events
+  EventMatcher(WatcherIndex index, Predicate<Watcher> filter) {
     this.index = index;
-    this.eligible = eligible;
+    this.filter = filter;
   }
 
   void add(RevisionBlock block) {
@@ -27,7 +27,7 @@ final class EventMatcher {
   }
 
   private void offer(Watcher watcher, WatchEvent event, long revision) {
-    if (eligible.test(watcher) && watcher.matches(event, revision)) {
+    if (filter.test(watcher) && watcher.matches(event, revision)) {
       batches.computeIfAbsent(watcher, WatchEventBatch::new).add(event, revision);
       eventCount++;
     }

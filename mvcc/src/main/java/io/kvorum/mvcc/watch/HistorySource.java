@@ -13,21 +13,21 @@ interface HistorySource {
   /// Returns the latest readable revision.
   long currentRevision();
 
-  /// Reads whole revisions starting at `from`, up to about `maxEvents` and `maxBytes`. Returns at
-  /// least one unless the first is too large to buffer. `from` must not exceed
+  /// Reads whole revisions starting at `fromRevision`, up to about `maxEvents` and `maxBytes`.
+  /// Returns at least one unless the first is too large to buffer. `fromRevision` must not exceed
   /// [#currentRevision()].
-  Slice read(long from, int maxEvents, long maxBytes);
+  ReadResult read(long fromRevision, int maxEvents, long maxBytes);
 
   /// Opens a revision of any size, which must not exceed [#currentRevision()].
   OpenResult open(long revision, PrevKvMode prevKvMode);
 
   /// The result of a read.
-  sealed interface Slice {
+  sealed interface ReadResult {
     /// Consecutive revisions starting with the requested one, or none if that one is too large.
-    record Read(List<ChangeSet> changes) implements Slice {}
+    record Read(List<ChangeSet> changes) implements ReadResult {}
 
     /// The requested revision has been compacted.
-    record Compacted(long compactedRevision) implements Slice {}
+    record Compacted(long compactedRevision) implements ReadResult {}
   }
 
   /// The result of opening a revision.

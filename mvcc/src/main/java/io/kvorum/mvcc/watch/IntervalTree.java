@@ -95,18 +95,18 @@ final class IntervalTree {
     } else if (node.right == null) {
       return node.left;
     } else {
-      node.watchers = first(node.right).watchers;
+      node.watchers = leftmost(node.right).watchers;
       node.right = remove(node.right, node.watchers.range());
     }
     return rebalance(node);
   }
 
-  private static Node first(Node node) {
-    Node first = node;
-    while (first.left != null) {
-      first = first.left;
+  private static Node leftmost(Node node) {
+    Node leftmost = node;
+    while (leftmost.left != null) {
+      leftmost = leftmost.left;
     }
-    return first;
+    return leftmost;
   }
 
   private static Node rebalance(Node node) {
@@ -123,7 +123,7 @@ final class IntervalTree {
       }
       return rotateLeft(node);
     }
-    node.refresh();
+    node.update();
     return node;
   }
 
@@ -133,9 +133,9 @@ final class IntervalTree {
       throw new IllegalStateException("cannot rotate without a pivot node");
     }
     node.right = pivot.left;
-    node.refresh();
+    node.update();
     pivot.left = node;
-    pivot.refresh();
+    pivot.update();
     return pivot;
   }
 
@@ -145,9 +145,9 @@ final class IntervalTree {
       throw new IllegalStateException("cannot rotate without a pivot node");
     }
     node.left = pivot.right;
-    node.refresh();
+    node.update();
     pivot.right = node;
-    pivot.refresh();
+    pivot.update();
     return pivot;
   }
 
@@ -180,7 +180,7 @@ final class IntervalTree {
       this.maxEnd = watchers.range().end();
     }
 
-    private void refresh() {
+    private void update() {
       height = 1 + Math.max(height(left), height(right));
       maxEnd = watchers.range().end();
       updateMaxEnd(left);

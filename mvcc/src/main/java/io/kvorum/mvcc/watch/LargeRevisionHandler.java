@@ -21,17 +21,17 @@ import java.util.concurrent.Executor;
 /// One sizing pass serves all waiting groups. A group stays at the revision until all its watchers
 /// have received their events, which each watcher tracks through its own next revision.
 final class LargeRevisionHandler {
-  private static final long NONE = 0;
+  private static final long NO_REVISION = 0;
 
   private final AsyncHistoryReader history;
   private final WatchLimits.LargeRevision limits;
   private final Executor loop;
   private final CatchUpScheduler catchUpScheduler;
-  private final List<WatcherGroup> awaitingSizing = new ArrayList<>();
-  private final Set<WatcherGroup> awaitingSlot = new LinkedHashSet<>();
+  private final List<WatcherGroup> sizingQueue = new ArrayList<>();
+  private final Set<WatcherGroup> deliveryQueue = new LinkedHashSet<>();
   private boolean sizingInProgress;
   private int activeDeliveries;
-  private long lastLargeRevision = NONE;
+  private long lastLargeRevision = NO_REVISION;
 
   /// @param catchUpScheduler advances the groups and calls [#startSizingPass()] at the end of each
   ///   run
@@ -70,32 +70,32 @@ final class LargeRevisionHandler {
       }
     }
     group.state(State.READING);
-    awaitingSizing.add(group);
+    sizingQueue.add(group);
     catchUpScheduler.requestRun();
   }
 
   private static List<Watcher> pendingWatchers(WatcherGroup group) {
-    List<Watcher> pending = new ArrayList<>(group.stream().watchersOf(group));
+    List<Watcher> pending = new ArrayList<>(group.stream().watchersInGroup(group));
     pending.removeIf(watcher -> watcher.minRevision() > group.position());
     return pending;
   }
 
   /// Starts a sizing pass for all groups waiting at the same revision, unless one is in progress.
   void startSizingPass() {
-    awaitingSizing.removeIf(group -> group.state() == State.REMOVED);
-    if (sizingInProgress || awaitingSizing.isEmpty()) {
+    sizingQueue.removeIf(group -> group.state() == State.REMOVED);
+    if (sizingInProgress || sizingQueue.isEmpty()) {
       return;
     }
     sizingInProgress = true;
-    SizingPass pass = new SizingPass(awaitingSizing.getFirst().position(), limits);
+    SizingPass pass = new SizingPass(sizingQueue.getFirst().position(), limits);
     List<WatcherGroup> groups = new ArrayList<>();
-    for (WatcherGroup group : awaitingSizing) {
+    for (WatcherGroup group : sizingQueue) {
       if (group.position() == pass.revision()) {
         groups.add(group);
         pendingWatchers(group).forEach(pass::add);
       }
     }
-    awaitingSizing.removeAll(groups);
+    sizingQueue.removeAll(groups);
     history.runSizingPass(
         pass, loop, compactRevision -> onSizingComplete(pass, groups, compactRevision));
   }
@@ -104,23 +104,24 @@ final class LargeRevisionHandler {
       SizingPass pass, List<WatcherGroup> groups, OptionalLong compactRevision) {
     sizingInProgress = false;
     if (compactRevision.isEmpty()) {
-      pass.forEach((watcher, match) -> applyResult(pass.revision(), watcher, match));
+      pass.forEach((watcher, sizingResult) -> applyResult(pass.revision(), watcher, sizingResult));
     }
     for (WatcherGroup group : groups) {
       if (group.state() == State.READING) {
-        compactRevision.ifPresent(compacted -> catchUpScheduler.onCompacted(group, compacted));
+        compactRevision.ifPresent(
+            compactedRevision -> catchUpScheduler.onCompacted(group, compactedRevision));
       }
       resume(group);
     }
     catchUpScheduler.requestRun();
   }
 
-  private static void applyResult(long revision, Watcher watcher, Result match) {
+  private static void applyResult(long revision, Watcher watcher, Result sizingResult) {
     WatcherGroup group = watcher.group();
     if (group == null || group.position() != revision || watcher.minRevision() > revision) {
       return;
     }
-    switch (match) {
+    switch (sizingResult) {
       case Result.NoEvents() -> watcher.advanceMinRevision(revision + 1);
       case Result.Buffered(WatchEventBatch batch, long heapBytes) ->
           group.enqueueAtPosition(batch, heapBytes);
@@ -129,19 +130,19 @@ final class LargeRevisionHandler {
     }
   }
 
-  private void deliver(WatcherGroup group, Result.Streamed match) {
+  private void deliver(WatcherGroup group, Result.Streamed sizingResult) {
     if (activeDeliveries == limits.maxDeliveries()) {
-      awaitingSlot.add(group);
+      deliveryQueue.add(group);
       return;
     }
     activeDeliveries++;
     group.state(State.READING);
     group.stream().reserve();
     history.open(
-        match,
+        sizingResult,
         limits.chunkBytes(),
         loop,
-        result -> onOpened(group, match.watcher(), result),
+        result -> onOpened(group, sizingResult.watcher(), result),
         this::onDeliveryComplete);
   }
 
@@ -155,10 +156,10 @@ final class LargeRevisionHandler {
           events.close();
         }
       }
-      case AsyncHistoryReader.OpenResult.Compacted(long compacted) -> {
+      case AsyncHistoryReader.OpenResult.Compacted(long compactedRevision) -> {
         onDeliveryComplete();
         if (group.state() == State.READING) {
-          catchUpScheduler.onCompacted(group, compacted);
+          catchUpScheduler.onCompacted(group, compactedRevision);
         }
       }
     }
@@ -168,8 +169,8 @@ final class LargeRevisionHandler {
 
   private void onDeliveryComplete() {
     activeDeliveries--;
-    List<WatcherGroup> waiters = List.copyOf(awaitingSlot);
-    awaitingSlot.clear();
+    List<WatcherGroup> waiters = List.copyOf(deliveryQueue);
+    deliveryQueue.clear();
     waiters.forEach(catchUpScheduler::schedule);
   }
 

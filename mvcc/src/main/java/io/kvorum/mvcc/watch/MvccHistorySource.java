@@ -14,25 +14,25 @@ record MvccHistorySource(MvccStore store) implements HistorySource {
   }
 
   @Override
-  public Slice read(long from, int maxEvents, long maxBytes) {
+  public ReadResult read(long fromRevision, int maxEvents, long maxBytes) {
     try (ReadTxn txn = store.read()) {
-      return new Slice.Read(txn.history(from, maxEvents, maxBytes).changes());
+      return new ReadResult.Read(txn.history(fromRevision, maxEvents, maxBytes).changes());
     } catch (RevisionOutOfRangeException e) {
-      return new Slice.Compacted(compacted(e));
+      return new ReadResult.Compacted(extractCompactedRevision(e));
     }
   }
 
   @Override
   public OpenResult open(long revision, PrevKvMode prevKvMode) {
     try {
-      RevisionCursor changes = store.changes(revision, prevKvMode);
+      RevisionCursor changes = store.openRevisionCursor(revision, prevKvMode);
       return new OpenResult.Changes(changes::next, changes::close);
     } catch (RevisionOutOfRangeException e) {
-      return new OpenResult.Compacted(compacted(e));
+      return new OpenResult.Compacted(extractCompactedRevision(e));
     }
   }
 
-  private static long compacted(RevisionOutOfRangeException e) {
+  private static long extractCompactedRevision(RevisionOutOfRangeException e) {
     return switch (e.kind()) {
       case COMPACTED -> e.compacted();
       case FUTURE -> throw e;

@@ -28,13 +28,13 @@ record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
     return new RevisionBlock(changes.revision(), events, bytes);
   }
 
-  static RevisionBlock tooLarge(long revision) {
+  static RevisionBlock placeholder(long revision) {
     return new RevisionBlock(revision, List.of(), PLACEHOLDER_BYTES);
   }
 
   /// Returns whether this is a placeholder. Every revision has events, so only placeholders are
   /// empty.
-  boolean isTooLarge() {
+  boolean isPlaceholder() {
     return events.isEmpty();
   }
 }

@@ -38,7 +38,8 @@ final class SizingPass {
     /// The events do not fit in memory and must be streamed.
     ///
     /// @param bytes the total serialized size of the events in responses
-    record Streamed(Watcher watcher, long revision, long events, long bytes) implements Result {}
+    record Streamed(Watcher watcher, long revision, long eventCount, long bytes)
+        implements Result {}
 
     /// The events would fit in memory, but this pass ran out of buffer space.
     record Deferred() implements Result {}
@@ -81,7 +82,7 @@ final class SizingPass {
 
   private final class Accumulator {
     private final Watcher watcher;
-    private long events;
+    private long eventCount;
     private long serializedSize;
     private long heapBytes;
     private boolean isBuffering = true;
@@ -93,7 +94,7 @@ final class SizingPass {
 
     void add(WatchEvent event) {
       long bytes = event.heapBytes();
-      events++;
+      eventCount++;
       serializedSize += event.elementSize(watcher.recipient().withPrevKv());
       heapBytes += bytes;
       if (isBuffering) {
@@ -108,11 +109,11 @@ final class SizingPass {
     }
 
     Result result() {
-      if (events == 0) {
+      if (eventCount == 0) {
         return new Result.NoEvents();
       }
       if (heapBytes > limits.chunkBytes()) {
-        return new Result.Streamed(watcher, revision, events, serializedSize);
+        return new Result.Streamed(watcher, revision, eventCount, serializedSize);
       }
       if (!isBuffering) {
         return new Result.Deferred();

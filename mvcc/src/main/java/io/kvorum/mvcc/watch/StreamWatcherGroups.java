@@ -23,50 +23,50 @@ final class StreamWatcherGroups {
   private static final int MAX_UNSYNCED_GROUPS = 4;
 
   private final WatchStream stream;
-  private final SyncedWatchers synced;
+  private final SyncedWatchers syncedWatchers;
   private final CatchUpScheduler catchUpScheduler;
-  private final int sliceEvents;
-  private final WatcherGroup live;
-  private final List<WatcherGroup> unsynced = new ArrayList<>(0);
-  private boolean liveIsSynced = true;
+  private final int maxSliceEvents;
+  private final WatcherGroup liveGroup;
+  private final List<WatcherGroup> unsyncedGroups = new ArrayList<>(0);
+  private boolean liveGroupSynced = true;
 
   StreamWatcherGroups(
       WatchStream stream,
-      SyncedWatchers synced,
+      SyncedWatchers syncedWatchers,
       CatchUpScheduler catchUpScheduler,
-      int sliceEvents) {
+      int maxSliceEvents) {
     this.stream = stream;
-    this.synced = synced;
+    this.syncedWatchers = syncedWatchers;
     this.catchUpScheduler = catchUpScheduler;
-    this.sliceEvents = sliceEvents;
-    this.live = new WatcherGroup(stream, synced.position());
+    this.maxSliceEvents = maxSliceEvents;
+    this.liveGroup = new WatcherGroup(stream, syncedWatchers.position());
   }
 
   boolean isSynced() {
-    return liveIsSynced;
+    return liveGroupSynced;
   }
 
   /// Returns whether all watchers have caught up to the synced position.
   boolean allCaughtUp() {
-    return liveIsSynced && unsynced.isEmpty();
+    return liveGroupSynced && unsyncedGroups.isEmpty();
   }
 
   boolean isCaughtUp(Watcher watcher) {
-    return liveIsSynced && watcher.group() == live;
+    return liveGroupSynced && watcher.group() == liveGroup;
   }
 
   /// Returns the number of watchers that have not caught up.
-  int slowWatchers() {
-    int slow = liveIsSynced ? 0 : live.size();
-    for (WatcherGroup group : unsynced) {
-      slow += group.size();
+  int slowWatcherCount() {
+    int count = liveGroupSynced ? 0 : liveGroup.size();
+    for (WatcherGroup group : unsyncedGroups) {
+      count += group.size();
     }
-    return slow;
+    return count;
   }
 
-  int pendingEvents() {
-    int events = live.pendingEvents();
-    for (WatcherGroup group : unsynced) {
+  int pendingEventCount() {
+    int events = liveGroup.pendingEvents();
+    for (WatcherGroup group : unsyncedGroups) {
       events += group.pendingEvents();
     }
     return events;
@@ -75,7 +75,7 @@ final class StreamWatcherGroups {
   /// Adds a new watcher at its start revision.
   void add(Watcher watcher) {
     if (watcher.minRevision() >= livePosition()) {
-      joinLive(watcher);
+      addToLiveGroup(watcher);
       return;
     }
     WatcherGroup group = unsyncedGroupFor(watcher.minRevision());
@@ -89,11 +89,11 @@ final class StreamWatcherGroups {
     if (group == null) {
       return;
     }
-    if (group == live) {
-      synced.remove(watcher);
+    if (group == liveGroup) {
+      syncedWatchers.remove(watcher);
     }
     group.remove(watcher);
-    if (group != live && group.isEmpty()) {
+    if (group != liveGroup && group.isEmpty()) {
       removeGroup(group);
     }
   }
@@ -101,100 +101,100 @@ final class StreamWatcherGroups {
   /// Sends the events from the revision that was just matched. If the stream cannot accept them,
   /// the live group becomes unsynced.
   void deliverLive(WatchEventBatch batch, RevisionBlock block) {
-    if (liveIsSynced && stream.accepts(batch)) {
+    if (liveGroupSynced && stream.tryAccept(batch)) {
       stream.deliver(batch, block.revision());
       return;
     }
-    liveIsSynced = false;
-    live.defer(batch, block);
-    catchUpScheduler.trackPending(live);
+    liveGroupSynced = false;
+    liveGroup.defer(batch, block);
+    catchUpScheduler.trackPending(liveGroup);
     stream.updateStats();
   }
 
   /// Called when the event loop has fallen behind. The live group catches up separately from
   /// `position`.
   void markUnsynced(long position) {
-    if (liveIsSynced) {
-      liveIsSynced = false;
-      live.skipTo(position);
-      catchUpScheduler.schedule(live);
+    if (liveGroupSynced) {
+      liveGroupSynced = false;
+      liveGroup.skipTo(position);
+      catchUpScheduler.schedule(liveGroup);
     }
   }
 
   /// Returns the revision that `group` must catch up to: the synced position for the live group,
   /// and the live group's position for the others.
   long targetRevision(WatcherGroup group) {
-    return group == live ? synced.position() : livePosition();
+    return group == liveGroup ? syncedWatchers.position() : livePosition();
   }
 
   private long livePosition() {
-    return liveIsSynced ? synced.position() : live.position();
+    return liveGroupSynced ? syncedWatchers.position() : liveGroup.position();
   }
 
   /// Called when `group` has sent everything below its [#targetRevision].
   void onCaughtUp(WatcherGroup group) {
-    if (group == live) {
-      liveIsSynced = true;
+    if (group == liveGroup) {
+      liveGroupSynced = true;
       return;
     }
-    for (Watcher watcher : stream.watchersOf(group)) {
+    for (Watcher watcher : stream.watchersInGroup(group)) {
       watcher.advanceMinRevision(group.position());
       group.remove(watcher);
-      joinLive(watcher);
+      addToLiveGroup(watcher);
     }
     removeGroup(group);
   }
 
-  /// Cancels the watchers in `group` that need history below `compacted`. The other watchers are
-  /// unaffected.
-  void cancelBelow(WatcherGroup group, long compacted) {
-    for (Watcher watcher : stream.watchersOf(group)) {
-      if (Math.max(watcher.minRevision(), group.position()) < compacted) {
-        stream.onCompacted(watcher, compacted);
+  /// Cancels the watchers in `group` that need history below `compactedRevision`. The other
+  /// watchers are unaffected.
+  void cancelCompacted(WatcherGroup group, long compactedRevision) {
+    for (Watcher watcher : stream.watchersInGroup(group)) {
+      if (Math.max(watcher.minRevision(), group.position()) < compactedRevision) {
+        stream.onCompacted(watcher, compactedRevision);
       }
     }
-    group.skipTo(Math.max(group.position(), Math.min(compacted, targetRevision(group))));
+    group.skipTo(Math.max(group.position(), Math.min(compactedRevision, targetRevision(group))));
   }
 
   /// Called when the stream becomes ready again.
   void onReady() {
-    if (!liveIsSynced) {
-      catchUpScheduler.schedule(live);
+    if (!liveGroupSynced) {
+      catchUpScheduler.schedule(liveGroup);
     }
-    for (WatcherGroup group : unsynced) {
+    for (WatcherGroup group : unsyncedGroups) {
       catchUpScheduler.schedule(group);
     }
   }
 
   void close() {
-    catchUpScheduler.remove(live);
-    List.copyOf(unsynced).forEach(this::removeGroup);
-    liveIsSynced = true;
+    catchUpScheduler.remove(liveGroup);
+    List.copyOf(unsyncedGroups).forEach(this::removeGroup);
+    liveGroupSynced = true;
   }
 
-  private void joinLive(Watcher watcher) {
-    live.add(watcher);
-    synced.add(watcher);
+  private void addToLiveGroup(Watcher watcher) {
+    liveGroup.add(watcher);
+    syncedWatchers.add(watcher);
   }
 
   private void removeGroup(WatcherGroup group) {
-    Invariant.check(unsynced.remove(group), "unsynced watcher group removed twice");
+    Invariant.check(unsyncedGroups.remove(group), "unsynced watcher group removed twice");
     catchUpScheduler.remove(group);
   }
 
   private WatcherGroup unsyncedGroupFor(long revision) {
-    for (WatcherGroup group : unsynced) {
-      if (group.position() <= revision && revision - group.position() <= sliceEvents) {
+    for (WatcherGroup group : unsyncedGroups) {
+      if (group.position() <= revision && revision - group.position() <= maxSliceEvents) {
         return group;
       }
     }
-    if (unsynced.size() < MAX_UNSYNCED_GROUPS) {
+    if (unsyncedGroups.size() < MAX_UNSYNCED_GROUPS) {
       WatcherGroup group = new WatcherGroup(stream, revision);
-      unsynced.add(group);
+      unsyncedGroups.add(group);
       return group;
     }
-    WatcherGroup slowest = unsynced.getFirst();
-    for (WatcherGroup group : unsynced) {
+    WatcherGroup slowest = unsyncedGroups.getFirst();
+    for (WatcherGroup group : unsyncedGroups) {
       if (group.position() < slowest.position()) {
         slowest = group;
       }

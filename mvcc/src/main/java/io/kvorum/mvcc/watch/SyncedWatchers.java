@@ -32,11 +32,11 @@ final class SyncedWatchers {
   }
 
   void add(Watcher watcher) {
-    watcher.joinSynced(index.add(watcher));
+    watcher.addToSyncedIndex(index.add(watcher));
   }
 
   void remove(Watcher watcher) {
-    index.remove(watcher.leaveSynced());
+    index.remove(watcher.removeFromSyncedIndex());
   }
 
   /// Matches the next revision against the synced watchers and advances the position.

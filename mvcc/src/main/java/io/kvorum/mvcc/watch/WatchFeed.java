@@ -10,11 +10,11 @@ final class WatchFeed {
   private volatile PublishedState latest;
 
   /// The store revisions visible to watchers.
-  record PublishedState(long currentRevision, long compacted) {}
+  record PublishedState(long currentRevision, long compactedRevision) {}
 
-  WatchFeed(WatchLimits.Ring limits, long currentRevision, long compacted) {
+  WatchFeed(WatchLimits.Ring limits, long currentRevision, long compactedRevision) {
     ring = new WatchRing(limits, currentRevision + 1);
-    latest = new PublishedState(currentRevision, compacted);
+    latest = new PublishedState(currentRevision, compactedRevision);
   }
 
   /// Appends and publishes the revisions of an applied batch. Must be called on the `apply` thread.
@@ -25,11 +25,11 @@ final class WatchFeed {
   void publish(List<ChangeSet> changes, PublishedState publishedState, Subscribers subscribers) {
     switch (subscribers) {
       case PRESENT -> {
-        for (ChangeSet change : changes) {
-          if (change.revision() != ring.next()) {
-            ring.restartAt(change.revision());
+        for (ChangeSet changeSet : changes) {
+          if (changeSet.revision() != ring.next()) {
+            ring.restartAt(changeSet.revision());
           }
-          ring.append(RevisionBlock.of(change));
+          ring.append(RevisionBlock.of(changeSet));
         }
       }
       case NONE -> {}

@@ -37,11 +37,11 @@ public final class WatchHub implements AutoCloseable {
 
   WatchHub(
       HistorySource store,
-      long compacted,
+      long compactedRevision,
       WatchLimits limits,
       Executor catchUpExecutor,
       LongSupplier nanoClock) {
-    this.feed = new WatchFeed(limits.ring(), store.currentRevision(), compacted);
+    this.feed = new WatchFeed(limits.ring(), store.currentRevision(), compactedRevision);
     this.history = new AsyncHistoryReader(store, limits.slice(), catchUpExecutor, nanoClock);
     this.limits = limits;
   }
@@ -50,12 +50,13 @@ public final class WatchHub implements AutoCloseable {
   /// readable in the store and before responding to the batch's requests.
   ///
   /// @param changes in revision order; watchers read any missing revisions from the store
-  public void publish(List<ChangeSet> changes, long currentRevision, long compacted) {
+  public void publish(List<ChangeSet> changes, long currentRevision, long compactedRevision) {
     Subscribers subscribers = hasStreams() ? Subscribers.PRESENT : Subscribers.NONE;
-    feed.publish(changes, new WatchFeed.PublishedState(currentRevision, compacted), subscribers);
+    feed.publish(
+        changes, new WatchFeed.PublishedState(currentRevision, compactedRevision), subscribers);
     for (WatchLoop loop : loops) {
       if (loop.hasStreams()) {
-        loop.wake();
+        loop.wakeup();
       }
     }
   }

@@ -34,34 +34,35 @@ public record WatchLimits(
   /// Limits for the shared ring buffer of recent revisions. Watchers further behind read from the
   /// store.
   ///
-  /// @param revisions the maximum number of revisions; a power of two
-  /// @param blockBytes the maximum revision size; larger revisions are always read from the store
-  public record Ring(long bytes, int revisions, long blockBytes) {
+  /// @param maxRevisions the maximum number of revisions; a power of two
+  /// @param maxBlockBytes the maximum revision size; larger revisions are always read from the
+  ///   store
+  public record Ring(long maxBytes, int maxRevisions, long maxBlockBytes) {
     public Ring {
       Invariant.check(
-          blockBytes > 0 && blockBytes <= bytes,
+          maxBlockBytes > 0 && maxBlockBytes <= maxBytes,
           "invalid block size of %d bytes for a ring buffer of %d bytes",
-          blockBytes,
-          bytes);
+          maxBlockBytes,
+          maxBytes);
       Invariant.check(
-          Integer.bitCount(revisions) == 1,
+          Integer.bitCount(maxRevisions) == 1,
           "ring buffer capacity must be a power of two: %d",
-          revisions);
+          maxRevisions);
     }
   }
 
   /// Limits for one catch-up read. Revisions are never split, so a single revision can exceed both
   /// limits.
   ///
-  /// @param events at most 1,000, so that no response contains more than 1,000 revisions (etcd API:
-  ///   Watch)
-  public record Slice(int events, long bytes) {
+  /// @param maxEvents at most 1,000, so that no response contains more than 1,000 revisions (etcd
+  ///   API: Watch)
+  public record Slice(int maxEvents, long maxBytes) {
     public Slice {
       Invariant.check(
-          events > 0 && events <= MAX_REVISIONS_PER_RESPONSE,
+          maxEvents > 0 && maxEvents <= MAX_REVISIONS_PER_RESPONSE,
           "slice event limit out of range: %d",
-          events);
-      Invariant.check(bytes > 0, "slice byte limit must be positive: %d", bytes);
+          maxEvents);
+      Invariant.check(maxBytes > 0, "slice byte limit must be positive: %d", maxBytes);
     }
   }
 
@@ -84,12 +85,15 @@ public record WatchLimits(
 
   /// Limits the watch work per event loop run, so that other tasks are not starved.
   ///
-  /// @param blocks the maximum number of revisions sent to synced watchers
-  /// @param steps the maximum number of slices sent to unsynced watchers
-  public record RunBudget(int blocks, int steps) {
+  /// @param maxBlocks the maximum number of revisions sent to synced watchers
+  /// @param maxSteps the maximum number of slices sent to unsynced watchers
+  public record RunBudget(int maxBlocks, int maxSteps) {
     public RunBudget {
       Invariant.check(
-          blocks > 0 && steps > 0, "invalid run budget: %d blocks, %d steps", blocks, steps);
+          maxBlocks > 0 && maxSteps > 0,
+          "invalid run budget: %d blocks, %d steps",
+          maxBlocks,
+          maxSteps);
     }
   }
 }

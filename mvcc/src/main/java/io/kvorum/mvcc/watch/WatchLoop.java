@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Drives the watch streams of one event loop. Each run sends newly published revisions to the
 /// synced streams, then performs catch-up steps for the unsynced ones.
 ///
-/// Confined to the event loop, except for [#wake], [#hasStreams] and [#executor]. Reentrant calls
+/// Confined to the event loop, except for [#wakeup], [#hasStreams] and [#executor]. Reentrant calls
 /// from a sink are queued and run afterward, so state never changes during iteration.
 final class WatchLoop {
   private final Executor executor;
   private final WatchFeed feed;
   private final AsyncHistoryReader history;
   private final WatchLimits limits;
-  private final SyncedWatchers synced;
+  private final SyncedWatchers syncedWatchers;
   private final CatchUpScheduler catchUpScheduler;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
@@ -36,8 +36,9 @@ final class WatchLoop {
     this.feed = feed;
     this.history = history;
     this.limits = limits;
-    this.synced = new SyncedWatchers(feed.latest().currentRevision() + 1);
-    this.catchUpScheduler = new CatchUpScheduler(feed, history, limits, this::dispatch, this::wake);
+    this.syncedWatchers = new SyncedWatchers(feed.latest().currentRevision() + 1);
+    this.catchUpScheduler =
+        new CatchUpScheduler(feed, history, limits, this::dispatch, this::wakeup);
   }
 
   Executor executor() {
@@ -50,7 +51,7 @@ final class WatchLoop {
   }
 
   /// Schedules a run. Pending wakeups are coalesced. Thread-safe.
-  void wake() {
+  void wakeup() {
     if (runScheduled.compareAndSet(false, true)) {
       try {
         executor.execute(this::run);
@@ -65,7 +66,7 @@ final class WatchLoop {
     // Increment before reading the current revision, so that the applier sees the stream and wakes
     // this loop for any revision published afterward.
     if (openStreams.getAndIncrement() == 0) {
-      synced.skipTo(latest().currentRevision() + 1);
+      syncedWatchers.skipTo(latest().currentRevision() + 1);
     }
     WatchStream stream = new WatchStream(this, sink, stats);
     streams.add(stream);
@@ -78,7 +79,8 @@ final class WatchLoop {
   }
 
   StreamWatcherGroups newWatcherGroups(WatchStream stream) {
-    return new StreamWatcherGroups(stream, synced, catchUpScheduler, limits.slice().events());
+    return new StreamWatcherGroups(
+        stream, syncedWatchers, catchUpScheduler, limits.slice().maxEvents());
   }
 
   /// Executes an action for `stream`, unless the stream has been closed by then.
@@ -119,38 +121,38 @@ final class WatchLoop {
     runScheduled.set(false);
     execute(
         () -> {
-          serveSynced();
-          catchUpScheduler.run(limits.runBudget().steps());
+          notifySyncedWatchers();
+          catchUpScheduler.run(limits.runBudget().maxSteps());
         });
   }
 
   /// Sends published revisions to the synced streams, up to the per-run budget.
-  void serveSynced() {
+  void notifySyncedWatchers() {
     long currentRevision = latest().currentRevision();
-    for (int served = 0; synced.position() <= currentRevision; served++) {
-      if (served == limits.runBudget().blocks()) {
-        wake();
+    for (int delivered = 0; syncedWatchers.position() <= currentRevision; delivered++) {
+      if (delivered == limits.runBudget().maxBlocks()) {
+        wakeup();
         return;
       }
-      RevisionBlock block = feed.ring().block(synced.position());
-      if (block == null || block.isTooLarge()) {
+      RevisionBlock block = feed.ring().block(syncedWatchers.position());
+      if (block == null || block.isPlaceholder()) {
         markAllUnsynced(currentRevision + 1);
       } else {
-        serve(block);
+        deliver(block);
       }
     }
   }
 
-  private void serve(RevisionBlock block) {
-    for (WatchEventBatch batch : synced.match(block)) {
+  private void deliver(RevisionBlock block) {
+    for (WatchEventBatch batch : syncedWatchers.match(block)) {
       batch.watcher().stream().groups().deliverLive(batch, block);
     }
   }
 
   /// Called when the next revision has been evicted from the ring buffer or is only a placeholder.
   private void markAllUnsynced(long next) {
-    long position = synced.position();
-    synced.skipTo(next);
+    long position = syncedWatchers.position();
+    syncedWatchers.skipTo(next);
     for (WatchStream stream : streams) {
       stream.groups().markUnsynced(position);
       stream.updateStats();
@@ -167,7 +169,7 @@ final class WatchLoop {
 
   /// Returns the last revision sent to the synced streams.
   long syncedRevision() {
-    return synced.position() - 1;
+    return syncedWatchers.position() - 1;
   }
 
   /// Returns the heap size of the events buffered for streams that are not ready.

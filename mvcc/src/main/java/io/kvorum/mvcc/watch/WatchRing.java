@@ -23,9 +23,9 @@ final class WatchRing {
 
   /// Creates an empty buffer that starts at revision `next`.
   WatchRing(WatchLimits.Ring limits, long next) {
-    slots = new AtomicReferenceArray<>(limits.revisions());
-    maxBytes = limits.bytes();
-    maxBlockBytes = limits.blockBytes();
+    slots = new AtomicReferenceArray<>(limits.maxRevisions());
+    maxBytes = limits.maxBytes();
+    maxBlockBytes = limits.maxBlockBytes();
     this.first = next;
     this.next = next;
   }
@@ -34,7 +34,7 @@ final class WatchRing {
   void append(RevisionBlock published) {
     RevisionBlock block =
         published.bytes() > maxBlockBytes
-            ? RevisionBlock.tooLarge(published.revision())
+            ? RevisionBlock.placeholder(published.revision())
             : published;
     Invariant.check(
         block.revision() == next,
@@ -46,7 +46,7 @@ final class WatchRing {
       totalBytes -= evictFirst();
     }
     next++;
-    slots.setRelease(slotOf(block.revision()), block);
+    slots.setRelease(slotIndex(block.revision()), block);
     bytes = totalBytes;
   }
 
@@ -72,7 +72,7 @@ final class WatchRing {
 
   /// Returns the block for `revision`, or null on a miss. Thread-safe.
   @Nullable RevisionBlock block(long revision) {
-    RevisionBlock block = slots.getAcquire(slotOf(revision));
+    RevisionBlock block = slots.getAcquire(slotIndex(revision));
     return block != null && block.revision() == revision ? block : null;
   }
 
@@ -83,14 +83,14 @@ final class WatchRing {
     long events = 0;
     long read = 0;
     for (long revision = from;
-        revision < to && events < limits.events() && read < limits.bytes();
+        revision < to && events < limits.maxEvents() && read < limits.maxBytes();
         revision++) {
       RevisionBlock block = block(revision);
-      if (block == null || (block.isTooLarge() && !blocks.isEmpty())) {
+      if (block == null || (block.isPlaceholder() && !blocks.isEmpty())) {
         break;
       }
       blocks.add(block);
-      if (block.isTooLarge()) {
+      if (block.isPlaceholder()) {
         break;
       }
       events += block.events().size();
@@ -105,14 +105,14 @@ final class WatchRing {
   }
 
   private long evictFirst() {
-    int slot = slotOf(first++);
+    int slot = slotIndex(first++);
     RevisionBlock block = slots.getPlain(slot);
     slots.setRelease(slot, null);
     Invariant.check(block != null, "revision %d is missing from the ring buffer", first - 1);
     return block == null ? 0 : block.bytes();
   }
 
-  private int slotOf(long revision) {
+  private int slotIndex(long revision) {
     return (int) (revision & (slots.length() - 1));
   }
 }

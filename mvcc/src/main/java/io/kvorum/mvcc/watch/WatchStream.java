@@ -65,7 +65,7 @@ public final class WatchStream {
     watchers.put(watcher.id(), watcher);
     rangeBytes += sizeOf(watcher.range());
     sink.send(new WatchMessage.Created(watcher.id(), currentRevision));
-    long compacted = loop.latest().compacted();
+    long compacted = loop.latest().compactedRevision();
     if (request.start() instanceof Start.At(long start) && start < compacted) {
       sink.send(new WatchMessage.Compacted(watcher.id(), compacted));
     } else {
@@ -164,7 +164,7 @@ public final class WatchStream {
   }
 
   /// Estimates the heap that an additional watcher on `range` would use.
-  public static long heapBytesOf(KeyRange range) {
+  public static long estimateHeapBytes(KeyRange range) {
     return WATCHER_BYTES + sizeOf(range);
   }
 
@@ -174,7 +174,7 @@ public final class WatchStream {
   }
 
   /// Returns a watcher's key range, or empty if the watcher does not exist.
-  public Optional<KeyRange> rangeOf(long watchId) {
+  public Optional<KeyRange> watcherRange(long watchId) {
     return Optional.ofNullable(watchers.get(watchId)).map(Watcher::range);
   }
 
@@ -184,7 +184,7 @@ public final class WatchStream {
     loop.execute(
         this,
         () -> {
-          loop.serveSynced();
+          loop.notifySyncedWatchers();
           long revision = loop.syncedRevision();
           if (!watchers.isEmpty() && groups.allCaughtUp() && allWatchersAllowProgress(revision)) {
             sink.send(new WatchMessage.StreamProgress(revision));
@@ -208,7 +208,7 @@ public final class WatchStream {
     loop.execute(
         this,
         () -> {
-          loop.serveSynced();
+          loop.notifySyncedWatchers();
           long revision = loop.syncedRevision();
           for (Watcher watcher : watchers.values()) {
             if (watcher.tick()
@@ -255,7 +255,7 @@ public final class WatchStream {
   }
 
   /// Returns whether the sink can accept these events now. If so, they must be delivered next.
-  boolean accepts(WatchEventBatch batch) {
+  boolean tryAccept(WatchEventBatch batch) {
     return isReady() && sink.tryReserve(batch.eventBytes());
   }
 
@@ -273,7 +273,7 @@ public final class WatchStream {
     return groups;
   }
 
-  List<Watcher> watchersOf(WatcherGroup group) {
+  List<Watcher> watchersInGroup(WatcherGroup group) {
     List<Watcher> members = new ArrayList<>(group.size());
     for (Watcher watcher : watchers.values()) {
       if (watcher.group() == group) {
@@ -304,6 +304,6 @@ public final class WatchStream {
 
   /// Updates the gauges.
   void updateStats() {
-    streamStats.update(watchers.size(), groups.slowWatchers(), groups.pendingEvents());
+    streamStats.update(watchers.size(), groups.slowWatcherCount(), groups.pendingEventCount());
   }
 }

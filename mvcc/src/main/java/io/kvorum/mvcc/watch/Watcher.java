@@ -129,7 +129,7 @@ final class Watcher {
     return group;
   }
 
-  void join(WatcherGroup newGroup, WatcherList.Link link) {
+  void joinGroup(WatcherGroup newGroup, WatcherList.Link link) {
     Invariant.check(group == null, "watcher %d is already in a group", id());
     group = newGroup;
     groupLink = link;
@@ -145,12 +145,12 @@ final class Watcher {
     return link;
   }
 
-  void joinSynced(WatcherList.Link link) {
+  void addToSyncedIndex(WatcherList.Link link) {
     Invariant.check(syncedLink == null, "watcher %d is already synced", id());
     syncedLink = link;
   }
 
-  WatcherList.Link leaveSynced() {
+  WatcherList.Link removeFromSyncedIndex() {
     WatcherList.Link link = syncedLink;
     if (link == null) {
       throw notInIndex();

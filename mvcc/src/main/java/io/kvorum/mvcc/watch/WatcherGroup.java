@@ -50,7 +50,7 @@ final class WatcherGroup {
   }
 
   void add(Watcher watcher) {
-    watcher.join(this, index.add(watcher));
+    watcher.joinGroup(this, index.add(watcher));
   }
 
   void remove(Watcher watcher) {
@@ -83,7 +83,7 @@ final class WatcherGroup {
   /// first, so that compacting revisions they have already seen does not cancel them.
   void rewindTo(long revision) {
     dropPending();
-    for (Watcher watcher : stream.watchersOf(this)) {
+    for (Watcher watcher : stream.watchersInGroup(this)) {
       watcher.advanceMinRevision(position);
     }
     position = Math.min(position, revision);
@@ -147,7 +147,7 @@ final class WatcherGroup {
     while (!pending.isEmpty()) {
       PendingBatch first = pending.element();
       boolean isMember = first.batch.watcher().group() == this;
-      if (isMember && !stream.accepts(first.batch)) {
+      if (isMember && !stream.tryAccept(first.batch)) {
         return false;
       }
       pending.remove();

@@ -24,8 +24,8 @@ class BackgroundWriterTest {
     writer.submit(() -> written.getCount() == 0 ? 4 : 0);
 
     writer.await();
-    assertThat(writer.getAndResetBytes()).isEqualTo(7);
-    assertThat(writer.getAndResetBytes()).isZero();
+    assertThat(writer.getAndResetBytesWritten()).isEqualTo(7);
+    assertThat(writer.getAndResetBytesWritten()).isZero();
   }
 
   @Test

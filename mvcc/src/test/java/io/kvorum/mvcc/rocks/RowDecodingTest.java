@@ -26,7 +26,8 @@ class RowDecodingTest {
 
   @Test
   void tombstone_truncatedOrExtended_isCorrupt() {
-    StoredRecord tombstone = RecordEncoder.at(70, 1, -1).delete(longChain(new byte[] {1}));
+    StoredRecord tombstone =
+        RecordEncoder.forRevision(70, 1, -1).encodeDelete(longChain(new byte[] {1}));
 
     for (int size = 0; size <= tombstone.encodedSize() + 1; size++) {
       byte[] truncated = Arrays.copyOf(tombstone.bytes(), size);
@@ -89,7 +90,7 @@ class RowDecodingTest {
   void entryOfAnotherRevision_decoded_isRejected() {
     byte[] entry = parseHex("00420161080102000000010178");
 
-    assertThat(HistoryEntry.parse(KeyLayout.historyKey(2, 0), entry).cumulativeCost())
+    assertThat(HistoryEntry.parse(KeyLayout.historyKey(2, 0), entry).cumulativeSize())
         .isEqualTo(66);
     assertCorrupt(() -> HistoryEntry.parse(KeyLayout.historyKey(3, 0), entry));
     assertCorrupt(() -> HistoryEntry.parse(new byte[] {1}, entry));
@@ -98,17 +99,17 @@ class RowDecodingTest {
   @Test
   void everyRecordOfLongChain_roundTrips() {
     StoredRecord record =
-        RecordEncoder.at(2, 3, -1).put(null, ByteString.copyFrom(new byte[] {7}), 9);
+        RecordEncoder.forRevision(2, 3, -1).encodePut(null, ByteString.copyFrom(new byte[] {7}), 9);
     for (int i = 3; i < 600; i++) {
-      RecordEncoder at = RecordEncoder.at(i, i % 5, -1);
+      RecordEncoder at = RecordEncoder.forRevision(i, i % 5, -1);
       StoredRecord next =
           record.isLive() && i % 7 == 0
-              ? at.delete(record)
-              : at.put(record, ByteString.copyFrom(new byte[i % 4]), i % 3 == 0 ? -i : 0);
+              ? at.encodeDelete(record)
+              : at.encodePut(record, ByteString.copyFrom(new byte[i % 4]), i % 3 == 0 ? -i : 0);
       StoredRecord decoded = StoredRecord.parse(next.bytes());
 
       assertThat(decoded.ordinal()).isEqualTo(i - 1);
-      assertThat(decoded.modMain()).isEqualTo(i);
+      assertThat(decoded.modRevision()).isEqualTo(i);
       assertThat(decoded.pointers().levels()).isEqualTo(StoredRecord.levels(i - 1));
       assertThat(decoded.isLive() ? decoded.lease() : 0)
           .isEqualTo(next.isLive() && i % 3 == 0 ? -i : 0);
@@ -118,9 +119,9 @@ class RowDecodingTest {
 
   private static StoredRecord longChain(byte[] bytes) {
     ByteString value = ByteString.copyFrom(bytes);
-    StoredRecord record = RecordEncoder.at(2, 0, -1).put(null, value, -2);
+    StoredRecord record = RecordEncoder.forRevision(2, 0, -1).encodePut(null, value, -2);
     for (long main = 3; main <= 65; main++) {
-      record = RecordEncoder.at(main, 0, -1).put(record, value, -2);
+      record = RecordEncoder.forRevision(main, 0, -1).encodePut(record, value, -2);
     }
     return record;
   }

@@ -83,12 +83,12 @@ class AsyncHistoryReaderTest {
     }
 
     @Override
-    public Slice read(long from, int maxEvents, long maxBytes) {
+    public ReadResult read(long from, int maxEvents, long maxBytes) {
       List<ChangeSet> changes = new ArrayList<>();
       for (int i = 0; i < maxEvents; i++) {
         changes.add(new ChangeSet(from + i, List.of()));
       }
-      return new Slice.Read(changes);
+      return new ReadResult.Read(changes);
     }
 
     @Override

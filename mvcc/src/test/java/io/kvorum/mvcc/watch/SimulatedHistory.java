@@ -99,10 +99,10 @@ final class SimulatedHistory implements HistorySource {
   }
 
   @Override
-  public Slice read(long from, int maxEvents, long maxBytes) {
+  public ReadResult read(long from, int maxEvents, long maxBytes) {
     readCount++;
     if (from < compacted) {
-      return new Slice.Compacted(compacted);
+      return new ReadResult.Compacted(compacted);
     }
     List<ChangeSet> slice = new ArrayList<>();
     int events = 0;
@@ -113,7 +113,7 @@ final class SimulatedHistory implements HistorySource {
       slice.add(at(revision));
       events += at(revision).changes().size();
     }
-    return new Slice.Read(slice);
+    return new ReadResult.Read(slice);
   }
 
   @Override

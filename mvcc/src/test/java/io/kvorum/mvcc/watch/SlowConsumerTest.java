@@ -226,7 +226,7 @@ class SlowConsumerTest {
     for (int i = 0; i < 3_000; i++) {
       member.publish(Op.put("k" + i % 100, value));
       member.settle();
-      assertThat(member.hub.ringBytes()).isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().bytes());
+      assertThat(member.hub.ringBytes()).isLessThanOrEqualTo(WatchLimits.DEFAULT.ring().maxBytes());
       assertThat(member.hub.pendingBytes())
           .isLessThanOrEqualTo(WatchLimits.DEFAULT.maxPendingBytes());
     }

@@ -51,7 +51,7 @@ class SnapshotInstallWatchTest {
   /// Puts a key named after the revision, such as `k7` at revision 7.
   private static List<ChangeSet> put(MvccStore store, long revision) {
     ApplyBatch batch = store.newBatch();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     var _ = txn.put(bytes("k" + revision), bytes("v"), 0);
     assertThat(txn.end()).isEqualTo(revision);
     return batch.commit(store.appliedIndex() + 1, 3);

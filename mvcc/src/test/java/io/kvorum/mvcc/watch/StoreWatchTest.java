@@ -49,7 +49,7 @@ class StoreWatchTest {
 
   private void write(Consumer<WriteTxn> command) {
     ApplyBatch batch = store.newBatch();
-    WriteTxn txn = batch.write();
+    WriteTxn txn = batch.beginWrite();
     command.accept(txn);
     txn.end();
     publish(batch);

@@ -51,9 +51,9 @@ class WatchHubConcurrencyTest {
     }
 
     @Override
-    public Slice read(long from, int maxEvents, long maxBytes) {
+    public ReadResult read(long from, int maxEvents, long maxBytes) {
       long to = Math.min(currentRevision() + 1, from + maxEvents);
-      return new Slice.Read(revisions.subList((int) from - 2, (int) to - 2));
+      return new ReadResult.Read(revisions.subList((int) from - 2, (int) to - 2));
     }
 
     @Override

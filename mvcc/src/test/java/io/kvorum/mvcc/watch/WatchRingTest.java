@@ -56,7 +56,7 @@ class WatchRingTest {
     ring.append(block(9, 100));
 
     assertThat(revisions(ring.read(7, 10, SLICE))).containsExactly(7L);
-    assertThat(ring.read(8, 10, SLICE)).containsExactly(RevisionBlock.tooLarge(8));
+    assertThat(ring.read(8, 10, SLICE)).containsExactly(RevisionBlock.placeholder(8));
     assertThat(revisions(ring.read(9, 10, SLICE))).containsExactly(9L);
   }
 

@@ -66,7 +66,7 @@ final class WatchSimulation {
   void run(int steps) {
     for (int step = 0; step < steps; step++) {
       step();
-      assertThat(hub.ringBytes()).isLessThanOrEqualTo(SMALL.ring().bytes());
+      assertThat(hub.ringBytes()).isLessThanOrEqualTo(SMALL.ring().maxBytes());
       assertThat(hub.pendingBytes()).isLessThanOrEqualTo(LOOPS * SMALL.maxPendingBytes());
     }
     settle();

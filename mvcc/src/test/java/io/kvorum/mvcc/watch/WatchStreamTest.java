@@ -145,8 +145,8 @@ class WatchStreamTest {
     List<WatchMessage> messages = drainMessages();
     assertThat(messages).hasSize(2).first().isEqualTo(new Denied(OptionalLong.of(0), "no more", 2));
     assertThat(describeEvents(messages.getLast())).containsExactly("PUT b");
-    assertThat(stream.rangeOf(0)).isEmpty();
-    assertThat(stream.rangeOf(1)).contains(KeyRange.single(ByteString.copyFromUtf8("b")));
+    assertThat(stream.watcherRange(0)).isEmpty();
+    assertThat(stream.watcherRange(1)).contains(KeyRange.single(ByteString.copyFromUtf8("b")));
   }
 
   @Test

@@ -29,13 +29,13 @@ final class ActiveSegment implements Closeable {
     this.buffer = buffer;
     this.writtenBytes = end.offset();
     this.nextSequence = end.sequence();
-    this.chainChecksum = end.chain();
+    this.chainChecksum = end.chainChecksum();
     this.syncedSequence = end.sequence() - 1;
   }
 
   /// Starts a new segment in a zero-filled, synced file that still has a temporary name.
-  static ActiveSegment create(LogFile preallocated, SegmentHeader header, FrameBuffer buffer) {
-    return new ActiveSegment(preallocated, header, buffer, LogScan.Position.startOf(header));
+  static ActiveSegment create(LogFile preallocatedFile, SegmentHeader header, FrameBuffer buffer) {
+    return new ActiveSegment(preallocatedFile, header, buffer, LogScan.Position.startOf(header));
   }
 
   /// Resumes a segment whose frames are synced up to `end`.
@@ -77,7 +77,7 @@ final class ActiveSegment implements Closeable {
   }
 
   /// Whether any frames are unsynced.
-  boolean isUnsynced() {
+  boolean hasUnsyncedFrames() {
     return syncedSequence < nextSequence - 1;
   }
 

@@ -48,7 +48,7 @@ final class BootEpoch {
       file.readFully(bytes, 0);
     }
     bytes.flip();
-    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.of(bytes.slice(0, CHECKSUM_OFFSET))
+    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.compute(bytes.slice(0, CHECKSUM_OFFSET))
         || bytes.getLong() != MAGIC) {
       throw UnusableLogException.corrupt(LogFileNames.EPOCH, "checksum mismatch");
     }
@@ -66,7 +66,7 @@ final class BootEpoch {
     bytes.putLong(MAGIC);
     bytes.putLong(logId.getMostSignificantBits()).putLong(logId.getLeastSignificantBits());
     bytes.putLong(epoch).putInt(0);
-    bytes.putInt(Checksum.of(bytes.duplicate().flip())).flip();
+    bytes.putInt(Checksum.compute(bytes.duplicate().flip())).flip();
     String temporary = LogFileNames.EPOCH + LogFileNames.TEMP_SUFFIX;
     try (LogFile file = files.create(temporary)) {
       file.writeFully(bytes, 0);

@@ -8,14 +8,14 @@ final class Checksum {
   private Checksum() {}
 
   /// Returns the checksum of the remaining `bytes` without changing the buffer's position.
-  static int of(ByteBuffer bytes) {
+  static int compute(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.duplicate());
     return (int) crc.getValue();
   }
 
   /// The checksum of the salt followed by the bytes.
-  static int salted(int salt, ByteBuffer bytes) {
+  static int computeSalted(int salt, ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     update(crc, salt);
     crc.update(bytes.duplicate());

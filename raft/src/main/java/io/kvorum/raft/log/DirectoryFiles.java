@@ -35,7 +35,7 @@ public final class DirectoryFiles implements LogFiles {
   }
 
   /// Opens `directory`, creating it durably if it does not exist.
-  public static DirectoryFiles at(Path directory) throws IOException {
+  public static DirectoryFiles openDirectory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
       Path parent = directory.toAbsolutePath().getParent();

@@ -24,7 +24,7 @@ final class EntryIndex {
   private int from;
   private int to;
   private long lastIndex;
-  private volatile View published = new View(firstIndexes, segments, offsets, 0, 0, 1, 0);
+  private volatile View publishedView = new View(firstIndexes, segments, offsets, 0, 0, 1, 0);
 
   /// Adds a frame containing entries `first` through `last`, invalidating any existing entries at
   /// or after `first`.
@@ -62,12 +62,12 @@ final class EntryIndex {
 
   /// Makes the entries `[firstIndex, upToIndex]` visible to readers.
   void publish(long firstIndex, long upToIndex) {
-    published = new View(firstIndexes, segments, offsets, from, to, firstIndex, upToIndex);
+    publishedView = new View(firstIndexes, segments, offsets, from, to, firstIndex, upToIndex);
   }
 
   /// The entries currently visible to readers. Thread-safe.
   View view() {
-    return published;
+    return publishedView;
   }
 
   private void truncateFrom(long index) {
@@ -136,7 +136,7 @@ final class EntryIndex {
     }
 
     /// The slot that covers the entry `index`.
-    int slotOf(long index) {
+    int findSlot(long index) {
       int found = Arrays.binarySearch(firstIndexes, from, to, index);
       int slot = found >= 0 ? found : -found - 2;
       Invariant.check(slot >= from, "no slot covers entry %d", index);
@@ -148,7 +148,7 @@ final class EntryIndex {
     }
 
     /// The exclusive end of the index range that the slot covers.
-    long endOf(int slot) {
+    long endIndex(int slot) {
       return slot + 1 < to ? firstIndexes[slot + 1] : lastIndex + 1;
     }
   }

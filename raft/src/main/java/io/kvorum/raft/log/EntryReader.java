@@ -38,7 +38,7 @@ final class EntryReader {
     next = fromIndex;
     budgetBytes = maxBytes;
     while (next < toIndexExclusive && budgetBytes > 0) {
-      int slot = view.slotOf(next);
+      int slot = view.findSlot(next);
       readSegment(slot, toIndexExclusive);
     }
     return List.copyOf(entries);
@@ -49,11 +49,11 @@ final class EntryReader {
     long segment = view.frame(firstSlot).segment();
     try (SegmentReader reader = SegmentReader.open(files, segment)) {
       while (next < end && budgetBytes > 0) {
-        int slot = view.slotOf(next);
+        int slot = view.findSlot(next);
         if (view.frame(slot).segment() != segment) {
           return;
         }
-        readSlot(reader, view.frame(slot).offset(), Math.min(end, view.endOf(slot)));
+        readSlot(reader, view.frame(slot).offset(), Math.min(end, view.endIndex(slot)));
       }
     } catch (NoSuchFileException e) {
       LogCompactedException compacted = new LogCompactedException(next, next + 1);

@@ -51,12 +51,14 @@ final class FrameBuffer {
     buffer.putLong(frameStart + FrameLayout.SYNCED_OFFSET, context.syncedSequence());
     buffer.putInt(
         frameStart + FrameLayout.ZERO_SECTORS_OFFSET,
-        FrameLayout.zeroSectors(buffer, frameStart, end, context.offset()));
+        FrameLayout.countZeroSectors(buffer, frameStart, end, context.offset()));
     ByteBuffer header = buffer.slice(frameStart, FrameLayout.HEADER_CHECKSUM_OFFSET);
     buffer.putInt(
-        frameStart + FrameLayout.HEADER_CHECKSUM_OFFSET, Checksum.salted(context.salt(), header));
-    int checksum = Checksum.salted(context.salt(), buffer.slice(frameStart, trailer - frameStart));
-    int chain = Checksum.chain(context.previousChain(), checksum);
+        frameStart + FrameLayout.HEADER_CHECKSUM_OFFSET,
+        Checksum.computeSalted(context.salt(), header));
+    int checksum =
+        Checksum.computeSalted(context.salt(), buffer.slice(frameStart, trailer - frameStart));
+    int chain = Checksum.chain(context.previousChainChecksum(), checksum);
     buffer.putInt(checksum).putInt(chain);
     return chain;
   }
@@ -96,5 +98,5 @@ final class FrameBuffer {
   /// @param offset the file offset
   /// @param syncedSequence the highest sequence number known to be synced
   record FrameContext(
-      int salt, long offset, long sequence, long syncedSequence, int previousChain) {}
+      int salt, long offset, long sequence, long syncedSequence, int previousChainChecksum) {}
 }

@@ -25,7 +25,7 @@ final class FrameLayout {
 
   /// Counts the all-zero sectors in the frame at `[start, end)` of the buffer, excluding sectors
   /// that overlap its header or trailer.
-  static int zeroSectors(ByteBuffer buffer, int start, int end, long fileOffset) {
+  static int countZeroSectors(ByteBuffer buffer, int start, int end, long fileOffset) {
     int zeros = 0;
     long firstSector = nextSector(fileOffset + HEADER_BYTES);
     int position = start + (int) (firstSector - fileOffset);

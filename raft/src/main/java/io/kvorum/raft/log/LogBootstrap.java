@@ -2,9 +2,9 @@ package io.kvorum.raft.log;
 
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +18,7 @@ final class LogBootstrap {
   private LogBootstrap() {}
 
   static void create(
-      LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker initialMarker)
+      LogFiles files, LogIdentity identity, LogOptions options, SnapshotMetadata initialSnapshot)
       throws IOException {
     if (!LogRecovery.segmentNumbers(files).isEmpty()) {
       throw new UnusableLogException(
@@ -39,23 +39,25 @@ final class LogBootstrap {
             1,
             1,
             SegmentHeader.Boundary.NONE);
-    LogFile preallocated =
+    LogFile preallocatedFile =
         SegmentPreallocator.createZeroFilled(files, TEMP_FILE, header.capacity());
-    try (ActiveSegment segment = ActiveSegment.create(preallocated, header, new FrameBuffer())) {
-      putInitialFrame(segment, initialMarker);
+    try (ActiveSegment segment =
+        ActiveSegment.create(preallocatedFile, header, new FrameBuffer())) {
+      putInitialFrame(segment, initialSnapshot);
       segment.publish(files, TEMP_FILE);
     }
   }
 
-  private static void putInitialFrame(ActiveSegment segment, SnapshotMarker initialMarker) {
+  private static void putInitialFrame(ActiveSegment segment, SnapshotMetadata initialSnapshot) {
     HardState state =
         new HardState(
-            new TermAndVote(initialMarker.id().term(), Optional.empty()),
-            initialMarker.id().index());
-    MarkerMode mode = new LogContents(EntryId.NONE).modeOf(initialMarker);
+            new TermAndVote(initialSnapshot.id().term(), Optional.empty()),
+            initialSnapshot.id().index());
+    SnapshotMode mode = new LogContents(EntryId.NONE).snapshotMode(initialSnapshot);
     ByteBuffer records =
-        segment.startFrame(RecordCodec.markerBytes(initialMarker) + RecordCodec.hardStateBytes());
-    RecordCodec.putMarker(records, initialMarker, mode);
+        segment.startFrame(
+            RecordCodec.snapshotBytes(initialSnapshot) + RecordCodec.hardStateBytes());
+    RecordCodec.putSnapshot(records, initialSnapshot, mode);
     RecordCodec.putHardState(records, state);
     segment.finishFrame();
   }

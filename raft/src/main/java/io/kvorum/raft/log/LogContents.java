@@ -4,8 +4,8 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogTerms;
-import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// indicates corruption if it occurs during recovery, and a bug if it occurs in the writer.
 final class LogContents {
   private HardState hardState = HardState.NONE;
-  private @Nullable SnapshotMarker marker;
+  private @Nullable SnapshotMetadata snapshot;
   private LogTerms terms;
   private EntryId last;
   private final List<Long> configurationIndexes = new ArrayList<>();
@@ -34,8 +34,8 @@ final class LogContents {
   }
 
   /// The latest snapshot metadata. Null only if log creation never completed.
-  @Nullable SnapshotMarker marker() {
-    return marker;
+  @Nullable SnapshotMetadata snapshot() {
+    return snapshot;
   }
 
   /// The ID preceding the first entry.
@@ -115,24 +115,26 @@ final class LogContents {
     return null;
   }
 
-  @Nullable String apply(SnapshotMarker next, MarkerMode mode) {
-    if (mode != modeOf(next) && !isBeforeLogStart(next)) {
+  @Nullable String apply(SnapshotMetadata next, SnapshotMode mode) {
+    if (mode != snapshotMode(next) && !isBeforeLogStart(next)) {
       return "snapshot %s has mode %s, but the log contains (%s, %s]"
           .formatted(next.id(), mode, previous(), last());
     }
-    if (mode == MarkerMode.REPLACE) {
+    if (mode == SnapshotMode.REPLACE) {
       terms = new LogTerms(next.id(), List.of());
       last = next.id();
       configurationIndexes.clear();
     }
-    marker = next;
+    snapshot = next;
     return null;
   }
 
   /// Determines whether recording this snapshot keeps the existing entries (raft-S5). They are kept
   /// if the log contains the snapshot's last entry.
-  MarkerMode modeOf(SnapshotMarker next) {
-    return contains(next.id()) || isBeforeLogStart(next) ? MarkerMode.RETAIN : MarkerMode.REPLACE;
+  SnapshotMode snapshotMode(SnapshotMetadata next) {
+    return contains(next.id()) || isBeforeLogStart(next)
+        ? SnapshotMode.RETAIN
+        : SnapshotMode.REPLACE;
   }
 
   private boolean contains(EntryId id) {
@@ -143,7 +145,7 @@ final class LogContents {
 
   /// Whether the snapshot ends at an entry whose term is no longer known, in which case it cannot
   /// conflict with the log.
-  private boolean isBeforeLogStart(SnapshotMarker next) {
+  private boolean isBeforeLogStart(SnapshotMetadata next) {
     return next.id().index() < previous().index()
         || (next.id().index() == previous().index() && previous().term() == 0);
   }

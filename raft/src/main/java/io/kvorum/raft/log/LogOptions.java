@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 ///   is full (raft-W11)
 /// @param minFreeBytes the free space below which the log reports [LogSpace#LOW]
 /// @param syncMode whether batches are synced
-/// @param background runs work off the `log` thread, such as preallocating the next segment
+/// @param backgroundExecutor runs work off the `log` thread, such as preallocating the next segment
 /// @param nanoClock used to time syncs
 /// @param listener notified of syncs
 public record LogOptions(
@@ -22,7 +22,7 @@ public record LogOptions(
     int reserveBytes,
     long minFreeBytes,
     SyncMode syncMode,
-    Executor background,
+    Executor backgroundExecutor,
     LongSupplier nanoClock,
     DiskListener listener) {
   private static final int MIB = 1 << 20;
@@ -82,25 +82,25 @@ public record LogOptions(
         Math.min(bytes, reserveBytes),
         minFreeBytes,
         syncMode,
-        background,
+        backgroundExecutor,
         nanoClock,
         listener);
   }
 
   public LogOptions withSync(SyncMode mode) {
-    return with(mode, background, nanoClock, listener);
+    return with(mode, backgroundExecutor, nanoClock, listener);
   }
 
-  public LogOptions withBackground(Executor executor) {
+  public LogOptions withBackgroundExecutor(Executor executor) {
     return with(syncMode, executor, nanoClock, listener);
   }
 
   public LogOptions withNanoClock(LongSupplier clock) {
-    return with(syncMode, background, clock, listener);
+    return with(syncMode, backgroundExecutor, clock, listener);
   }
 
   public LogOptions withListener(DiskListener diskListener) {
-    return with(syncMode, background, nanoClock, diskListener);
+    return with(syncMode, backgroundExecutor, nanoClock, diskListener);
   }
 
   private LogOptions with(

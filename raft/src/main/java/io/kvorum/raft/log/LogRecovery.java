@@ -3,7 +3,7 @@ package io.kvorum.raft.log;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,19 +34,19 @@ final class LogRecovery {
   ///
   /// @param headers the headers of all segments, in order
   /// @param scan the scan of those segments
-  /// @param marker the snapshot metadata to pass to the core
+  /// @param snapshot the snapshot metadata to pass to the core
   record Result(
       List<SegmentHeader> headers,
       LogScan scan,
       HardState hardState,
-      Optional<SnapshotMarker> marker) {}
+      Optional<SnapshotMetadata> snapshot) {}
 
-  Result run(LongSupplier store) throws IOException {
+  Result run(LongSupplier appliedIndexSupplier) throws IOException {
     deleteStaleFiles();
     List<SegmentHeader> headers = readHeaders();
     LogScan scan = LogScan.scanAll(files, headers);
     dropEntryAfterUnknownTerm(scan.contents());
-    long storeAppliedIndex = store.getAsLong();
+    long storeAppliedIndex = appliedIndexSupplier.getAsLong();
     HardState hardState = validate(scan.contents(), storeAppliedIndex);
     if (needsRewrite(scan)) {
       logRewrite(scan);
@@ -65,10 +65,11 @@ final class LogRecovery {
           hardState,
           revalidated);
     }
-    if (isUnsynced(scan)) {
-      rewriteCloseFrame(scan);
+    if (hasUnsyncedFrames(scan)) {
+      rewriteShutdownFrame(scan);
     }
-    return new Result(headers, scan, hardState, usableMarker(scan.contents(), storeAppliedIndex));
+    return new Result(
+        headers, scan, hardState, findUsableSnapshot(scan.contents(), storeAppliedIndex));
   }
 
   private void deleteStaleFiles() throws IOException {
@@ -125,10 +126,10 @@ final class LogRecovery {
   }
 
   private boolean needsRewrite(LogScan scan) {
-    return scan.hasTornTail() || (isUnsynced(scan) && !scan.isCleanShutdown());
+    return scan.hasTornTail() || (hasUnsyncedFrames(scan) && !scan.isCleanShutdown());
   }
 
-  private boolean isUnsynced(LogScan scan) {
+  private boolean hasUnsyncedFrames(LogScan scan) {
     return options.syncMode() == LogOptions.SyncMode.ALWAYS
         && scan.firstUnsynced().sequence() != scan.end().sequence();
   }
@@ -137,7 +138,7 @@ final class LogRecovery {
   /// (raft-W9). The next frame is appended after it. Rewriting identical bytes is safe even if
   /// interrupted, whereas overwriting them with different bytes could leave a mix that looks like
   /// corruption.
-  private void rewriteCloseFrame(LogScan scan) throws IOException {
+  private void rewriteShutdownFrame(LogScan scan) throws IOException {
     long from = scan.firstUnsynced().offset();
     ByteBuffer frame = ByteBuffer.allocate(Math.toIntExact(scan.end().offset() - from));
     try (LogFile segment = files.open(LogFileNames.segment(scan.lastHeader().number()))) {
@@ -178,10 +179,10 @@ final class LogRecovery {
       throws UnusableLogException {
     HardState stored = contents.hardState();
     EntryId last = contents.last();
-    SnapshotMarker marker = contents.marker();
+    SnapshotMetadata snapshot = contents.snapshot();
     long commitIndex = Math.max(stored.commitIndex(), contents.impliedCommitIndex());
     commitIndex = Math.max(commitIndex, storeAppliedIndex);
-    commitIndex = Math.max(commitIndex, marker == null ? 0 : marker.id().index());
+    commitIndex = Math.max(commitIndex, snapshot == null ? 0 : snapshot.id().index());
     if (commitIndex > last.index()) {
       throw new UnusableLogException(
           Reason.GAP,
@@ -209,10 +210,11 @@ final class LogRecovery {
     return storeAppliedIndex == 0 && contents.previous().equals(new EntryId(1, 1));
   }
 
-  private static Optional<SnapshotMarker> usableMarker(LogContents contents, long appliedIndex) {
-    return Optional.ofNullable(contents.marker())
+  private static Optional<SnapshotMetadata> findUsableSnapshot(
+      LogContents contents, long appliedIndex) {
+    return Optional.ofNullable(contents.snapshot())
         .filter(
-            marker ->
-                marker.id().index() <= appliedIndex || isBootstrapState(contents, appliedIndex));
+            snapshot ->
+                snapshot.id().index() <= appliedIndex || isBootstrapState(contents, appliedIndex));
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.raft.log;
 
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.EntryIndex.FrameLocation;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import io.kvorum.raft.log.SegmentReader.ReadResult;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -29,10 +29,11 @@ final class LogScan {
   /// A frame boundary.
   ///
   /// @param sequence the sequence number of the next frame
-  /// @param chain the chained checksum of the previous frame
-  record Position(long offset, long sequence, int chain) {
+  /// @param chainChecksum the chained checksum of the previous frame
+  record Position(long offset, long sequence, int chainChecksum) {
     static Position startOf(SegmentHeader header) {
-      return new Position(SegmentHeader.BYTES, header.firstSequence(), header.start().chain());
+      return new Position(
+          SegmentHeader.BYTES, header.firstSequence(), header.start().chainChecksum());
     }
   }
 
@@ -103,7 +104,7 @@ final class LogScan {
   private void scanSegment(SegmentHeader header, long segmentEnd) throws IOException {
     String name = LogFileNames.segment(header.number());
     Position start = Position.startOf(header);
-    if (start.sequence() != end.sequence() || start.chain() != end.chain()) {
+    if (start.sequence() != end.sequence() || start.chainChecksum() != end.chainChecksum()) {
       throw UnusableLogException.corrupt(name, "not contiguous with the previous segment");
     }
     if (!header.previous().equals(contents.last())) {
@@ -136,7 +137,7 @@ final class LogScan {
   }
 
   private void scanFrame(SegmentReader reader, ReadResult.Frame frame) throws IOException {
-    if (!frame.isSuccessorOf(end.chain(), end.sequence())) {
+    if (!frame.isSuccessorOf(end.chainChecksum(), end.sequence())) {
       throw corrupt(
           reader, "found batch %d, expected batch %d".formatted(frame.sequence(), end.sequence()));
     }
@@ -147,7 +148,7 @@ final class LogScan {
     while (!unsynced.isEmpty() && unsynced.getFirst().sequence() <= syncedSequence) {
       unsynced.removeFirst();
     }
-    end = new Position(frame.end(), frame.sequence() + 1, frame.chain());
+    end = new Position(frame.end(), frame.sequence() + 1, frame.chainChecksum());
   }
 
   private void checkTail(SegmentReader reader, long segmentEnd) throws IOException {
@@ -183,11 +184,11 @@ final class LogScan {
     return switch (record) {
       case LogRecord.HardStateRecord(var state) -> contents.apply(state);
       case LogRecord.EntryRecord(var id, var kind, var payload) -> contents.apply(id, kind);
-      case LogRecord.Marker(var marker, var mode) -> {
-        if (mode == MarkerMode.REPLACE) {
+      case LogRecord.SnapshotRecord(var metadata, var mode) -> {
+        if (mode == SnapshotMode.REPLACE) {
           index.clear();
         }
-        yield contents.apply(marker, mode);
+        yield contents.apply(metadata, mode);
       }
       case LogRecord.CleanShutdown cleanShutdown -> {
         isCleanShutdown = true;

@@ -1,4 +1,4 @@
 package io.kvorum.raft.log;
 
 /// An open log and the metadata recovered from it.
-public record OpenedLog(SegmentedLog log, RecoveredLog recovered) {}
+public record OpenedLog(SegmentedLog log, RecoveredLog recoveredLog) {}

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.nio.ByteBuffer;
@@ -15,7 +15,7 @@ final class RecordCodec {
   static final int HEADER_BYTES = 8;
   static final int HARD_STATE = 1;
   static final int ENTRY = 2;
-  static final int MARKER = 3;
+  static final int SNAPSHOT = 3;
   static final int CLEAN_SHUTDOWN = 4;
 
   static final int HARD_STATE_BYTES = 24;
@@ -46,10 +46,11 @@ final class RecordCodec {
     return HEADER_BYTES + ENTRY_ID_BYTES + (long) entry.payload().size();
   }
 
-  static void putMarker(ByteBuffer target, SnapshotMarker marker, LogRecord.MarkerMode mode) {
-    Configuration configuration = marker.configuration();
-    putHeader(target, MARKER, mode.code(), ENTRY_ID_BYTES + configurationBytes(configuration));
-    putId(target, marker.id());
+  static void putSnapshot(
+      ByteBuffer target, SnapshotMetadata metadata, LogRecord.SnapshotMode mode) {
+    Configuration configuration = metadata.configuration();
+    putHeader(target, SNAPSHOT, mode.code(), ENTRY_ID_BYTES + configurationBytes(configuration));
+    putId(target, metadata.id());
     target.put((byte) (configuration.autoLeave() ? 1 : 0));
     putMembers(target, configuration.voters());
     putMembers(target, configuration.outgoing());
@@ -57,8 +58,8 @@ final class RecordCodec {
     putMembers(target, configuration.learnersNext());
   }
 
-  static int markerBytes(SnapshotMarker marker) {
-    return HEADER_BYTES + ENTRY_ID_BYTES + configurationBytes(marker.configuration());
+  static int snapshotBytes(SnapshotMetadata metadata) {
+    return HEADER_BYTES + ENTRY_ID_BYTES + configurationBytes(metadata.configuration());
   }
 
   static void putCleanShutdown(ByteBuffer target) {

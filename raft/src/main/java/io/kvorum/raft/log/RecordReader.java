@@ -3,7 +3,7 @@ package io.kvorum.raft.log;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -53,55 +53,57 @@ final class RecordReader {
 
   private LogRecord decode(int kind, int subtype, ByteBuffer body) throws UnusableLogException {
     return switch (kind) {
-      case RecordCodec.HARD_STATE -> hardState(subtype, body);
-      case RecordCodec.ENTRY -> entry(subtype, body);
-      case RecordCodec.MARKER ->
-          new LogRecord.Marker(new SnapshotMarker(id(body), configuration(body)), mode(subtype));
+      case RecordCodec.HARD_STATE -> readHardState(subtype, body);
+      case RecordCodec.ENTRY -> readEntry(subtype, body);
+      case RecordCodec.SNAPSHOT ->
+          new LogRecord.SnapshotRecord(
+              new SnapshotMetadata(readId(body), readConfiguration(body)), decodeMode(subtype));
       case RecordCodec.CLEAN_SHUTDOWN -> new LogRecord.CleanShutdown();
-      default -> throw unknown("record kind " + kind);
+      default -> throw unsupported("record kind " + kind);
     };
   }
 
-  private LogRecord hardState(int subtype, ByteBuffer body) throws UnusableLogException {
+  private LogRecord readHardState(int subtype, ByteBuffer body) throws UnusableLogException {
     long term = body.getLong();
     MemberId vote = new MemberId(body.getLong());
     long commitIndex = body.getLong();
     if (subtype > 1) {
-      throw unknown("hard state subtype " + subtype);
+      throw unsupported("hard state subtype " + subtype);
     }
     Optional<MemberId> votedFor = subtype == 1 ? Optional.of(vote) : Optional.empty();
     return new LogRecord.HardStateRecord(
         new HardState(new TermAndVote(term, votedFor), commitIndex));
   }
 
-  private LogRecord entry(int subtype, ByteBuffer body) throws UnusableLogException {
+  private LogRecord readEntry(int subtype, ByteBuffer body) throws UnusableLogException {
     if (!EntryKind.isValidCode(subtype)) {
-      throw unknown("entry kind " + subtype);
+      throw unsupported("entry kind " + subtype);
     }
-    EntryId id = id(body);
+    EntryId id = readId(body);
     ByteBuffer payload = body.slice();
     body.position(body.limit());
-    return new LogRecord.EntryRecord(id, EntryKind.ofCode(subtype), payload);
+    return new LogRecord.EntryRecord(id, EntryKind.fromCode(subtype), payload);
   }
 
-  private LogRecord.MarkerMode mode(int subtype) throws UnusableLogException {
+  private LogRecord.SnapshotMode decodeMode(int subtype) throws UnusableLogException {
     return switch (subtype) {
-      case 1 -> LogRecord.MarkerMode.RETAIN;
-      case 2 -> LogRecord.MarkerMode.REPLACE;
-      default -> throw unknown("snapshot mode " + subtype);
+      case 1 -> LogRecord.SnapshotMode.RETAIN;
+      case 2 -> LogRecord.SnapshotMode.REPLACE;
+      default -> throw unsupported("snapshot mode " + subtype);
     };
   }
 
-  private static EntryId id(ByteBuffer body) {
+  private static EntryId readId(ByteBuffer body) {
     return new EntryId(body.getLong(), body.getLong());
   }
 
-  private static Configuration configuration(ByteBuffer body) {
+  private static Configuration readConfiguration(ByteBuffer body) {
     boolean autoLeave = body.get() == 1;
-    return new Configuration(members(body), members(body), members(body), members(body), autoLeave);
+    return new Configuration(
+        readMembers(body), readMembers(body), readMembers(body), readMembers(body), autoLeave);
   }
 
-  private static NavigableSet<MemberId> members(ByteBuffer body) {
+  private static NavigableSet<MemberId> readMembers(ByteBuffer body) {
     NavigableSet<MemberId> members = new TreeSet<>();
     int count = body.getInt();
     for (int i = 0; i < count; i++) {
@@ -115,7 +117,7 @@ final class RecordReader {
         location, "a record of kind " + kind + " has an invalid length");
   }
 
-  private UnusableLogException unknown(String description) {
+  private UnusableLogException unsupported(String description) {
     return new UnusableLogException(
         UnusableLogException.Reason.NEWER_FORMAT,
         location + ": " + description + " is not supported");

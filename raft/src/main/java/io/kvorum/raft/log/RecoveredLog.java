@@ -2,14 +2,14 @@ package io.kvorum.raft.log;
 
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 import java.util.Optional;
 
 /// The log metadata found by recovery. Entries are read on demand.
 ///
 /// @param hardState the latest hard state, with the highest known commit index (raft-RC2, raft-RC4)
-/// @param marker the latest snapshot metadata at or below the state store's applied index
+/// @param snapshot the latest snapshot metadata at or below the state store's applied index
 /// @param previous the ID preceding the first readable entry
 /// @param last the last entry, or `previous` if the log is empty
 /// @param termStarts the terms of all entries after `previous`, in index order
@@ -19,7 +19,7 @@ import java.util.Optional;
 ///   (raft-RC7)
 public record RecoveredLog(
     HardState hardState,
-    Optional<SnapshotMarker> marker,
+    Optional<SnapshotMetadata> snapshot,
     EntryId previous,
     EntryId last,
     List<EntryId> termStarts,

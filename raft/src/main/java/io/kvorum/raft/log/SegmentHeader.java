@@ -30,8 +30,8 @@ record SegmentHeader(
   /// The boundary between two consecutive segments.
   ///
   /// @param previousEnd the end offset of the previous segment; any later bytes in it are unused
-  /// @param chain the chained checksum of the last frame before the boundary
-  record Boundary(int previousEnd, int chain) {
+  /// @param chainChecksum the chained checksum of the last frame before the boundary
+  record Boundary(int previousEnd, int chainChecksum) {
     /// The boundary before the first segment of a log.
     static final Boundary NONE = new Boundary(0, 1);
   }
@@ -42,7 +42,7 @@ record SegmentHeader(
     ByteBuffer seed = ByteBuffer.allocate(24);
     putUuid(seed, identity.logId());
     seed.putLong(number).flip();
-    return Checksum.of(seed);
+    return Checksum.compute(seed);
   }
 
   ByteBuffer encode() {
@@ -52,8 +52,8 @@ record SegmentHeader(
     putUuid(bytes, identity.logId());
     bytes.putLong(number).putLong(previous.term()).putLong(previous.index());
     bytes.putLong(firstSequence).putLong(syncedSequence);
-    bytes.putInt(start.previousEnd()).putInt(start.chain());
-    bytes.putInt(Checksum.of(bytes.duplicate().flip()));
+    bytes.putInt(start.previousEnd()).putInt(start.chainChecksum());
+    bytes.putInt(Checksum.compute(bytes.duplicate().flip()));
     return bytes.clear();
   }
 
@@ -69,7 +69,7 @@ record SegmentHeader(
           "segment %s has format %d, but this version only supports formats up to %d"
               .formatted(name, version, FORMAT_VERSION));
     }
-    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.of(bytes.duplicate().limit(CHECKSUM_OFFSET))
+    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.compute(bytes.duplicate().limit(CHECKSUM_OFFSET))
         || version != FORMAT_VERSION) {
       throw UnusableLogException.corrupt(name, "header checksum mismatch");
     }

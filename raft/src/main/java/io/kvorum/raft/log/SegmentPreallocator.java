@@ -37,7 +37,7 @@ final class SegmentPreallocator {
   SegmentPreallocator(LogFiles files, LogOptions options) {
     this.files = files;
     this.options = options;
-    this.tasks = new BackgroundTaskQueue(options.background());
+    this.tasks = new BackgroundTaskQueue(options.backgroundExecutor());
   }
 
   /// A zero-filled, synced file. It becomes part of the log when it is renamed to a segment name.

@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import java.nio.ByteBuffer;
 
 /// The first frame of a segment. It repeats the hard state and the latest snapshot metadata so that
@@ -10,17 +10,18 @@ final class SegmentPreamble {
   private SegmentPreamble() {}
 
   static void put(ActiveSegment segment, LogContents contents) {
-    SnapshotMarker marker = contents.marker();
+    SnapshotMetadata snapshot = contents.snapshot();
     ByteBuffer records = segment.startFrame(payloadBytes(contents));
-    if (marker != null) {
-      RecordCodec.putMarker(records, marker, MarkerMode.RETAIN);
+    if (snapshot != null) {
+      RecordCodec.putSnapshot(records, snapshot, SnapshotMode.RETAIN);
     }
     RecordCodec.putHardState(records, contents.hardState());
     segment.finishFrame();
   }
 
   static int payloadBytes(LogContents contents) {
-    SnapshotMarker marker = contents.marker();
-    return RecordCodec.hardStateBytes() + (marker == null ? 0 : RecordCodec.markerBytes(marker));
+    SnapshotMetadata snapshot = contents.snapshot();
+    return RecordCodec.hardStateBytes()
+        + (snapshot == null ? 0 : RecordCodec.snapshotBytes(snapshot));
   }
 }

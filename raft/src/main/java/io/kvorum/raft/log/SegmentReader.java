@@ -53,7 +53,7 @@ final class SegmentReader implements Closeable {
     ///
     /// @param records a view that is valid only until the next read
     /// @param end the offset of the next frame
-    /// @param chain the chained checksum in the trailer
+    /// @param chainChecksum the chained checksum in the trailer
     record Frame(
         long sequence,
         long syncedSequence,
@@ -61,12 +61,13 @@ final class SegmentReader implements Closeable {
         ByteBuffer records,
         long end,
         int checksum,
-        int chain)
+        int chainChecksum)
         implements ReadResult {
       /// Whether this frame has the expected sequence number and continues the given checksum
       /// chain.
-      boolean isSuccessorOf(int previousChain, long expectedSequence) {
-        return sequence == expectedSequence && chain == Checksum.chain(previousChain, checksum);
+      boolean isSuccessorOf(int previousChainChecksum, long expectedSequence) {
+        return sequence == expectedSequence
+            && chainChecksum == Checksum.chain(previousChainChecksum, checksum);
       }
     }
 
@@ -80,7 +81,7 @@ final class SegmentReader implements Closeable {
       return new ReadResult.NoFrame();
     }
     ByteBuffer frameHeader = view(offset, FrameLayout.HEADER_BYTES);
-    if (!isHeader(frameHeader)) {
+    if (!isValidHeader(frameHeader)) {
       return new ReadResult.NoFrame();
     }
     if (frameHeader.getInt(FrameLayout.KIND_OFFSET) != FrameLayout.KIND_BATCH) {
@@ -98,7 +99,7 @@ final class SegmentReader implements Closeable {
     int trailer = frame.limit() - FrameLayout.TRAILER_BYTES;
     int checksum = frame.getInt(trailer);
     boolean isComplete = frame.get(frame.limit() - 1) != 0; // see Checksum#chain
-    if (!isComplete || checksum != Checksum.salted(salt, frame.slice(0, trailer))) {
+    if (!isComplete || checksum != Checksum.computeSalted(salt, frame.slice(0, trailer))) {
       return new ReadResult.NoFrame();
     }
     return new ReadResult.Frame(
@@ -112,10 +113,11 @@ final class SegmentReader implements Closeable {
   }
 
   /// Whether `frameHeader` is a frame header with a valid header checksum.
-  boolean isHeader(ByteBuffer frameHeader) {
+  boolean isValidHeader(ByteBuffer frameHeader) {
     return frameHeader.getInt(0) > 0
         && frameHeader.getInt(FrameLayout.HEADER_CHECKSUM_OFFSET)
-            == Checksum.salted(salt, frameHeader.slice(0, FrameLayout.HEADER_CHECKSUM_OFFSET));
+            == Checksum.computeSalted(
+                salt, frameHeader.slice(0, FrameLayout.HEADER_CHECKSUM_OFFSET));
   }
 
   /// Returns a view of the bytes `[offset, offset + bytes)`, which must be within the file. Valid

@@ -6,9 +6,9 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.LogFiles.DirectoryLock;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -49,7 +49,7 @@ public final class SegmentedLog implements LogStore {
   private ActiveSegment active;
 
   /// Whether the last frame in the log is a clean-shutdown frame.
-  private boolean hasShutdownMarker;
+  private boolean hasShutdownRecord;
 
   private @Nullable Throwable failureCause;
   private boolean isClosed;
@@ -62,27 +62,27 @@ public final class SegmentedLog implements LogStore {
     this.options = options;
     this.lock = lock;
     this.preallocator = new SegmentPreallocator(files, options);
-    this.deletions = new BackgroundTaskQueue(options.background());
+    this.deletions = new BackgroundTaskQueue(options.backgroundExecutor());
     this.segments.addAll(result.headers());
     this.contents = scan.contents();
     this.index = scan.index();
-    this.hasShutdownMarker = scan.isCleanShutdown();
+    this.hasShutdownRecord = scan.isCleanShutdown();
     SegmentHeader last = scan.lastHeader();
     LogFile file = files.open(LogFileNames.segment(last.number()));
     this.active = ActiveSegment.resume(file, last, buffer, scan.end());
     index.publish(contents.firstIndex(), contents.last().index());
   }
 
-  /// Creates a log that starts after `initialMarker`, the configuration and empty state shared by
+  /// Creates a log that starts after `initialSnapshot`, the configuration and empty state shared by
   /// all initial members (raft-M14). The log is durable on return; call [#open] to use it.
   ///
   /// @throws UnusableLogException if a log already exists
   public static void create(
-      LogFiles files, LogIdentity identity, LogOptions options, SnapshotMarker initialMarker)
+      LogFiles files, LogIdentity identity, LogOptions options, SnapshotMetadata initialSnapshot)
       throws IOException {
     DirectoryLock lock = files.lock(LogFileNames.LOCK);
     try (lock) {
-      LogBootstrap.create(files, identity, options, initialMarker);
+      LogBootstrap.create(files, identity, options, initialSnapshot);
     }
   }
 
@@ -103,7 +103,7 @@ public final class SegmentedLog implements LogStore {
       RecoveredLog metadata =
           new RecoveredLog(
               result.hardState(),
-              result.marker(),
+              result.snapshot(),
               log.contents.previous(),
               log.contents.last(),
               log.contents.termStarts(),
@@ -124,7 +124,7 @@ public final class SegmentedLog implements LogStore {
       deletions.checkHealthy();
       int next = 0;
       while (next < commands.size()) {
-        int end = endOfFrame(commands, next);
+        int end = findFrameEnd(commands, next);
         putFrame(commands.subList(next, end));
         next = end;
       }
@@ -156,10 +156,10 @@ public final class SegmentedLog implements LogStore {
   @Override
   public void dropPrefix(long upToIndex) throws IOException {
     checkUsable();
-    SnapshotMarker marker = contents.marker();
-    long limit = marker == null ? 0 : Math.min(upToIndex, marker.id().index());
+    SnapshotMetadata snapshot = contents.snapshot();
+    long limit = snapshot == null ? 0 : Math.min(upToIndex, snapshot.id().index());
     try {
-      if (active.isUnsynced()) {
+      if (active.hasUnsyncedFrames()) {
         write(active);
         sync(); // the snapshot record must be durable first
       }
@@ -192,10 +192,10 @@ public final class SegmentedLog implements LogStore {
       preallocator.close();
       if (failureCause == null) {
         failureCause = new IllegalStateException("the log is closed");
-        if (segment.isUnsynced()) {
+        if (segment.hasUnsyncedFrames()) {
           sync();
         }
-        if (!hasShutdownMarker) {
+        if (!hasShutdownRecord) {
           putCleanShutdown(segment);
         }
       }
@@ -214,7 +214,7 @@ public final class SegmentedLog implements LogStore {
 
   /// Returns the exclusive end of the run of commands that fit in one frame starting at `start`. A
   /// command that truncates the log or contains snapshot metadata always starts a new frame.
-  private int endOfFrame(List<Persist> commands, int start) {
+  private int findFrameEnd(List<Persist> commands, int start) {
     long last = contents.last().index();
     long bytes = 0;
     int end = start;
@@ -238,7 +238,7 @@ public final class SegmentedLog implements LogStore {
   }
 
   private static long recordBytes(Persist command) {
-    long bytes = command.snapshot().map(RecordCodec::markerBytes).orElse(0);
+    long bytes = command.snapshot().map(RecordCodec::snapshotBytes).orElse(0);
     for (Entry entry : command.entries()) {
       bytes += RecordCodec.entryBytes(entry);
     }
@@ -264,7 +264,7 @@ public final class SegmentedLog implements LogStore {
     ByteBuffer records = active.startFrame(Math.toIntExact(recordBytes));
     long firstEntry = 0;
     for (Persist command : commands) {
-      putMarkerAndEntries(records, command);
+      putSnapshotAndEntries(records, command);
       applyHardState(command.hardState());
       if (firstEntry == 0 && !command.entries().isEmpty()) {
         firstEntry = command.entries().getFirst().index();
@@ -272,21 +272,21 @@ public final class SegmentedLog implements LogStore {
     }
     state.ifPresent(latest -> RecordCodec.putHardState(records, latest));
     EntryIndex.FrameLocation location = active.finishFrame();
-    hasShutdownMarker = false;
+    hasShutdownRecord = false;
     if (firstEntry > 0) {
       index.add(location, firstEntry, contents.last().index());
     }
   }
 
-  private void putMarkerAndEntries(ByteBuffer records, Persist command) {
+  private void putSnapshotAndEntries(ByteBuffer records, Persist command) {
     if (command.snapshot().isPresent()) {
-      SnapshotMarker marker = command.snapshot().get();
-      MarkerMode mode = contents.modeOf(marker);
-      if (mode == MarkerMode.REPLACE) {
+      SnapshotMetadata snapshot = command.snapshot().get();
+      SnapshotMode mode = contents.snapshotMode(snapshot);
+      if (mode == SnapshotMode.REPLACE) {
         index.clear();
       }
-      requireValid(contents.apply(marker, mode));
-      RecordCodec.putMarker(records, marker, mode);
+      requireValid(contents.apply(snapshot, mode));
+      RecordCodec.putSnapshot(records, snapshot, mode);
     }
     for (Entry entry : command.entries()) {
       requireValid(contents.apply(entry.id(), entry.kind()));
@@ -328,7 +328,7 @@ public final class SegmentedLog implements LogStore {
   /// Rolls over to a new segment, which starts with a synced preamble frame (decision 4, *Cut*).
   private void rollSegment(long requiredBytes) throws IOException {
     write(active);
-    if (active.isUnsynced()) {
+    if (active.hasUnsyncedFrames()) {
       sync();
     }
     long preambleBytes = FrameLayout.frameBytes(SegmentPreamble.payloadBytes(contents));
@@ -343,7 +343,7 @@ public final class SegmentedLog implements LogStore {
             contents.last(),
             end.sequence(),
             end.sequence(),
-            new SegmentHeader.Boundary(Math.toIntExact(end.offset()), end.chain()));
+            new SegmentHeader.Boundary(Math.toIntExact(end.offset()), end.chainChecksum()));
     active.close();
     active = ActiveSegment.create(preallocated.file(), header, buffer);
     SegmentPreamble.put(active, contents);
@@ -362,9 +362,9 @@ public final class SegmentedLog implements LogStore {
   /// be treated as corruption. If the process crashes before a deletion, the segment simply
   /// reappears in the log after recovery.
   private void dropFirstSegment() {
-    EntryId before = secondSegment().previous();
+    EntryId newBase = secondSegment().previous();
     long number = segments.removeFirst().number();
-    contents.compactTo(before.index());
+    contents.compactTo(newBase.index());
     index.dropSegmentsBelow(number + 1);
     index.publish(contents.firstIndex(), contents.last().index());
     deletions.submit(

@@ -56,32 +56,32 @@ final class TailRewriter {
 
   private void moveTailToNewSegment() throws IOException {
     Position from = scan.firstUnsynced();
-    LogContents before = LogScan.scanUpTo(files, headers, from.offset()).contents();
+    LogContents syncedContents = LogScan.scanUpTo(files, headers, from.offset()).contents();
     SegmentHeader oldHeader = scan.lastHeader();
-    int cutOffset = Math.toIntExact(from.offset());
+    int splitOffset = Math.toIntExact(from.offset());
     SegmentHeader newHeader =
         new SegmentHeader(
             oldHeader.identity(),
             capacity(scan.end().offset() - from.offset()),
             oldHeader.number() + 1,
-            before.last(),
+            syncedContents.last(),
             from.sequence(),
             scan.end().sequence(), // one more, for the preamble frame
-            new SegmentHeader.Boundary(cutOffset, from.chain()));
+            new SegmentHeader.Boundary(splitOffset, from.chainChecksum()));
     try (ActiveSegment segment = createSegment(newHeader)) {
-      SegmentPreamble.put(segment, before);
+      SegmentPreamble.put(segment, syncedContents);
       copy(segment, from);
       segment.publish(files, TEMP_FILE);
     }
     try (LogFile oldSegment = files.open(LogFileNames.segment(oldHeader.number()))) {
-      oldSegment.truncate(cutOffset); // reclaims the unused space
+      oldSegment.truncate(splitOffset); // reclaims the unused space
     }
   }
 
   private ActiveSegment createSegment(SegmentHeader newHeader) throws IOException {
-    LogFile preallocated =
+    LogFile preallocatedFile =
         SegmentPreallocator.createZeroFilled(files, TEMP_FILE, newHeader.capacity());
-    return ActiveSegment.create(preallocated, newHeader, buffer);
+    return ActiveSegment.create(preallocatedFile, newHeader, buffer);
   }
 
   /// Copies the records of all frames from `from` to the end, one frame at a time.

@@ -34,10 +34,10 @@ final class TornTail {
     if (missingSequence <= reader.header().syncedSequence()) {
       throw corruption("batch " + missingSequence + " was synced, but is missing");
     }
-    long end = endOfNonZero();
+    long end = findDataEnd();
     if (end > offset) {
-      failIfSynced(end);
-      failUnlessTorn(end);
+      checkNotSynced(end);
+      checkTornWrite(end);
     }
     return end;
   }
@@ -65,7 +65,7 @@ final class TornTail {
     files.forceDirectory();
   }
 
-  private long endOfNonZero() throws IOException {
+  private long findDataEnd() throws IOException {
     long end = offset;
     for (long position = offset; position < reader.fileBytes(); ) {
       int bytes = (int) (Math.min(sectorEnd(position), reader.fileBytes()) - position);
@@ -84,23 +84,23 @@ final class TornTail {
 
   /// raft-W10 (a): fails if a later valid frame records the missing one as synced. This includes a
   /// clean-shutdown frame, which is written only after everything else is synced.
-  private void failIfSynced(long end) throws IOException {
+  private void checkNotSynced(long end) throws IOException {
     for (long position = offset + FrameLayout.ALIGNMENT;
         position + FrameLayout.HEADER_BYTES <= end;
         position += FrameLayout.ALIGNMENT) {
       if (reader.view(position, FrameLayout.HEADER_BYTES).getInt(0) > 0
-          && reader.readFrame(position) instanceof SegmentReader.ReadResult.Frame later
-          && later.syncedSequence() >= missingSequence) {
+          && reader.readFrame(position) instanceof SegmentReader.ReadResult.Frame laterFrame
+          && laterFrame.syncedSequence() >= missingSequence) {
         throw corruption(
             "batch %d is corrupt, but batch %d records it as synced"
-                .formatted(missingSequence, later.sequence()));
+                .formatted(missingSequence, laterFrame.sequence()));
       }
     }
   }
 
   /// raft-W10 (b) and (c): fails unless part of the frame is missing, as it would be after a torn
   /// write.
-  private void failUnlessTorn(long end) throws IOException {
+  private void checkTornWrite(long end) throws IOException {
     long firstSectorEnd = Math.min(sectorEnd(offset), reader.fileBytes());
     boolean hasNoRecords = end <= offset + FrameLayout.HEADER_BYTES;
     if (hasNoRecords || isZero(offset, firstSectorEnd)) {
@@ -108,22 +108,23 @@ final class TornTail {
     }
     boolean isFileTruncated = reader.fileBytes() < reader.header().capacity();
     if (offset + FrameLayout.HEADER_BYTES > reader.fileBytes()) {
-      failUnless(isFileTruncated, "the header extends past the end of the segment");
+      requireTorn(isFileTruncated, "the header extends past the end of the segment");
       return;
     }
     ByteBuffer header = reader.view(offset, FrameLayout.HEADER_BYTES);
-    if (!reader.isHeader(header)) {
+    if (!reader.isValidHeader(header)) {
       long headerEnd = offset + FrameLayout.HEADER_BYTES;
-      failUnless(firstSectorEnd < headerEnd && isZero(firstSectorEnd, headerEnd), "invalid header");
+      requireTorn(
+          firstSectorEnd < headerEnd && isZero(firstSectorEnd, headerEnd), "invalid header");
       return;
     }
     long frameEnd = offset + FrameLayout.frameBytes(header.getInt(0));
     int zeroSectors = header.getInt(FrameLayout.ZERO_SECTORS_OFFSET);
     if (frameEnd > reader.fileBytes()) {
-      failUnless(isFileTruncated, "it extends past the end of the segment");
+      requireTorn(isFileTruncated, "it extends past the end of the segment");
       return;
     }
-    failUnless(isMissingSector(firstSectorEnd, frameEnd, zeroSectors), "no sectors are missing");
+    requireTorn(isMissingSector(firstSectorEnd, frameEnd, zeroSectors), "no sectors are missing");
   }
 
   private boolean isMissingSector(long from, long frameEnd, int zeroSectors) throws IOException {
@@ -142,7 +143,7 @@ final class TornTail {
     return zeros > zeroSectors;
   }
 
-  private void failUnless(boolean isTorn, String detail) throws UnusableLogException {
+  private void requireTorn(boolean isTorn, String detail) throws UnusableLogException {
     if (!isTorn) {
       throw corruption(
           "batch %d is corrupt, not a torn write: %s".formatted(missingSequence, detail));

@@ -32,25 +32,25 @@ public final class ConfigChanger {
     DUPLICATE_MEMBER
   }
 
-  public static Outcome apply(Configuration from, ConfigChange change) {
+  public static Outcome apply(Configuration current, ConfigChange change) {
     return switch (change) {
-      case LeaveJoint() -> leaveJoint(from);
+      case LeaveJoint() -> leaveJoint(current);
       case Alter(var steps, var transition) -> {
-        if (from.isJoint()) {
+        if (current.isJoint()) {
           yield new Outcome.Invalid(Reason.ALREADY_JOINT);
         }
         Set<MemberId> seen = new HashSet<>();
         if (!steps.stream().allMatch(step -> seen.add(step.member()))) {
           yield new Outcome.Invalid(Reason.DUPLICATE_MEMBER);
         }
-        yield alter(from, new Alter(steps, transition));
+        yield alter(current, new Alter(steps, transition));
       }
     };
   }
 
-  private static Outcome alter(Configuration from, Alter change) {
-    NavigableSet<MemberId> voters = new TreeSet<>(from.voters());
-    NavigableSet<MemberId> learners = new TreeSet<>(from.learners());
+  private static Outcome alter(Configuration current, Alter change) {
+    NavigableSet<MemberId> voters = new TreeSet<>(current.voters());
+    NavigableSet<MemberId> learners = new TreeSet<>(current.learners());
     for (Step step : change.steps()) {
       voters.remove(step.member());
       learners.remove(step.member());
@@ -64,16 +64,16 @@ public final class ConfigChanger {
       return new Outcome.Invalid(Reason.NO_VOTERS_LEFT);
     }
     return new Outcome.Changed(
-        isSimpleChange(from, voters, change.transition())
+        isSimpleChange(current, voters, change.transition())
             ? Configuration.of(voters, learners)
-            : enterJoint(from, voters, learners, change.transition()));
+            : enterJoint(current, voters, learners, change.transition()));
   }
 
   private static boolean isSimpleChange(
-      Configuration from, NavigableSet<MemberId> voters, Transition transition) {
+      Configuration current, NavigableSet<MemberId> voters, Transition transition) {
     Set<MemberId> added = new TreeSet<>(voters);
-    added.removeAll(from.voters());
-    Set<MemberId> removed = new TreeSet<>(from.voters());
+    added.removeAll(current.voters());
+    Set<MemberId> removed = new TreeSet<>(current.voters());
     removed.removeAll(voters);
     return transition == Transition.AUTOMATIC && added.size() + removed.size() <= 1;
   }
@@ -81,26 +81,26 @@ public final class ConfigChanger {
   /// A demoted voter keeps its vote in the outgoing configuration and becomes a learner only when
   /// the group leaves the joint configuration.
   private static Configuration enterJoint(
-      Configuration from,
+      Configuration current,
       NavigableSet<MemberId> voters,
       NavigableSet<MemberId> learners,
       Transition transition) {
-    NavigableSet<MemberId> staged = new TreeSet<>(learners);
-    staged.retainAll(from.voters());
-    learners.removeAll(staged);
+    NavigableSet<MemberId> learnersNext = new TreeSet<>(learners);
+    learnersNext.retainAll(current.voters());
+    learners.removeAll(learnersNext);
     return new Configuration(
-        voters, from.voters(), learners, staged, transition != Transition.JOINT_EXPLICIT);
+        voters, current.voters(), learners, learnersNext, transition != Transition.JOINT_EXPLICIT);
   }
 
-  private static Outcome leaveJoint(Configuration from) {
-    if (!from.isJoint()) {
+  private static Outcome leaveJoint(Configuration current) {
+    if (!current.isJoint()) {
       return new Outcome.Invalid(Reason.NOT_JOINT);
     }
-    NavigableSet<MemberId> learners = new TreeSet<>(from.learners());
-    learners.addAll(from.learnersNext());
+    NavigableSet<MemberId> learners = new TreeSet<>(current.learners());
+    learners.addAll(current.learnersNext());
     return new Outcome.Changed(
         new Configuration(
-            from.voters(),
+            current.voters(),
             Collections.emptyNavigableSet(),
             learners,
             Collections.emptyNavigableSet(),

@@ -65,11 +65,11 @@ final class Inbox {
   boolean offer(Input input, int payloadBytes, Wakeup wakeup) {
     Node node = new Node(input);
     while (true) {
-      Node below = top.get();
-      if (below.entries >= maxEntries || below.bytes >= maxBytes) {
+      Node previous = top.get();
+      if (previous.entries >= maxEntries || previous.bytes >= maxBytes) {
         return false;
       }
-      if (push(node, below, 1, payloadBytes, wakeup)) {
+      if (push(node, previous, 1, payloadBytes, wakeup)) {
         return true;
       }
     }
@@ -84,15 +84,15 @@ final class Inbox {
     }
   }
 
-  private boolean push(Node node, Node below, int entries, int payloadBytes, Wakeup wakeup) {
-    node.next = below;
-    node.entries = below.entries + entries;
-    node.bytes = below.bytes + payloadBytes;
-    node.isParked = below.isParked && wakeup == Wakeup.DEFERRED;
-    if (!top.compareAndSet(below, node)) {
+  private boolean push(Node node, Node previous, int entries, int payloadBytes, Wakeup wakeup) {
+    node.next = previous;
+    node.entries = previous.entries + entries;
+    node.bytes = previous.bytes + payloadBytes;
+    node.isParked = previous.isParked && wakeup == Wakeup.DEFERRED;
+    if (!top.compareAndSet(previous, node)) {
       return false;
     }
-    if (below.isParked && wakeup == Wakeup.IMMEDIATE) {
+    if (previous.isParked && wakeup == Wakeup.IMMEDIATE) {
       wake();
     }
     return true;

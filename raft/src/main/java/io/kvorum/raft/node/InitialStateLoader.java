@@ -20,27 +20,27 @@ public final class InitialStateLoader {
   /// Returns the core's initial state, loading all unapplied entries into memory.
   ///
   /// @throws RaftRecoveryException if the log cannot be read
-  public static InitialState load(LogStore log, RecoveredLog recovered, AppliedState state) {
+  public static InitialState load(LogStore log, RecoveredLog recoveredLog, AppliedState state) {
     long appliedIndex = state.applied().index();
     List<EntryId> termStarts =
-        recovered.termStarts().stream().filter(first -> first.index() <= appliedIndex).toList();
-    List<Entry> unapplied = new ArrayList<>();
+        recoveredLog.termStarts().stream().filter(first -> first.index() <= appliedIndex).toList();
+    List<Entry> unappliedEntries = new ArrayList<>();
     try {
-      long next = Math.max(appliedIndex, recovered.previous().index()) + 1;
-      while (next <= recovered.lastIndex()) {
-        unapplied.addAll(log.read(next, recovered.lastIndex() + 1, CHUNK_BYTES));
-        next = unapplied.getLast().index() + 1;
+      long next = Math.max(appliedIndex, recoveredLog.previous().index()) + 1;
+      while (next <= recoveredLog.lastIndex()) {
+        unappliedEntries.addAll(log.read(next, recoveredLog.lastIndex() + 1, CHUNK_BYTES));
+        next = unappliedEntries.getLast().index() + 1;
       }
     } catch (IOException e) {
       throw new RaftRecoveryException("failed to read the log", e);
     }
     return new InitialState(
-        recovered.hardState(),
-        recovered.previous(),
+        recoveredLog.hardState(),
+        recoveredLog.previous(),
         termStarts,
-        recovered.last(),
+        recoveredLog.last(),
         state.applied(),
-        unapplied,
+        unappliedEntries,
         state.configuration());
   }
 }

@@ -4,7 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 
 /// Receives events from a [RaftNode]. All methods are called on the `raft` thread except
@@ -16,11 +16,11 @@ public interface RaftListener {
   /// payload that has been delivered but not yet applied.
   void onCommitted(List<Entry> entries);
 
-  /// Instructs the state machine to install the snapshot identified by `marker`, after applying the
-  /// entries already delivered. The snapshot files are durable locally. No further entries are
+  /// Instructs the state machine to install the snapshot identified by `metadata`, after applying
+  /// the entries already delivered. The snapshot files are durable locally. No further entries are
   /// delivered until the snapshot's index is reported as applied. A later call made before then
   /// supersedes this one.
-  void onInstallSnapshot(SnapshotMarker marker);
+  void onInstallSnapshot(SnapshotMetadata metadata);
 
   /// Called when a follower needs entries that were compacted. Respond with
   /// [RaftNode#snapshotReady] once a snapshot is available; otherwise the request is repeated

@@ -15,7 +15,7 @@ import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.LogStore;
 import io.kvorum.raft.log.LogWriter;
 import io.kvorum.raft.log.RecoveredLog;
@@ -61,14 +61,14 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   /// Creates a node, which is inactive until [#start]. A node that was never started does not need
   /// to be closed.
   ///
-  /// @param recovered the metadata recovered when `log` was opened
+  /// @param recoveredLog the metadata recovered when `log` was opened
   /// @param random used to randomize election timeouts
   /// @throws RaftRecoveryException if the log and the applied state are inconsistent
   public RaftNode(
       RaftNodeOptions options,
       LogStore log,
-      RecoveredLog recovered,
-      AppliedState applied,
+      RecoveredLog recoveredLog,
+      AppliedState appliedState,
       LongSupplier nanoClock,
       RandomGenerator random) {
     this.options = options;
@@ -78,7 +78,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
         new RaftCore(
             options.self(),
             options.core(),
-            InitialStateLoader.load(log, recovered, applied),
+            InitialStateLoader.load(log, recoveredLog, appliedState),
             random);
     this.inbox = new Inbox(options.inboxEntries(), options.inboxBytes());
     this.status = buildStatus(core.currentRole());
@@ -209,8 +209,8 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   }
 
   @Override
-  public void snapshotReady(MemberId peer, long term, SnapshotMarker marker) {
-    inbox.put(new Input.SnapshotReady(peer, term, marker));
+  public void snapshotReady(MemberId peer, long term, SnapshotMetadata metadata) {
+    inbox.put(new Input.SnapshotReady(peer, term, metadata));
   }
 
   @Override
@@ -225,9 +225,9 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
   @Override
   public Map<MemberId, Long> matchIndexes() {
-    Map<MemberId, Long> matched = new TreeMap<>();
-    progress.forEach((member, follower) -> matched.put(member, follower.matchIndex()));
-    return matched;
+    Map<MemberId, Long> matchIndexes = new TreeMap<>();
+    progress.forEach((member, follower) -> matchIndexes.put(member, follower.matchIndex()));
+    return matchIndexes;
   }
 
   @Override

@@ -33,7 +33,7 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
   private long length; // length of the next frame; may be partially read
   private int lengthBytes;
   private byte @Nullable [] frame; // null between frames
-  private int filled;
+  private int receivedBytes;
   private boolean isDiscarding;
   private boolean hasEmitted; // whether a frame was emitted since the last socket read
 
@@ -86,21 +86,22 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
       return;
     }
     frame = EMPTY;
-    filled = 0;
+    receivedBytes = 0;
     fill(context, in, frame); // completes an empty frame
   }
 
   private void fill(ChannelHandlerContext context, ByteBuf in, byte[] current) {
-    int bytes = (int) Math.min(length - filled, in.readableBytes());
+    int bytes = (int) Math.min(length - receivedBytes, in.readableBytes());
     byte[] target = current;
-    if (filled + bytes > target.length) {
+    if (receivedBytes + bytes > target.length) {
       target =
-          Arrays.copyOf(target, (int) Math.min(length, (long) GROWTH_FACTOR * (filled + bytes)));
+          Arrays.copyOf(
+              target, (int) Math.min(length, (long) GROWTH_FACTOR * (receivedBytes + bytes)));
       frame = target;
     }
-    in.readBytes(target, filled, bytes);
-    filled += bytes;
-    if (filled == length) {
+    in.readBytes(target, receivedBytes, bytes);
+    receivedBytes += bytes;
+    if (receivedBytes == length) {
       frame = null;
       length = 0;
       lengthBytes = 0;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.HandshakeValidator.Verdict;
+import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
 import io.netty.buffer.ByteBuf;
@@ -58,25 +58,25 @@ final class HandshakeCodec {
   /// Decodes a handshake request; empty if the frame is not a valid one.
   static Optional<HandshakeRequest> decodeRequest(byte[] frame) {
     try {
-      Handshake wire = Handshake.parseFrom(frame);
+      Handshake proto = Handshake.parseFrom(frame);
       Optional<Purpose> purpose =
-          switch (wire.getPurpose()) {
+          switch (proto.getPurpose()) {
             case MESSAGES -> Optional.of(Purpose.MESSAGES);
             case SNAPSHOT -> Optional.of(Purpose.SNAPSHOT);
             case INVITED_SNAPSHOT -> Optional.of(Purpose.REVERSE_SNAPSHOT);
             case UNRECOGNIZED -> Optional.empty();
           };
-      return identity(
-              wire.getClusterId(),
-              wire.getMemberId(),
-              wire.getStoreUuid(),
-              wire.getBootEpoch(),
-              wire.getBackupFingerprint())
+      return toIdentity(
+              proto.getClusterId(),
+              proto.getMemberId(),
+              proto.getStoreUuid(),
+              proto.getBootEpoch(),
+              proto.getBackupFingerprint())
           .flatMap(
               sender ->
                   purpose.map(
                       validPurpose ->
-                          new HandshakeRequest(wire.getProtocolVersion(), sender, validPurpose)));
+                          new HandshakeRequest(proto.getProtocolVersion(), sender, validPurpose)));
     } catch (InvalidProtocolBufferException e) {
       return Optional.empty();
     }
@@ -84,7 +84,7 @@ final class HandshakeCodec {
 
   /// @param voters the cluster's voters, included only in the reply to a removed member
   static ByteBuf encodeReply(
-      PeerIdentity self, Verdict verdict, Set<MemberId> voters, ByteBufAllocator allocator) {
+      PeerIdentity self, HandshakeResult result, Set<MemberId> voters, ByteBufAllocator allocator) {
     return frame(
         HandshakeReply.newBuilder()
             .setProtocolVersion(HandshakeValidator.MAX_VERSION)
@@ -92,9 +92,9 @@ final class HandshakeCodec {
             .setMemberId(self.member().value())
             .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
-            .setVerdict(toProto(verdict))
+            .setVerdict(toProto(result))
             .addAllVoters(
-                verdict == Verdict.REMOVED
+                result == HandshakeResult.REMOVED
                     ? voters.stream().map(MemberId::value).sorted().toList()
                     : List.of())
             .build(),
@@ -112,12 +112,12 @@ final class HandshakeCodec {
 
   /// The identity of the replying member. Empty for protocol version 1, where that member sends no
   /// messages on this connection.
-  static Optional<PeerIdentity> identityOf(HandshakeReply reply) {
-    return identity(
+  static Optional<PeerIdentity> extractIdentity(HandshakeReply reply) {
+    return toIdentity(
         reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch(), 0);
   }
 
-  private static Optional<PeerIdentity> identity(
+  private static Optional<PeerIdentity> toIdentity(
       long clusterId, long member, ByteString storeUuid, long bootEpoch, long fingerprint) {
     if (storeUuid.size() != UUID_BYTES || bootEpoch <= 0) {
       return Optional.empty();
@@ -156,7 +156,7 @@ final class HandshakeCodec {
       return Optional.of(
           "the peer rejected this member: "
               + describe(reply.getVerdict())
-              + remediationFor(reply.getVerdict()).map(advice -> "; " + advice).orElse(""));
+              + remediationHint(reply.getVerdict()).map(hint -> "; " + hint).orElse(""));
     }
     return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
         ? Optional.of("unsupported protocol version " + reply.getProtocolVersion())
@@ -164,11 +164,11 @@ final class HandshakeCodec {
   }
 
   /// Returns the cause and remedy if the result is a rejection of this member's data directory.
-  static Optional<String> remediationFor(HandshakeReply.Verdict verdict) {
+  static Optional<String> remediationHint(HandshakeReply.Verdict result) {
     String remedy =
         "; remove this member from the cluster and add it again with empty data and log"
             + " directories";
-    return switch (verdict) {
+    return switch (result) {
       case STORE_REPLACED ->
           Optional.of(
               "the peer has recorded a different data directory for this member, so the directory was wiped or"
@@ -192,12 +192,12 @@ final class HandshakeCodec {
   }
 
   /// Formats a handshake result for log messages, for example `wrong cluster`.
-  static String describe(Enum<?> verdict) {
-    return verdict.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  static String describe(Enum<?> result) {
+    return result.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  private static HandshakeReply.Verdict toProto(Verdict verdict) {
-    return switch (verdict) {
+  private static HandshakeReply.Verdict toProto(HandshakeResult result) {
+    return switch (result) {
       case UNSUPPORTED_VERSION -> HandshakeReply.Verdict.UNSUPPORTED_VERSION;
       case WRONG_CLUSTER -> HandshakeReply.Verdict.WRONG_CLUSTER;
       case REMOVED -> HandshakeReply.Verdict.REMOVED;

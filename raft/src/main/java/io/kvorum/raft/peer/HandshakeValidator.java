@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 /// Validates the identity presented in a peer's handshake (raft-M11, raft-M12). Has no side
 /// effects.
 ///
-/// Checks run in [Verdict] order, from most to least general: if the sender uses an unsupported
-/// protocol or belongs to another cluster, its member ID is irrelevant.
+/// Checks run in [HandshakeResult] order, from most to least general: if the sender uses an
+/// unsupported protocol or belongs to another cluster, its member ID is irrelevant.
 final class HandshakeValidator {
   /// The oldest supported protocol version. If the sender supports a newer version than this
   /// member, the two use the lower of their maximum versions.
@@ -31,31 +31,31 @@ final class HandshakeValidator {
 
   /// @param version the sender's maximum protocol version
   /// @param knownPeer the stored record for the sender's member ID, if any
-  Verdict validate(int version, PeerIdentity sender, Optional<KnownPeer> knownPeer) {
+  HandshakeResult validate(int version, PeerIdentity sender, Optional<KnownPeer> knownPeer) {
     if (version < MIN_VERSION) {
-      return Verdict.UNSUPPORTED_VERSION;
+      return HandshakeResult.UNSUPPORTED_VERSION;
     }
     if (sender.clusterId() != self.clusterId()) {
-      return Verdict.WRONG_CLUSTER;
+      return HandshakeResult.WRONG_CLUSTER;
     }
     if (isRemoved.test(sender.member())) {
-      return Verdict.REMOVED;
+      return HandshakeResult.REMOVED;
     }
     if (self.backupFingerprint().isPresent()
         && sender.backupFingerprint().isPresent()
         && !self.backupFingerprint().equals(sender.backupFingerprint())) {
-      return Verdict.DIFFERENT_BACKUP;
+      return HandshakeResult.DIFFERENT_BACKUP;
     }
     if (sender.member().equals(self.member())) {
-      return Verdict.STORE_REPLACED; // a clone of this member, or a self-connection
+      return HandshakeResult.STORE_REPLACED; // a clone of this member, or a self-connection
     }
     if (knownPeer.isPresent() && !knownPeer.get().storeUuid().equals(sender.storeUuid())) {
-      return Verdict.STORE_REPLACED;
+      return HandshakeResult.STORE_REPLACED;
     }
     if (knownPeer.isPresent() && sender.bootEpoch() < knownPeer.get().bootEpoch()) {
-      return Verdict.OUTDATED_BOOT;
+      return HandshakeResult.OUTDATED_BOOT;
     }
-    return Verdict.ACCEPTED;
+    return HandshakeResult.ACCEPTED;
   }
 
   /// The permanent record kept for each peer.
@@ -64,7 +64,7 @@ final class HandshakeValidator {
   record KnownPeer(UUID storeUuid, long bootEpoch) {}
 
   /// The result of validating a handshake.
-  enum Verdict {
+  enum HandshakeResult {
     UNSUPPORTED_VERSION,
     WRONG_CLUSTER,
     /// The member was permanently removed from the cluster.

@@ -2,7 +2,7 @@ package io.kvorum.raft.peer;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeCodec.HandshakeRequest;
-import io.kvorum.raft.peer.HandshakeValidator.Verdict;
+import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -50,38 +50,38 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
   private void validate(HandshakeRequest handshakeRequest) {
     state = State.VALIDATING;
     if (!server.hasValidCertificate(handshakeRequest.sender().member(), channel)) {
-      sendReply(handshakeRequest, Verdict.WRONG_CERTIFICATE);
+      sendReply(handshakeRequest, HandshakeResult.WRONG_CERTIFICATE);
       return;
     }
     PeerIdentity self = server.links().self();
-    CompletableFuture<Verdict> validation =
+    CompletableFuture<HandshakeResult> validation =
         server.validate(handshakeRequest.version(), handshakeRequest.sender());
     channel.closeFuture().addListener(future -> validation.cancel(false));
     var unused =
         validation.whenComplete(
-            (verdict, failure) ->
+            (result, failure) ->
                 server
                     .links()
                     .sockets()
-                    .runOnLoop(() -> onValidated(self, handshakeRequest, verdict, failure)));
+                    .runOnLoop(() -> onValidated(self, handshakeRequest, result, failure)));
   }
 
   private void onValidated(
       PeerIdentity self,
       HandshakeRequest handshakeRequest,
-      @Nullable Verdict verdict,
+      @Nullable HandshakeResult result,
       @Nullable Throwable failure) {
     if (state == State.VALIDATING && !self.equals(server.links().self())) {
       validate(handshakeRequest); // our backup fingerprint changed during validation
-    } else if (verdict != null) {
-      sendReply(handshakeRequest, verdict);
+    } else if (result != null) {
+      sendReply(handshakeRequest, result);
     } else if (failure != null && channel.isActive()) {
       reject(String.valueOf(failure.getMessage()));
     }
   }
 
   /// Sends the handshake reply. All state that the result depends on is already durable.
-  private void sendReply(HandshakeRequest handshakeRequest, Verdict verdict) {
+  private void sendReply(HandshakeRequest handshakeRequest, HandshakeResult result) {
     if (state != State.VALIDATING || !channel.isActive()) {
       return;
     }
@@ -89,9 +89,9 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     var unused =
         channel.writeAndFlush(
             HandshakeCodec.encodeReply(
-                server.links().self(), verdict, server.voters(), channel.alloc()));
+                server.links().self(), result, server.voters(), channel.alloc()));
     String peerName = "member " + handshakeRequest.sender().member();
-    switch (verdict) {
+    switch (result) {
       case ACCEPTED -> accept(handshakeRequest);
       case WRONG_CERTIFICATE ->
           pendingConnection.rejectSilently(peerName + " presented another member's certificate");
@@ -101,7 +101,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
           DIFFERENT_BACKUP,
           STORE_REPLACED,
           OUTDATED_BOOT ->
-          pendingConnection.reject(peerName + ": " + HandshakeCodec.describe(verdict));
+          pendingConnection.reject(peerName + ": " + HandshakeCodec.describe(result));
     }
   }
 

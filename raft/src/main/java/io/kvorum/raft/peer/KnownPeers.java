@@ -39,22 +39,22 @@ public final class KnownPeers {
   private static final int CRC_BYTES = 4;
 
   private final LogFiles files;
-  private final UUID owner;
+  private final UUID localStoreUuid;
   private final Map<MemberId, KnownPeer> members = new TreeMap<>();
   private @Nullable IOException failure;
 
-  private KnownPeers(LogFiles files, UUID owner) {
+  private KnownPeers(LogFiles files, UUID localStoreUuid) {
     this.files = files;
-    this.owner = owner;
+    this.localStoreUuid = localStoreUuid;
   }
 
   /// Loads the file, or starts empty if it does not exist.
   ///
-  /// @param owner this member's store UUID
+  /// @param localStoreUuid this member's store UUID
   /// @throws UnusableKnownPeersException if the file is corrupt, has a newer format, or belongs to
   ///   another member
-  public static KnownPeers open(LogFiles files, UUID owner) throws IOException {
-    KnownPeers peers = new KnownPeers(files, owner);
+  public static KnownPeers open(LogFiles files, UUID localStoreUuid) throws IOException {
+    KnownPeers peers = new KnownPeers(files, localStoreUuid);
     if (files.list().contains(FILE)) {
       peers.read();
     }
@@ -75,8 +75,8 @@ public final class KnownPeers {
     if (failure != null) {
       throw new IOException("an earlier write of " + FILE + " failed", failure);
     }
-    KnownPeer seen = new KnownPeer(peer.storeUuid(), peer.bootEpoch());
-    if (seen.equals(members.put(peer.member(), seen))) {
+    KnownPeer knownPeer = new KnownPeer(peer.storeUuid(), peer.bootEpoch());
+    if (knownPeer.equals(members.put(peer.member(), knownPeer))) {
       return;
     }
     try {
@@ -93,7 +93,7 @@ public final class KnownPeers {
             .putLong(MAGIC)
             .putInt(FORMAT_VERSION)
             .putInt(members.size());
-    putUuid(bytes, owner);
+    putUuid(bytes, localStoreUuid);
     for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       bytes.putLong(member.getKey().value());
       putUuid(bytes, member.getValue().storeUuid());
@@ -134,10 +134,10 @@ public final class KnownPeers {
               .formatted(FILE, format, FORMAT_VERSION));
     }
     int count = bytes.getInt();
-    UUID storedOwner = getUuid(bytes);
-    if (!storedOwner.equals(owner)) {
+    UUID storedUuid = getUuid(bytes);
+    if (!storedUuid.equals(localStoreUuid)) {
       throw new UnusableKnownPeersException(
-          "%s belongs to the store %s, expected %s".formatted(FILE, storedOwner, owner));
+          "%s belongs to the store %s, expected %s".formatted(FILE, storedUuid, localStoreUuid));
     }
     if (bytes.remaining() != (long) count * MEMBER_BYTES + CRC_BYTES) {
       throw corruption("unexpected size: " + bytes.limit() + " bytes for " + count + " members");

@@ -13,7 +13,7 @@ final class MessageReassembler {
 
   private final int maxBytes;
   private byte[] buffer = EMPTY;
-  private int filled;
+  private int receivedBytes;
   private int declaredBytes;
 
   /// @param maxBytes the maximum message size
@@ -30,32 +30,32 @@ final class MessageReassembler {
   boolean canAccept(int totalBytes, ByteString content) {
     return totalBytes > 0
         && totalBytes <= maxBytes
-        && (filled == 0 || totalBytes == declaredBytes)
+        && (receivedBytes == 0 || totalBytes == declaredBytes)
         && !content.isEmpty()
-        && content.size() <= totalBytes - filled;
+        && content.size() <= totalBytes - receivedBytes;
   }
 
   /// Adds a valid fragment. Returns the message if it is now complete, otherwise null.
   byte @Nullable [] add(int totalBytes, ByteString content) {
     declaredBytes = totalBytes;
-    int end = filled + content.size();
+    int end = receivedBytes + content.size();
     if (end > buffer.length) {
       buffer = Arrays.copyOf(buffer, (int) Math.min(totalBytes, Math.max(end, 2L * buffer.length)));
     }
-    content.copyTo(buffer, filled);
-    filled = end;
-    if (filled < totalBytes) {
+    content.copyTo(buffer, receivedBytes);
+    receivedBytes = end;
+    if (receivedBytes < totalBytes) {
       return null;
     }
-    byte[] complete = buffer;
+    byte[] message = buffer;
     discard();
-    return complete;
+    return message;
   }
 
   /// Releases the partial message.
   void discard() {
     buffer = EMPTY;
-    filled = 0;
+    receivedBytes = 0;
     declaredBytes = 0;
   }
 }

@@ -40,7 +40,7 @@ final class PeerDialer {
   private boolean isDownReported = true; // cleared when an outbound connection is lost
   private boolean
       isRejected; // whether the peer has rejected this member since the last connection to or from
-                  // it
+  // it
   private @Nullable Attempt attempt;
   private @Nullable ScheduledFuture<?> retry;
 
@@ -70,7 +70,7 @@ final class PeerDialer {
   /// Whether messages can be sent on this connection. An outbound connection must be to an address
   /// that is still listed. An inbound one must be encrypted if all of the peer's addresses are, and
   /// the peer must not have rejected this member.
-  boolean allows(MessageConnection connection) {
+  boolean canSendOn(MessageConnection connection) {
     return connection
         .dialedAddress()
         .map(addresses::contains)
@@ -186,11 +186,11 @@ final class PeerDialer {
       }
     }
 
-    private void connect(PeerSockets.Destination to) {
+    private void connect(PeerSockets.Destination destination) {
       if (attempt == this) {
         links
             .sockets()
-            .connect(to, this::initChannel)
+            .connect(destination, this::initChannel)
             .addListener((ChannelFuture future) -> onConnectComplete(future.cause()));
       }
     }
@@ -253,7 +253,7 @@ final class PeerDialer {
             reply, isBidirectional -> onHandshakeAccepted(replyChannel, isBidirectional));
         return;
       }
-      if (HandshakeCodec.remediationFor(reply.getVerdict()).isPresent()) {
+      if (HandshakeCodec.remediationHint(reply.getVerdict()).isPresent()) {
         isRejected = true;
         links.listener().onRejected(peer, error.get());
       }
@@ -266,7 +266,7 @@ final class PeerDialer {
       }
     }
 
-    private void onHandshakeAccepted(Channel accepted, boolean isBidirectional) {
+    private void onHandshakeAccepted(Channel acceptedChannel, boolean isBidirectional) {
       if (attempt != this) {
         return;
       }
@@ -283,8 +283,8 @@ final class PeerDialer {
       decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
       MessageConnection connection =
           new MessageConnection(
-              links, peer, accepted, decoder, Optional.of(address), isBidirectional);
-      accepted.pipeline().replace(this, null, connection);
+              links, peer, acceptedChannel, decoder, Optional.of(address), isBidirectional);
+      acceptedChannel.pipeline().replace(this, null, connection);
       LOG.atInfo()
           .addKeyValue("peer", peer)
           .addKeyValue("address", address)

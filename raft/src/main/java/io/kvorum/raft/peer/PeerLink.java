@@ -112,12 +112,12 @@ final class PeerLink {
 
   private void drain() {
     isDrainScheduled.set(false);
-    MessageConnection active = connection;
-    if (active == null) {
+    MessageConnection activeConnection = connection;
+    if (activeConnection == null) {
       return;
     }
     try {
-      long written = active.write(queue);
+      long written = activeConnection.write(queue);
       if (written > 0) {
         links.listener().onBytesSent(peer, written);
       }
@@ -125,9 +125,9 @@ final class PeerLink {
         isReportedUnreachable.set(false);
       }
     } catch (OutOfMemoryError e) {
-      active.close("failed to allocate a buffer: " + e.getMessage());
+      activeConnection.close("failed to allocate a buffer: " + e.getMessage());
     } catch (RuntimeException e) {
-      active.close("failed to encode a message");
+      activeConnection.close("failed to encode a message");
       links.listener().onFailure(e);
     }
   }
@@ -138,7 +138,7 @@ final class PeerLink {
       return;
     }
     dialer.updateAddresses(addresses);
-    if (connection != null && !dialer.allows(connection)) {
+    if (connection != null && !dialer.canSendOn(connection)) {
       connection.close("peer addresses changed");
     }
   }
@@ -152,8 +152,8 @@ final class PeerLink {
   }
 
   /// Registers an inbound connection, already in use by the peer, as a fallback for sending.
-  void onInboundAvailable(MessageConnection active) {
-    inbound = active;
+  void onInboundAvailable(MessageConnection activeConnection) {
+    inbound = activeConnection;
     if (!isConnected() && dialer.hasFailed() && tryFallBackToInbound()) {
       dialer.cancel();
     }
@@ -162,7 +162,7 @@ final class PeerLink {
   /// Falls back to the peer's inbound connection when none of its addresses can be dialed. Returns
   /// false if there is no usable one.
   boolean tryFallBackToInbound() {
-    if (inbound == null || !inbound.isWritable() || !dialer.allows(inbound)) {
+    if (inbound == null || !inbound.isWritable() || !dialer.canSendOn(inbound)) {
       return false;
     }
     LOG.atInfo()
@@ -172,12 +172,12 @@ final class PeerLink {
     return true;
   }
 
-  /// Starts sending on `active`.
-  void activate(MessageConnection active) {
+  /// Starts sending on `activeConnection`.
+  void activate(MessageConnection activeConnection) {
     queue.clear(); // a racing sender may have queued a message for the previous connection
     isReportedUnreachable.set(false);
-    connection = active;
-    active.attach(this);
+    connection = activeConnection;
+    activeConnection.attach(this);
     isAcceptingMessages = true;
     links.listener().onConnected(peer, Direction.OUTGOING);
     roundTripProber.start();
@@ -185,7 +185,7 @@ final class PeerLink {
   }
 
   /// Handles the closing of the active connection.
-  void onConnectionClosed(MessageConnection closed, String reason) {
+  void onConnectionClosed(MessageConnection closedConnection, String reason) {
     connection = null;
     roundTripProber.stop();
     isAcceptingMessages = false;
@@ -199,7 +199,7 @@ final class PeerLink {
         .log("connection to peer closed");
     links.listener().onDisconnected(peer, Direction.OUTGOING);
     if (!isClosed) {
-      dialer.onConnectionLost(closed);
+      dialer.onConnectionLost(closedConnection);
     }
   }
 

@@ -121,19 +121,21 @@ public final class PeerLinks implements AutoCloseable {
       if (isClosed) {
         return;
       }
-      Map<MemberId, PeerLink> before = links;
-      Map<MemberId, PeerLink> after = new TreeMap<>();
+      Map<MemberId, PeerLink> previous = links;
+      Map<MemberId, PeerLink> updated = new TreeMap<>();
       for (MemberId peer : peers.keySet()) {
         if (!peer.equals(self.member())) {
-          PeerLink existing = before.get(peer);
-          after.put(peer, existing != null ? existing : newLink(peer));
+          PeerLink existing = previous.get(peer);
+          updated.put(peer, existing != null ? existing : newLink(peer));
         }
       }
       Map<MemberId, List<PeerAddress>> newAddresses = new TreeMap<>();
-      peers.forEach((peer, listed) -> newAddresses.put(peer, PeerAddress.sortTlsFirst(listed)));
-      links = after;
+      peers.forEach(
+          (peer, configuredAddresses) ->
+              newAddresses.put(peer, PeerAddress.sortTlsFirst(configuredAddresses)));
+      links = updated;
       addresses = newAddresses;
-      sockets.runOnLoop(() -> applyUpdate(before, after, newAddresses));
+      sockets.runOnLoop(() -> applyUpdate(previous, updated, newAddresses));
     }
   }
 
@@ -155,7 +157,7 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /// The peer's addresses as of the last update; empty for an unknown peer.
-  public List<PeerAddress> addressesOf(MemberId peer) {
+  public List<PeerAddress> peerAddresses(MemberId peer) {
     return addresses.getOrDefault(peer, List.of());
   }
 
@@ -164,9 +166,9 @@ public final class PeerLinks implements AutoCloseable {
   public void close() {
     synchronized (lock) {
       isClosed = true;
-      Map<MemberId, PeerLink> before = links;
+      Map<MemberId, PeerLink> previous = links;
       links = Map.of();
-      sockets.runOnLoop(() -> before.values().forEach(PeerLink::close));
+      sockets.runOnLoop(() -> previous.values().forEach(PeerLink::close));
     }
   }
 
@@ -177,27 +179,29 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   private void applyUpdate(
-      Map<MemberId, PeerLink> before,
-      Map<MemberId, PeerLink> after,
+      Map<MemberId, PeerLink> previous,
+      Map<MemberId, PeerLink> updated,
       Map<MemberId, List<PeerAddress>> newAddresses) {
-    before.forEach(
+    previous.forEach(
         (peer, link) -> {
-          if (!after.containsKey(peer)) {
+          if (!updated.containsKey(peer)) {
             link.close();
           }
         });
     for (MessageConnection connection : List.copyOf(incoming.values())) {
-      if (after.containsKey(connection.peer())) {
+      if (updated.containsKey(connection.peer())) {
         unknownPeerLimiter.remove(connection);
       } else {
         connection.close("the peer is not a member");
       }
     }
-    after.forEach(
+    updated.forEach(
         (peer, link) -> {
           link.updateAddresses(newAddresses.getOrDefault(peer, List.of()));
           MessageConnection connection = incoming.get(peer);
-          if (!before.containsKey(peer) && connection != null && connection.hasReceivedMessage()) {
+          if (!previous.containsKey(peer)
+              && connection != null
+              && connection.hasReceivedMessage()) {
             link.onInboundAvailable(connection);
           }
         });
@@ -217,7 +221,7 @@ public final class PeerLinks implements AutoCloseable {
   ///
   /// @param callback called on the event loop with true if the peer is allowed to send
   void verifyIdentity(HandshakeReply reply, Consumer<Boolean> callback) {
-    Optional<PeerIdentity> peer = HandshakeCodec.identityOf(reply);
+    Optional<PeerIdentity> peer = HandshakeCodec.extractIdentity(reply);
     PeerServer peerServer = server;
     if (peerServer == null || peer.isEmpty()) {
       callback.accept(false);
@@ -227,9 +231,11 @@ public final class PeerLinks implements AutoCloseable {
         peerServer
             .validate(reply.getProtocolVersion(), peer.get())
             .whenComplete(
-                (verdict, failure) ->
+                (result, failure) ->
                     sockets.runOnLoop(
-                        () -> callback.accept(verdict == HandshakeValidator.Verdict.ACCEPTED)));
+                        () ->
+                            callback.accept(
+                                result == HandshakeValidator.HandshakeResult.ACCEPTED)));
   }
 
   /// Handles an inbound connection whose handshake was accepted.
@@ -256,9 +262,9 @@ public final class PeerLinks implements AutoCloseable {
 
   /// Makes this the peer's current sending connection and stops reading from the previous one.
   private void setIncoming(MessageConnection connection) {
-    MessageConnection before = incoming.get(connection.peer());
-    if (before != null) {
-      before.close("superseded by another connection");
+    MessageConnection previous = incoming.get(connection.peer());
+    if (previous != null) {
+      previous.close("superseded by another connection");
     }
     incoming.put(connection.peer(), connection);
     listener.onConnected(connection.peer(), Direction.INCOMING);

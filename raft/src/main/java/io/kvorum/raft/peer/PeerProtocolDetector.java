@@ -45,14 +45,14 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
     if (in.readableBytes() < Integer.BYTES) {
       return;
     }
-    int first = in.getInt(in.readerIndex());
-    if (first == GET) {
+    int prefix = in.getInt(in.readerIndex());
+    if (prefix == GET) {
       server.addHttpHandlers(context.pipeline(), pendingConnection);
       context.pipeline().remove(this); // forwards the buffered bytes
-    } else if (first > 0 && first <= FrameDecoder.MAX_HANDSHAKE_BYTES) {
+    } else if (prefix > 0 && prefix <= FrameDecoder.MAX_HANDSHAKE_BYTES) {
       server.addFrameHandlers(context.pipeline(), pendingConnection);
       context.pipeline().remove(this);
-    } else if (first >>> Short.SIZE == TLS_HANDSHAKE) {
+    } else if (prefix >>> Short.SIZE == TLS_HANDSHAKE) {
       in.skipBytes(in.readableBytes());
       var unused = context.writeAndFlush(Unpooled.wrappedBuffer(NO_TLS_RESPONSE));
       pendingConnection.reject("received a TLS handshake on a plaintext port");
@@ -70,8 +70,8 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
     pendingConnection.reject(PeerSockets.describe(cause));
   }
 
-  private static String describeUnsupported(String first) {
-    return switch (first) {
+  private static String describeUnsupported(String prefix) {
+    return switch (prefix) {
       case "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC" ->
           "unsupported HTTP method";
       case "PRI " -> "HTTP/2 is not supported";

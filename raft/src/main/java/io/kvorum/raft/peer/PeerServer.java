@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeCodec.Purpose;
-import io.kvorum.raft.peer.HandshakeValidator.Verdict;
+import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
@@ -129,14 +129,14 @@ public final class PeerServer implements AutoCloseable {
     PeerServer server = new PeerServer(context, links, snapshots);
     links.setServer(server);
     for (PeerAddress address : addresses) {
-      ChannelFuture binding =
+      ChannelFuture bindFuture =
           links.sockets().listen(address, server::initChannel).awaitUninterruptibly();
-      if (!binding.isSuccess()) {
+      if (!bindFuture.isSuccess()) {
         server.close();
-        throw new IOException("cannot listen on " + address, binding.cause());
+        throw new IOException("cannot listen on " + address, bindFuture.cause());
       }
-      server.channels.add(binding.channel());
-      server.boundAddresses.add(binding.channel().localAddress());
+      server.channels.add(bindFuture.channel());
+      server.boundAddresses.add(bindFuture.channel().localAddress());
     }
     return server;
   }
@@ -179,48 +179,50 @@ public final class PeerServer implements AutoCloseable {
   /// Whether the connection's certificate, if any, is valid for `peer`.
   boolean hasValidCertificate(MemberId peer, Channel channel) {
     return !PeerSockets.isTls(channel)
-        || links.sockets().tlsProvider().verifyPeer(channel, links.addressesOf(peer));
+        || links.sockets().tlsProvider().verifyPeer(channel, links.peerAddresses(peer));
   }
 
   /// Validates a peer's identity and persists it if accepted. Thread-safe. The future completes on
   /// the `peer-files` thread, and fails if the identity cannot be persisted.
-  CompletableFuture<Verdict> validate(int version, PeerIdentity peer) {
-    CompletableFuture<Verdict> verdict = new CompletableFuture<>();
+  CompletableFuture<HandshakeResult> validate(int version, PeerIdentity peer) {
+    CompletableFuture<HandshakeResult> handshakeResult = new CompletableFuture<>();
     try {
-      fileExecutor.execute(() -> validateAndPersist(version, peer, verdict));
+      fileExecutor.execute(() -> validateAndPersist(version, peer, handshakeResult));
     } catch (RejectedExecutionException e) {
-      verdict.completeExceptionally(new IOException("this member is shutting down", e));
+      handshakeResult.completeExceptionally(new IOException("this member is shutting down", e));
     }
-    return verdict;
+    return handshakeResult;
   }
 
   private void validateAndPersist(
-      int version, PeerIdentity peer, CompletableFuture<Verdict> result) {
-    if (result.isCancelled()) {
+      int version, PeerIdentity peer, CompletableFuture<HandshakeResult> future) {
+    if (future.isCancelled()) {
       return; // the connection closed while this was queued
     }
     try {
       HandshakeValidator validator = new HandshakeValidator(links.self(), context.isRemoved());
-      Verdict verdict = validator.validate(version, peer, context.knownPeers().find(peer.member()));
-      if (verdict == Verdict.ACCEPTED && !context.knownPeers().hasCapacityFor(peer.member())) {
-        result.completeExceptionally(new IOException("too many members have connected"));
+      HandshakeResult handshakeResult =
+          validator.validate(version, peer, context.knownPeers().find(peer.member()));
+      if (handshakeResult == HandshakeResult.ACCEPTED
+          && !context.knownPeers().hasCapacityFor(peer.member())) {
+        future.completeExceptionally(new IOException("too many members have connected"));
         return;
       }
-      if (verdict == Verdict.ACCEPTED) {
+      if (handshakeResult == HandshakeResult.ACCEPTED) {
         context.knownPeers().save(peer);
       }
-      result.complete(verdict);
+      future.complete(handshakeResult);
     } catch (IOException | RuntimeException e) {
       LOG.atError().setCause(e).log("failed to write the known-peers file");
       links.listener().onFailure(e);
-      result.completeExceptionally(new IOException("failed to persist the peer's identity", e));
+      future.completeExceptionally(new IOException("failed to persist the peer's identity", e));
     }
   }
 
   /// Sends a snapshot over a reverse connection that the peer opened on request. Returns false if
   /// no snapshot can be sent on it.
   boolean sendSnapshot(MemberId peer, SnapshotChannel connection) {
-    return (connection.isTls() || PeerAddress.allowsPlaintext(links.addressesOf(peer)))
+    return (connection.isTls() || PeerAddress.allowsPlaintext(links.peerAddresses(peer)))
         && snapshots.onReverseConnection(peer, connection);
   }
 
@@ -239,13 +241,14 @@ public final class PeerServer implements AutoCloseable {
     SnapshotDialer.DialResult dialResult = snapshots.open(peer, Purpose.REVERSE_SNAPSHOT);
     try {
       PeerIdentity identity =
-          HandshakeCodec.identityOf(dialResult.reply())
+          HandshakeCodec.extractIdentity(dialResult.reply())
               .orElseThrow(() -> new IOException("handshake reply has no peer identity"));
-      Verdict verdict = validate(dialResult.reply().getProtocolVersion(), identity).join();
-      if (verdict == Verdict.ACCEPTED) {
+      HandshakeResult handshakeResult =
+          validate(dialResult.reply().getProtocolVersion(), identity).join();
+      if (handshakeResult == HandshakeResult.ACCEPTED) {
         return dialResult.channel();
       }
-      throw new IOException("the peer was rejected: " + HandshakeCodec.describe(verdict));
+      throw new IOException("the peer was rejected: " + HandshakeCodec.describe(handshakeResult));
     } catch (IOException | CompletionException e) {
       dialResult.channel().close();
       throw new IOException("failed to receive snapshot from member " + peer, e);

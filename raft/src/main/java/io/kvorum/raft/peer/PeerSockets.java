@@ -104,8 +104,8 @@ final class PeerSockets {
   /// Connects to an address.
   ///
   /// @param handlers adds the handlers to the new channel, on the event loop
-  ChannelFuture connect(Destination to, Consumer<Channel> handlers) {
-    SocketAddress target = to.address().socket();
+  ChannelFuture connect(Destination destination, Consumer<Channel> handlers) {
+    SocketAddress target = destination.address().socket();
     Duration timeout =
         CONNECT_TIMEOUT.compareTo(limits.handshakeTimeout()) < 0
             ? CONNECT_TIMEOUT
@@ -115,7 +115,9 @@ final class PeerSockets {
             .group(loop)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark())
-            .handler(initializer(to.address().security(), to.tlsInitializer(), handlers));
+            .handler(
+                initializer(
+                    destination.address().security(), destination.tlsInitializer(), handlers));
     if (target instanceof UnixDomainSocketAddress file) {
       return bootstrap
           .channel(isEpoll() ? EpollDomainSocketChannel.class : NioDomainSocketChannel.class)

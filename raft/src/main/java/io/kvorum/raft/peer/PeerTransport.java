@@ -31,7 +31,7 @@ public final class PeerTransport implements AutoCloseable {
         new SnapshotDialer(
             links::self,
             links.sockets(),
-            links::addressesOf,
+            links::peerAddresses,
             links::requestSnapshotConnection,
             links.listener());
   }

@@ -93,7 +93,7 @@ final class PendingConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void register(PendingConnection connection) {
-      sources.put(connection, sourceOf(connection.channel));
+      sources.put(connection, sourceKey(connection.channel));
       if (sources.size() > limit) {
         PendingConnection evicted = selectForEviction();
         evicted.release();
@@ -112,7 +112,7 @@ final class PendingConnection extends ChannelInboundHandlerAdapter {
           .getKey();
     }
 
-    private static ByteString sourceOf(Channel channel) {
+    private static ByteString sourceKey(Channel channel) {
       if (channel.remoteAddress() instanceof InetSocketAddress remote) {
         byte[] address = remote.getAddress().getAddress();
         return ByteString.copyFrom(address, 0, Math.min(address.length, IPV6_PREFIX_BYTES));

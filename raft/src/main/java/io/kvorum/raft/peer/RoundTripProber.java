@@ -14,8 +14,8 @@ final class RoundTripProber {
 
   private final EventLoop loop;
   private final LongConsumer sender;
-  private final LongConsumer roundTrips;
-  private @Nullable ScheduledFuture<?> next;
+  private final LongConsumer roundTripListener;
+  private @Nullable ScheduledFuture<?> pingTask;
   private long pingId;
   private long sentNanos;
   private boolean isAwaitingPong;
@@ -23,25 +23,26 @@ final class RoundTripProber {
   /// @param firstPingId must not collide with ping IDs from earlier boots, whose replies may still
   ///   arrive
   /// @param sender sends a ping with the given ID
-  /// @param roundTrips receives each round-trip time in nanoseconds
-  RoundTripProber(EventLoop loop, long firstPingId, LongConsumer sender, LongConsumer roundTrips) {
+  /// @param roundTripListener receives each round-trip time in nanoseconds
+  RoundTripProber(
+      EventLoop loop, long firstPingId, LongConsumer sender, LongConsumer roundTripListener) {
     this.loop = loop;
     this.pingId = firstPingId;
     this.sender = sender;
-    this.roundTrips = roundTrips;
+    this.roundTripListener = roundTripListener;
   }
 
   /// Starts pinging when the peer connects.
   void start() {
     stop();
-    next = loop.scheduleAtFixedRate(this::ping, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    pingTask = loop.scheduleAtFixedRate(this::ping, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /// Stops pinging when the peer disconnects.
   void stop() {
     isAwaitingPong = false;
-    if (next != null) {
-      next.cancel(false);
+    if (pingTask != null) {
+      pingTask.cancel(false);
     }
   }
 
@@ -56,7 +57,7 @@ final class RoundTripProber {
   void onPong(long pongId) {
     if (isAwaitingPong && pongId == pingId) {
       isAwaitingPong = false;
-      roundTrips.accept(loop.ticker().nanoTime() - sentNanos);
+      roundTripListener.accept(loop.ticker().nanoTime() - sentNanos);
     }
   }
 }

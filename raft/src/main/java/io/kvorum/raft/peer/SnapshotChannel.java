@@ -32,7 +32,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
   private final PeerLimits limits;
   private final PeerListener listener;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+  private final Condition stateChanged = lock.newCondition();
 
   // Holds at most READ_AHEAD_FRAMES frames, plus those from one more socket read.
   @GuardedBy("lock")
@@ -78,7 +78,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       long nanos = limits.snapshotIdleTimeout().toNanos();
       checkUsable(nanos, "has stopped reading");
       while (outgoingBytes >= limits.inFlightBytes()) {
-        nanos = changed.awaitNanos(nanos);
+        nanos = stateChanged.awaitNanos(nanos);
         checkUsable(nanos, "has stopped reading");
       }
       outgoingBytes += bytes;
@@ -100,7 +100,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     lock.lock();
     try {
       outgoingBytes -= bytes;
-      changed.signalAll();
+      stateChanged.signalAll();
     } finally {
       lock.unlock();
     }
@@ -126,7 +126,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       long nanos = timeout.toNanos();
       while (frames.isEmpty()) {
         checkUsable(nanos, "has stopped sending");
-        nanos = changed.awaitNanos(nanos);
+        nanos = stateChanged.awaitNanos(nanos);
       }
       return frames.remove();
     } catch (InterruptedException e) {
@@ -166,7 +166,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       lock.lock();
       try {
         frames.add(frame);
-        changed.signalAll();
+        stateChanged.signalAll();
       } finally {
         lock.unlock();
       }
@@ -197,7 +197,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       if (closeReason == null) {
         closeReason = reason;
       }
-      changed.signalAll();
+      stateChanged.signalAll();
     } finally {
       lock.unlock();
     }

@@ -15,7 +15,7 @@ import io.kvorum.raft.proto.SnapshotVerdict;
 import io.kvorum.raft.snapshot.SnapshotFile;
 import io.kvorum.raft.snapshot.SnapshotId;
 import io.kvorum.raft.snapshot.SnapshotMessage;
-import io.kvorum.raft.snapshot.SnapshotMessage.Verdict.Outcome;
+import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
@@ -32,14 +32,14 @@ final class SnapshotCodec {
 
   /// Encodes a message as a frame in an I/O buffer.
   static ByteBuf encode(SnapshotMessage message, ByteBufAllocator allocator) throws IOException {
-    SnapshotFrame wire = toProto(message);
-    int size = wire.getSerializedSize();
+    SnapshotFrame proto = toProto(message);
+    int size = proto.getSerializedSize();
     ByteBuf frame = allocator.ioBuffer(FrameDecoder.LENGTH_BYTES + size);
     try {
       frame.writeInt(size);
       CodedOutputStream out =
           CodedOutputStream.newInstance(frame.nioBuffer(frame.writerIndex(), size));
-      wire.writeTo(out);
+      proto.writeTo(out);
       out.checkNoSpaceLeft();
       return frame.writerIndex(FrameDecoder.LENGTH_BYTES + size);
     } catch (IOException | RuntimeException e) {
@@ -49,22 +49,22 @@ final class SnapshotCodec {
   }
 
   private static SnapshotFrame toProto(SnapshotMessage message) {
-    SnapshotFrame.Builder wire = SnapshotFrame.newBuilder();
+    SnapshotFrame.Builder proto = SnapshotFrame.newBuilder();
     switch (message) {
-      case SnapshotMessage.Begin begin -> wire.setBegin(begin(begin));
-      case SnapshotMessage.Resume(var complete) ->
-          wire.setResume(SnapshotResume.newBuilder().addAllComplete(complete));
+      case SnapshotMessage.Begin begin -> proto.setBegin(convertBegin(begin));
+      case SnapshotMessage.Resume(var completedFiles) ->
+          proto.setResume(SnapshotResume.newBuilder().addAllComplete(completedFiles));
       case SnapshotMessage.Chunk(var file, var offset, var bytes, var checksum) ->
-          wire.setChunk(
+          proto.setChunk(
               SnapshotChunk.newBuilder()
                   .setFile(file)
                   .setOffset(offset)
                   .setData(bytes)
                   .setCrc32C(checksum));
       case SnapshotMessage.FileEnd(var file, var checksum) ->
-          wire.setFileEnd(SnapshotFileEnd.newBuilder().setFile(file).setCrc32C(checksum));
-      case SnapshotMessage.Verdict(var outcome, var reason) ->
-          wire.setVerdict(
+          proto.setFileEnd(SnapshotFileEnd.newBuilder().setFile(file).setCrc32C(checksum));
+      case SnapshotMessage.Result(var outcome, var reason) ->
+          proto.setVerdict(
               SnapshotVerdict.newBuilder()
                   .setDelivered(
                       switch (outcome) {
@@ -73,21 +73,21 @@ final class SnapshotCodec {
                       })
                   .setReason(reason));
     }
-    return wire.build();
+    return proto.build();
   }
 
-  private static SnapshotBegin begin(SnapshotMessage.Begin begin) {
-    SnapshotBegin.Builder wire =
+  private static SnapshotBegin convertBegin(SnapshotMessage.Begin begin) {
+    SnapshotBegin.Builder proto =
         SnapshotBegin.newBuilder()
             .setFormatVersion(FORMAT_VERSION)
             .setOffer(WireCodec.encode(begin.offer()))
             .setBootEpoch(begin.id().bootEpoch())
             .setNumber(begin.id().number());
     for (SnapshotFile file : begin.files()) {
-      wire.addFiles(
+      proto.addFiles(
           SnapshotBegin.File.newBuilder().setName(file.name()).setSizeBytes(file.sizeBytes()));
     }
-    return wire.build();
+    return proto.build();
   }
 
   /// Decodes a received frame.
@@ -98,21 +98,22 @@ final class SnapshotCodec {
     try {
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(frame).newCodedInput();
       in.enableAliasing(true);
-      SnapshotFrame wire = SnapshotFrame.parseFrom(in);
-      return switch (wire.getMessageCase()) {
-        case BEGIN -> begin(wire.getBegin());
-        case RESUME -> new SnapshotMessage.Resume(wire.getResume().getCompleteList());
+      SnapshotFrame proto = SnapshotFrame.parseFrom(in);
+      return switch (proto.getMessageCase()) {
+        case BEGIN -> convertBegin(proto.getBegin());
+        case RESUME -> new SnapshotMessage.Resume(proto.getResume().getCompleteList());
         case CHUNK -> {
-          SnapshotChunk chunk = wire.getChunk();
+          SnapshotChunk chunk = proto.getChunk();
           yield new SnapshotMessage.Chunk(
               chunk.getFile(), chunk.getOffset(), chunk.getData(), chunk.getCrc32C());
         }
         case FILE_END ->
-            new SnapshotMessage.FileEnd(wire.getFileEnd().getFile(), wire.getFileEnd().getCrc32C());
+            new SnapshotMessage.FileEnd(
+                proto.getFileEnd().getFile(), proto.getFileEnd().getCrc32C());
         case VERDICT ->
-            new SnapshotMessage.Verdict(
-                wire.getVerdict().getDelivered() ? Outcome.DELIVERED : Outcome.REJECTED,
-                wire.getVerdict().getReason());
+            new SnapshotMessage.Result(
+                proto.getVerdict().getDelivered() ? Outcome.DELIVERED : Outcome.REJECTED,
+                proto.getVerdict().getReason());
         case MESSAGE_NOT_SET -> throw new IOException("unknown message type");
       };
     } catch (InvalidProtocolBufferException e) {
@@ -120,32 +121,32 @@ final class SnapshotCodec {
     }
   }
 
-  private static SnapshotMessage.Begin begin(SnapshotBegin wire) throws IOException {
-    if (wire.getFormatVersion() != FORMAT_VERSION) {
-      throw new IOException("unsupported snapshot format version " + wire.getFormatVersion());
+  private static SnapshotMessage.Begin convertBegin(SnapshotBegin proto) throws IOException {
+    if (proto.getFormatVersion() != FORMAT_VERSION) {
+      throw new IOException("unsupported snapshot format version " + proto.getFormatVersion());
     }
-    Envelope offer = decodeOffer(wire);
-    if (wire.getBootEpoch() <= 0
-        || wire.getNumber() <= 0
-        || wire.getFilesCount() > SnapshotMessage.Begin.MAX_FILES) {
+    Envelope offer = decodeOffer(proto);
+    if (proto.getBootEpoch() <= 0
+        || proto.getNumber() <= 0
+        || proto.getFilesCount() > SnapshotMessage.Begin.MAX_FILES) {
       throw new IOException("snapshot has an invalid id or too many files");
     }
-    List<SnapshotFile> files = new ArrayList<>(wire.getFilesCount());
-    for (SnapshotBegin.File file : wire.getFilesList()) {
+    List<SnapshotFile> files = new ArrayList<>(proto.getFilesCount());
+    for (SnapshotBegin.File file : proto.getFilesList()) {
       if (!SnapshotFile.isValidName(file.getName()) || file.getSizeBytes() < 0) {
         throw new IOException("snapshot has an invalid file name or size");
       }
       files.add(new SnapshotFile(file.getName(), file.getSizeBytes()));
     }
-    if (!SnapshotMessage.Begin.areNamesUnique(files)) {
+    if (!SnapshotMessage.Begin.hasUniqueNames(files)) {
       throw new IOException("snapshot has duplicate file names");
     }
     return new SnapshotMessage.Begin(
-        offer, new SnapshotId(offer.from(), wire.getBootEpoch(), wire.getNumber()), files);
+        offer, new SnapshotId(offer.from(), proto.getBootEpoch(), proto.getNumber()), files);
   }
 
-  private static Envelope decodeOffer(SnapshotBegin wire) throws IOException {
-    if (WireCodec.decode(wire.getOffer().toByteArray())
+  private static Envelope decodeOffer(SnapshotBegin proto) throws IOException {
+    if (WireCodec.decode(proto.getOffer().toByteArray())
             instanceof WireCodec.Decoded.Messages(var envelopes)
         && envelopes.size() == 1
         && envelopes.getFirst().message() instanceof SnapshotOffer) {

@@ -34,7 +34,7 @@ final class SnapshotDialer implements SnapshotConnector {
   private final Map<MemberId, CompletableFuture<SnapshotConnection>> pendingReverseConnections =
       new ConcurrentHashMap<>();
 
-  /// @param addresses returns a peer's current addresses; see [PeerLinks#addressesOf]
+  /// @param addresses returns a peer's current addresses; see [PeerLinks#peerAddresses]
   /// @param dialBackRequester asks a peer to dial back; see [PeerLinks#requestSnapshotConnection]
   /// @param listener notified of bytes sent and received
   SnapshotDialer(
@@ -116,7 +116,7 @@ final class SnapshotDialer implements SnapshotConnector {
   private DialResult open(MemberId peer, PeerAddress address, Purpose purpose) throws IOException {
     PeerLimits limits = sockets.limits();
     FrameDecoder decoder = new FrameDecoder();
-    ChannelFuture connecting =
+    ChannelFuture connectFuture =
         sockets
             .connect(
                 sockets.resolve(address, 0),
@@ -125,10 +125,11 @@ final class SnapshotDialer implements SnapshotConnector {
                         .pipeline()
                         .addLast(decoder, new SnapshotChannel(channel, peer, limits, listener)))
             .awaitUninterruptibly();
-    if (!connecting.isSuccess()) {
-      throw new IOException("cannot connect to " + address, PeerSockets.unwrap(connecting.cause()));
+    if (!connectFuture.isSuccess()) {
+      throw new IOException(
+          "cannot connect to " + address, PeerSockets.unwrap(connectFuture.cause()));
     }
-    Channel channel = connecting.channel();
+    Channel channel = connectFuture.channel();
     SnapshotChannel snapshotChannel = channel.pipeline().get(SnapshotChannel.class);
     try {
       snapshotChannel.write(HandshakeCodec.encodeRequest(self.get(), purpose, channel.alloc()));

@@ -50,67 +50,73 @@ public final class WireCodec {
 
   /// Encodes a Raft message.
   public static io.kvorum.raft.proto.Envelope encode(Envelope envelope) {
-    var wire =
+    var builder =
         io.kvorum.raft.proto.Envelope.newBuilder()
             .setFrom(envelope.from().value())
             .setTo(envelope.to().value())
             .setTerm(envelope.term());
     switch (envelope.message()) {
       case RaftMessage.PreVoteRequest(var last, var committed) ->
-          wire.setPreVoteRequest(
-              PreVoteRequest.newBuilder().setLastEntry(id(last)).setCommitted(id(committed)));
+          builder.setPreVoteRequest(
+              PreVoteRequest.newBuilder()
+                  .setLastEntry(encodeId(last))
+                  .setCommitted(encodeId(committed)));
       case RaftMessage.PreVoteReply(var response, var committed) ->
-          wire.setPreVoteReply(
-              PreVoteReply.newBuilder().setGranted(isGrant(response)).setCommitted(id(committed)));
+          builder.setPreVoteReply(
+              PreVoteReply.newBuilder()
+                  .setGranted(isGranted(response))
+                  .setCommitted(encodeId(committed)));
       case RaftMessage.VoteRequest(var last, var committed, var cause) ->
-          wire.setVoteRequest(
+          builder.setVoteRequest(
               VoteRequest.newBuilder()
-                  .setLastEntry(id(last))
-                  .setCommitted(id(committed))
+                  .setLastEntry(encodeId(last))
+                  .setCommitted(encodeId(committed))
                   .setLeadershipTransfer(isTransfer(cause)));
       case RaftMessage.VoteReply(var response, var committed) ->
-          wire.setVoteReply(
-              VoteReply.newBuilder().setGranted(isGrant(response)).setCommitted(id(committed)));
-      case RaftMessage.AppendEntries append -> wire.setAppendRequest(append(append));
-      case RaftMessage.AppendReply reply -> wire.setAppendReply(appendReply(reply));
+          builder.setVoteReply(
+              VoteReply.newBuilder()
+                  .setGranted(isGranted(response))
+                  .setCommitted(encodeId(committed)));
+      case RaftMessage.AppendEntries append -> builder.setAppendRequest(encodeAppend(append));
+      case RaftMessage.AppendReply reply -> builder.setAppendReply(encodeAppendReply(reply));
       case RaftMessage.Heartbeat(var commitIndex, var readRound) ->
-          wire.setHeartbeatRequest(
+          builder.setHeartbeatRequest(
               HeartbeatRequest.newBuilder().setCommitIndex(commitIndex).setReadRound(readRound));
       case RaftMessage.HeartbeatReply(var readRound, var diskLatencyTicks) ->
-          wire.setHeartbeatReply(
+          builder.setHeartbeatReply(
               HeartbeatReply.newBuilder()
                   .setReadRound(readRound)
                   .setDiskLatencyTicks(diskLatencyTicks));
-      case RaftMessage.SnapshotOffer(var marker) ->
-          wire.setSnapshotOffer(
+      case RaftMessage.SnapshotOffer(var metadata) ->
+          builder.setSnapshotOffer(
               SnapshotOffer.newBuilder()
-                  .setLastIncluded(id(marker.id()))
-                  .setConfiguration(configuration(marker.configuration())));
-      case RaftMessage.TimeoutNow(var leaderLast) ->
-          wire.setTimeoutNow(TimeoutNow.newBuilder().setLeaderLast(id(leaderLast)));
+                  .setLastIncluded(encodeId(metadata.id()))
+                  .setConfiguration(encodeConfiguration(metadata.configuration())));
+      case RaftMessage.TimeoutNow(var leaderLastEntry) ->
+          builder.setTimeoutNow(TimeoutNow.newBuilder().setLeaderLast(encodeId(leaderLastEntry)));
       case RaftMessage.ReadIndexRequest(var token) ->
-          wire.setReadIndexRequest(ReadIndexRequest.newBuilder().setToken(token));
+          builder.setReadIndexRequest(ReadIndexRequest.newBuilder().setToken(token));
       case RaftMessage.ReadIndexReply(var token, var index) ->
-          wire.setReadIndexReply(ReadIndexReply.newBuilder().setToken(token).setIndex(index));
+          builder.setReadIndexReply(ReadIndexReply.newBuilder().setToken(token).setIndex(index));
       case RaftMessage.ReadIndexRejected(var token) ->
-          wire.setReadIndexReply(
+          builder.setReadIndexReply(
               ReadIndexReply.newBuilder()
                   .setToken(token)
                   .setAborted(ReadIndexReply.Aborted.getDefaultInstance()));
       case RaftMessage.ForwardedProposal(var token, var payload) ->
-          wire.setProposalForward(
+          builder.setProposalForward(
               ProposalForward.newBuilder()
                   .addProposals(
                       ForwardedProposal.newBuilder().setToken(token).setPayload(payload)));
       case RaftMessage.ForwardedProposalRejected(var token, var rejection) ->
-          wire.setProposalForwardReply(
+          builder.setProposalForwardReply(
               ProposalForwardReply.newBuilder()
                   .addRefused(
                       RefusedProposal.newBuilder().setToken(token).setReason(reason(rejection))));
       case RaftMessage.ForwardedTransfer(var target) ->
-          wire.setTransferForward(TransferForward.newBuilder().setTarget(target.value()));
+          builder.setTransferForward(TransferForward.newBuilder().setTarget(target.value()));
     }
-    return wire.build();
+    return builder.build();
   }
 
   /// Encodes a server message.
@@ -201,10 +207,10 @@ public final class WireCodec {
     record Malformed(String reason) implements Decoded {}
   }
 
-  private static AppendRequest append(RaftMessage.AppendEntries append) {
-    var wire =
+  private static AppendRequest encodeAppend(RaftMessage.AppendEntries append) {
+    var builder =
         AppendRequest.newBuilder()
-            .setPrevious(id(append.previous()))
+            .setPrevious(encodeId(append.previous()))
             .setCommitIndex(append.commitIndex());
     long index = append.previous().index();
     for (Entry entry : append.entries()) {
@@ -214,42 +220,43 @@ public final class WireCodec {
           "entry %s is not contiguous: expected index %d",
           entry.id(),
           index);
-      wire.addEntries(
+      builder.addEntries(
           io.kvorum.raft.proto.Entry.newBuilder()
               .setTerm(entry.term())
-              .setKind(kind(entry.kind()))
+              .setKind(encodeKind(entry.kind()))
               .setPayload(entry.payload()));
     }
-    return wire.build();
+    return builder.build();
   }
 
-  private static io.kvorum.raft.proto.AppendReply appendReply(RaftMessage.AppendReply reply) {
-    var wire = io.kvorum.raft.proto.AppendReply.newBuilder();
+  private static io.kvorum.raft.proto.AppendReply encodeAppendReply(RaftMessage.AppendReply reply) {
+    var builder = io.kvorum.raft.proto.AppendReply.newBuilder();
     switch (reply) {
       case RaftMessage.AppendReply.Matched(var matchIndex) ->
-          wire.setMatched(Matched.newBuilder().setMatchIndex(matchIndex));
+          builder.setMatched(Matched.newBuilder().setMatchIndex(matchIndex));
       case RaftMessage.AppendReply.Conflict(var rejectedIndex, var hint) ->
-          wire.setConflict(
-              Conflict.newBuilder().setRefusedIndex(rejectedIndex).setProbeAt(id(hint)));
-      case RaftMessage.AppendReply.StaleTerm() -> wire.setOutdated(Outdated.getDefaultInstance());
+          builder.setConflict(
+              Conflict.newBuilder().setRefusedIndex(rejectedIndex).setProbeAt(encodeId(hint)));
+      case RaftMessage.AppendReply.StaleTerm() ->
+          builder.setOutdated(Outdated.getDefaultInstance());
     }
-    return wire.build();
+    return builder.build();
   }
 
-  private static io.kvorum.raft.proto.EntryId id(EntryId id) {
+  private static io.kvorum.raft.proto.EntryId encodeId(EntryId id) {
     return id.equals(EntryId.NONE)
         ? io.kvorum.raft.proto.EntryId.getDefaultInstance()
         : io.kvorum.raft.proto.EntryId.newBuilder().setTerm(id.term()).setIndex(id.index()).build();
   }
 
-  private static EntryKind kind(io.kvorum.raft.EntryKind kind) {
+  private static EntryKind encodeKind(io.kvorum.raft.EntryKind kind) {
     return switch (kind) {
       case NORMAL -> EntryKind.NORMAL;
       case CONFIGURATION -> EntryKind.CONFIGURATION;
     };
   }
 
-  private static boolean isGrant(Response response) {
+  private static boolean isGranted(Response response) {
     Invariant.check(response != Response.MISSING, "cannot encode a MISSING vote response");
     return response == Response.GRANTED;
   }
@@ -274,17 +281,18 @@ public final class WireCodec {
     };
   }
 
-  private static io.kvorum.raft.proto.Configuration configuration(Configuration configuration) {
+  private static io.kvorum.raft.proto.Configuration encodeConfiguration(
+      Configuration configuration) {
     return io.kvorum.raft.proto.Configuration.newBuilder()
-        .addAllVoters(values(configuration.voters()))
-        .addAllOutgoingVoters(values(configuration.outgoing()))
-        .addAllLearners(values(configuration.learners()))
-        .addAllNextLearners(values(configuration.learnersNext()))
+        .addAllVoters(encodeMembers(configuration.voters()))
+        .addAllOutgoingVoters(encodeMembers(configuration.outgoing()))
+        .addAllLearners(encodeMembers(configuration.learners()))
+        .addAllNextLearners(encodeMembers(configuration.learnersNext()))
         .setAutoLeave(configuration.autoLeave())
         .build();
   }
 
-  private static List<Long> values(Collection<MemberId> members) {
+  private static List<Long> encodeMembers(Collection<MemberId> members) {
     return members.stream().map(MemberId::value).toList();
   }
 }

@@ -10,7 +10,7 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
@@ -37,27 +37,27 @@ final class WireReader {
     try {
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(frame).newCodedInput();
       in.enableAliasing(true);
-      var wire = io.kvorum.raft.proto.Envelope.parseFrom(in);
-      MemberId from = new MemberId(wire.getFrom());
-      MemberId to = new MemberId(wire.getTo());
-      if (wire.hasNote()) {
-        return new Decoded.ServerMessage(from, to, serverMessage(wire.getNote()));
+      var proto = io.kvorum.raft.proto.Envelope.parseFrom(in);
+      MemberId from = new MemberId(proto.getFrom());
+      MemberId to = new MemberId(proto.getTo());
+      if (proto.hasNote()) {
+        return new Decoded.ServerMessage(from, to, parseServerMessage(proto.getNote()));
       }
-      if (wire.hasPing()) {
-        return new Decoded.PingMessage(from, to, wire.getPing().getNumber());
+      if (proto.hasPing()) {
+        return new Decoded.PingMessage(from, to, proto.getPing().getNumber());
       }
-      if (wire.hasPong()) {
-        return new Decoded.PongMessage(from, to, wire.getPong().getNumber());
+      if (proto.hasPong()) {
+        return new Decoded.PongMessage(from, to, proto.getPong().getNumber());
       }
-      if (wire.hasSnapshotInvitation()) {
+      if (proto.hasSnapshotInvitation()) {
         return new Decoded.SnapshotConnectionRequest(from, to);
       }
-      if (wire.hasPart()) {
-        return new Decoded.Fragment(wire.getPart().getTotalBytes(), wire.getPart().getContent());
+      if (proto.hasPart()) {
+        return new Decoded.Fragment(proto.getPart().getTotalBytes(), proto.getPart().getContent());
       }
-      long term = requireNonNegative(wire.getTerm());
+      long term = requireNonNegative(proto.getTerm());
       List<Envelope> envelopes = new ArrayList<>(1);
-      for (RaftMessage message : messages(wire)) {
+      for (RaftMessage message : parseMessages(proto)) {
         envelopes.add(new Envelope(from, to, term, message));
       }
       return new Decoded.Messages(envelopes);
@@ -72,65 +72,67 @@ final class WireReader {
     }
   }
 
-  private static List<RaftMessage> messages(io.kvorum.raft.proto.Envelope wire)
+  private static List<RaftMessage> parseMessages(io.kvorum.raft.proto.Envelope proto)
       throws UnknownKindException, MalformedMessageException {
-    return switch (wire.getMessageCase()) {
-      case PROPOSAL_FORWARD -> forwarded(wire.getProposalForward());
-      case PROPOSAL_FORWARD_REPLY -> rejections(wire.getProposalForwardReply());
-      default -> List.of(message(wire));
+    return switch (proto.getMessageCase()) {
+      case PROPOSAL_FORWARD -> parseForwardedProposals(proto.getProposalForward());
+      case PROPOSAL_FORWARD_REPLY -> parseRejections(proto.getProposalForwardReply());
+      default -> List.of(parseMessage(proto));
     };
   }
 
-  private static RaftMessage message(io.kvorum.raft.proto.Envelope wire)
+  private static RaftMessage parseMessage(io.kvorum.raft.proto.Envelope proto)
       throws UnknownKindException, MalformedMessageException {
-    return switch (wire.getMessageCase()) {
+    return switch (proto.getMessageCase()) {
       case PRE_VOTE_REQUEST -> {
-        var request = wire.getPreVoteRequest();
+        var request = proto.getPreVoteRequest();
         yield new RaftMessage.PreVoteRequest(
-            id(request.getLastEntry()), id(request.getCommitted()));
+            parseId(request.getLastEntry()), parseId(request.getCommitted()));
       }
       case PRE_VOTE_REPLY -> {
-        var reply = wire.getPreVoteReply();
+        var reply = proto.getPreVoteReply();
         yield new RaftMessage.PreVoteReply(
-            voteResponse(reply.getGranted()), id(reply.getCommitted()));
+            toVoteResponse(reply.getGranted()), parseId(reply.getCommitted()));
       }
       case VOTE_REQUEST -> {
-        var request = wire.getVoteRequest();
+        var request = proto.getVoteRequest();
         yield new RaftMessage.VoteRequest(
-            id(request.getLastEntry()),
-            id(request.getCommitted()),
+            parseId(request.getLastEntry()),
+            parseId(request.getCommitted()),
             request.getLeadershipTransfer()
                 ? RaftMessage.VoteRequest.Cause.TRANSFER
                 : RaftMessage.VoteRequest.Cause.TIMEOUT);
       }
       case VOTE_REPLY -> {
-        var reply = wire.getVoteReply();
-        yield new RaftMessage.VoteReply(voteResponse(reply.getGranted()), id(reply.getCommitted()));
+        var reply = proto.getVoteReply();
+        yield new RaftMessage.VoteReply(
+            toVoteResponse(reply.getGranted()), parseId(reply.getCommitted()));
       }
-      case APPEND_REQUEST -> append(wire.getAppendRequest(), wire.getTerm());
-      case APPEND_REPLY -> appendReply(wire.getAppendReply());
+      case APPEND_REQUEST -> parseAppend(proto.getAppendRequest(), proto.getTerm());
+      case APPEND_REPLY -> parseAppendReply(proto.getAppendReply());
       case HEARTBEAT_REQUEST -> {
-        var request = wire.getHeartbeatRequest();
+        var request = proto.getHeartbeatRequest();
         yield new RaftMessage.Heartbeat(
             requireNonNegative(request.getCommitIndex()),
             requireNonNegative(request.getReadRound()));
       }
       case HEARTBEAT_REPLY ->
           new RaftMessage.HeartbeatReply(
-              requireNonNegative(wire.getHeartbeatReply().getReadRound()),
-              requireNonNegative(wire.getHeartbeatReply().getDiskLatencyTicks()));
+              requireNonNegative(proto.getHeartbeatReply().getReadRound()),
+              requireNonNegative(proto.getHeartbeatReply().getDiskLatencyTicks()));
       case SNAPSHOT_OFFER -> {
-        var offer = wire.getSnapshotOffer();
+        var offer = proto.getSnapshotOffer();
         yield new RaftMessage.SnapshotOffer(
-            new SnapshotMarker(
-                id(offer.getLastIncluded()), configuration(offer.getConfiguration())));
+            new SnapshotMetadata(
+                parseId(offer.getLastIncluded()), parseConfiguration(offer.getConfiguration())));
       }
-      case TIMEOUT_NOW -> new RaftMessage.TimeoutNow(id(wire.getTimeoutNow().getLeaderLast()));
+      case TIMEOUT_NOW ->
+          new RaftMessage.TimeoutNow(parseId(proto.getTimeoutNow().getLeaderLast()));
       case READ_INDEX_REQUEST ->
-          new RaftMessage.ReadIndexRequest(wire.getReadIndexRequest().getToken());
-      case READ_INDEX_REPLY -> readIndexReply(wire.getReadIndexReply());
+          new RaftMessage.ReadIndexRequest(proto.getReadIndexRequest().getToken());
+      case READ_INDEX_REPLY -> parseReadIndexReply(proto.getReadIndexReply());
       case TRANSFER_FORWARD ->
-          new RaftMessage.ForwardedTransfer(new MemberId(wire.getTransferForward().getTarget()));
+          new RaftMessage.ForwardedTransfer(new MemberId(proto.getTransferForward().getTarget()));
       case PROPOSAL_FORWARD,
           PROPOSAL_FORWARD_REPLY,
           NOTE,
@@ -143,23 +145,23 @@ final class WireReader {
     };
   }
 
-  private static ByteString serverMessage(ByteString wire) throws MalformedMessageException {
-    if (wire.size() > WireCodec.MAX_SERVER_MESSAGE_BYTES) {
+  private static ByteString parseServerMessage(ByteString proto) throws MalformedMessageException {
+    if (proto.size() > WireCodec.MAX_SERVER_MESSAGE_BYTES) {
       throw new MalformedMessageException(
-          "server message of %d bytes is too large".formatted(wire.size()));
+          "server message of %d bytes is too large".formatted(proto.size()));
     }
-    return wire;
+    return proto;
   }
 
-  private static RaftMessage append(AppendRequest wire, long term)
+  private static RaftMessage parseAppend(AppendRequest proto, long term)
       throws UnknownKindException, MalformedMessageException {
-    EntryId previous = id(wire.getPrevious());
-    if (previous.index() > Long.MAX_VALUE - wire.getEntriesCount()) {
+    EntryId previous = parseId(proto.getPrevious());
+    if (previous.index() > Long.MAX_VALUE - proto.getEntriesCount()) {
       throw new MalformedMessageException("entry index overflow");
     }
-    List<Entry> entries = new ArrayList<>(wire.getEntriesCount());
+    List<Entry> entries = new ArrayList<>(proto.getEntriesCount());
     EntryId last = previous;
-    for (var entry : wire.getEntriesList()) {
+    for (var entry : proto.getEntriesList()) {
       if (entry.getTerm() < last.term() || entry.getTerm() > term) {
         throw new MalformedMessageException("an entry's term is out of order");
       }
@@ -167,42 +169,43 @@ final class WireReader {
         throw new UnknownKindException();
       }
       last = new EntryId(entry.getTerm(), last.index() + 1);
-      entries.add(new Entry(last, EntryKind.ofCode(entry.getKindValue()), entry.getPayload()));
+      entries.add(new Entry(last, EntryKind.fromCode(entry.getKindValue()), entry.getPayload()));
     }
     return new RaftMessage.AppendEntries(
-        previous, entries, requireNonNegative(wire.getCommitIndex()));
+        previous, entries, requireNonNegative(proto.getCommitIndex()));
   }
 
-  private static RaftMessage appendReply(io.kvorum.raft.proto.AppendReply wire)
+  private static RaftMessage parseAppendReply(io.kvorum.raft.proto.AppendReply proto)
       throws UnknownKindException, MalformedMessageException {
-    return switch (wire.getOutcomeCase()) {
+    return switch (proto.getOutcomeCase()) {
       case MATCHED ->
           new RaftMessage.AppendReply.Matched(
-              requireNonNegative(wire.getMatched().getMatchIndex()));
+              requireNonNegative(proto.getMatched().getMatchIndex()));
       case CONFLICT ->
           new RaftMessage.AppendReply.Conflict(
-              requireNonNegative(wire.getConflict().getRefusedIndex()),
-              id(wire.getConflict().getProbeAt()));
+              requireNonNegative(proto.getConflict().getRefusedIndex()),
+              parseId(proto.getConflict().getProbeAt()));
       case OUTDATED -> new RaftMessage.AppendReply.StaleTerm();
       case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
 
-  private static RaftMessage readIndexReply(io.kvorum.raft.proto.ReadIndexReply wire)
+  private static RaftMessage parseReadIndexReply(io.kvorum.raft.proto.ReadIndexReply proto)
       throws UnknownKindException, MalformedMessageException {
-    return switch (wire.getOutcomeCase()) {
+    return switch (proto.getOutcomeCase()) {
       case INDEX ->
-          new RaftMessage.ReadIndexReply(wire.getToken(), requireNonNegative(wire.getIndex()));
-      case ABORTED -> new RaftMessage.ReadIndexRejected(wire.getToken());
+          new RaftMessage.ReadIndexReply(proto.getToken(), requireNonNegative(proto.getIndex()));
+      case ABORTED -> new RaftMessage.ReadIndexRejected(proto.getToken());
       case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
 
   /// Only normal entries can be forwarded, because the leader appends every forwarded payload as a
   /// command.
-  private static List<RaftMessage> forwarded(ProposalForward wire) throws UnknownKindException {
-    List<RaftMessage> messages = new ArrayList<>(wire.getProposalsCount());
-    for (var proposal : wire.getProposalsList()) {
+  private static List<RaftMessage> parseForwardedProposals(ProposalForward proto)
+      throws UnknownKindException {
+    List<RaftMessage> messages = new ArrayList<>(proto.getProposalsCount());
+    for (var proposal : proto.getProposalsList()) {
       if (proposal.getKindValue() != EntryKind.NORMAL.code()) {
         throw new UnknownKindException();
       }
@@ -211,18 +214,18 @@ final class WireReader {
     return messages;
   }
 
-  private static List<RaftMessage> rejections(ProposalForwardReply wire) {
-    List<RaftMessage> messages = new ArrayList<>(wire.getRefusedCount());
-    for (RefusedProposal rejected : wire.getRefusedList()) {
+  private static List<RaftMessage> parseRejections(ProposalForwardReply proto) {
+    List<RaftMessage> messages = new ArrayList<>(proto.getRefusedCount());
+    for (RefusedProposal rejected : proto.getRefusedList()) {
       messages.add(
           new RaftMessage.ForwardedProposalRejected(
-              rejected.getToken(), rejection(rejected.getReason())));
+              rejected.getToken(), toRejection(rejected.getReason())));
     }
     return messages;
   }
 
   /// Regardless of the reason, the proposal was not appended and is safe to retry.
-  private static ProposalRejection rejection(RefusedProposal.Reason reason) {
+  private static ProposalRejection toRejection(RefusedProposal.Reason reason) {
     return switch (reason) {
       case NOT_LEADER, UNSPECIFIED, UNRECOGNIZED -> ProposalRejection.NOT_LEADER;
       case TRANSFERRING -> ProposalRejection.TRANSFERRING;
@@ -232,28 +235,29 @@ final class WireReader {
     };
   }
 
-  private static Configuration configuration(io.kvorum.raft.proto.Configuration wire)
+  private static Configuration parseConfiguration(io.kvorum.raft.proto.Configuration proto)
       throws MalformedMessageException {
-    NavigableSet<MemberId> voters = members(wire.getVotersList());
-    NavigableSet<MemberId> outgoing = members(wire.getOutgoingVotersList());
-    NavigableSet<MemberId> learners = members(wire.getLearnersList());
-    NavigableSet<MemberId> learnersNext = members(wire.getNextLearnersList());
+    NavigableSet<MemberId> voters = parseMembers(proto.getVotersList());
+    NavigableSet<MemberId> outgoing = parseMembers(proto.getOutgoingVotersList());
+    NavigableSet<MemberId> learners = parseMembers(proto.getLearnersList());
+    NavigableSet<MemberId> learnersNext = parseMembers(proto.getNextLearnersList());
     boolean isValid =
         !voters.isEmpty()
             && Collections.disjoint(learners, voters)
             && Collections.disjoint(learners, outgoing)
             && outgoing.containsAll(learnersNext)
             && Collections.disjoint(learnersNext, voters)
-            && (!outgoing.isEmpty() || !wire.getAutoLeave());
+            && (!outgoing.isEmpty() || !proto.getAutoLeave());
     if (!isValid) {
       throw new MalformedMessageException("invalid configuration");
     }
-    return new Configuration(voters, outgoing, learners, learnersNext, wire.getAutoLeave());
+    return new Configuration(voters, outgoing, learners, learnersNext, proto.getAutoLeave());
   }
 
-  private static NavigableSet<MemberId> members(List<Long> wire) throws MalformedMessageException {
+  private static NavigableSet<MemberId> parseMembers(List<Long> proto)
+      throws MalformedMessageException {
     NavigableSet<MemberId> members = new TreeSet<>();
-    for (Long value : wire) {
+    for (Long value : proto) {
       MemberId member = new MemberId(value);
       if (!members.isEmpty() && member.compareTo(members.last()) <= 0) {
         throw new MalformedMessageException("members out of order");
@@ -263,8 +267,9 @@ final class WireReader {
     return members;
   }
 
-  private static EntryId id(io.kvorum.raft.proto.EntryId wire) throws MalformedMessageException {
-    return new EntryId(requireNonNegative(wire.getTerm()), requireNonNegative(wire.getIndex()));
+  private static EntryId parseId(io.kvorum.raft.proto.EntryId proto)
+      throws MalformedMessageException {
+    return new EntryId(requireNonNegative(proto.getTerm()), requireNonNegative(proto.getIndex()));
   }
 
   /// Validates a term, index or count. Values of 2^63 and above are never used.
@@ -275,7 +280,7 @@ final class WireReader {
     return value;
   }
 
-  private static Response voteResponse(boolean granted) {
+  private static Response toVoteResponse(boolean granted) {
     return granted ? Response.GRANTED : Response.REJECTED;
   }
 

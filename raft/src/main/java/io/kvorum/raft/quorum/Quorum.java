@@ -17,7 +17,7 @@ public sealed interface Quorum {
   long quorumValue(ToLongFunction<MemberId> value);
 
   /// Returns the result of an election, given each voter's response so far.
-  VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses);
+  VoteResult voteResult(Function<MemberId, VoteTally.Response> responses);
 
   /// Whether the members matching `isPresent` form a quorum.
   boolean hasQuorum(Predicate<MemberId> isPresent);
@@ -60,7 +60,7 @@ public sealed interface Quorum {
     }
 
     @Override
-    public VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses) {
+    public VoteResult voteResult(Function<MemberId, VoteTally.Response> responses) {
       int granted = 0;
       int missing = 0;
       for (MemberId voter : voters) {
@@ -71,9 +71,9 @@ public sealed interface Quorum {
         }
       }
       if (granted >= quorumSize()) {
-        return VoteOutcome.WON;
+        return VoteResult.WON;
       }
-      return granted + missing >= quorumSize() ? VoteOutcome.PENDING : VoteOutcome.LOST;
+      return granted + missing >= quorumSize() ? VoteResult.PENDING : VoteResult.LOST;
     }
 
     @Override
@@ -96,13 +96,13 @@ public sealed interface Quorum {
     }
 
     @Override
-    public VoteOutcome outcome(Function<MemberId, VoteTally.Response> responses) {
-      VoteOutcome first = incoming.outcome(responses);
-      VoteOutcome second = outgoing.outcome(responses);
-      if (first == VoteOutcome.LOST || second == VoteOutcome.LOST) {
-        return VoteOutcome.LOST;
+    public VoteResult voteResult(Function<MemberId, VoteTally.Response> responses) {
+      VoteResult first = incoming.voteResult(responses);
+      VoteResult second = outgoing.voteResult(responses);
+      if (first == VoteResult.LOST || second == VoteResult.LOST) {
+        return VoteResult.LOST;
       }
-      return first == second ? first : VoteOutcome.PENDING;
+      return first == second ? first : VoteResult.PENDING;
     }
 
     @Override

@@ -19,7 +19,7 @@ public final class VoteTally {
     responses.putIfAbsent(voter, response);
   }
 
-  public VoteOutcome outcome(Quorum quorum) {
-    return quorum.outcome(voter -> responses.getOrDefault(voter, Response.MISSING));
+  public VoteResult result(Quorum quorum) {
+    return quorum.voteResult(voter -> responses.getOrDefault(voter, Response.MISSING));
   }
 }

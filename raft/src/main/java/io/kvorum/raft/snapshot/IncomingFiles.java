@@ -24,7 +24,7 @@ final class IncomingFiles {
   private final LogFiles directory;
   private final Begin begin;
   private final Executor syncExecutor;
-  private final BitSet complete = new BitSet();
+  private final BitSet completedFiles = new BitSet();
   private @Nullable OpenFile currentFile;
   private Optional<PendingSync> pendingSync = Optional.empty();
 
@@ -36,7 +36,7 @@ final class IncomingFiles {
     final int number;
     final LogFile file;
     final CRC32C crc = new CRC32C();
-    long written;
+    long writtenBytes;
 
     OpenFile(int number, LogFile file) {
       this.number = number;
@@ -58,54 +58,55 @@ final class IncomingFiles {
   }
 
   Resume progress() {
-    return new Resume(complete.stream().boxed().toList());
+    return new Resume(completedFiles.stream().boxed().toList());
   }
 
   boolean isComplete() {
-    return complete.cardinality() == begin.files().size();
+    return completedFiles.cardinality() == begin.files().size();
   }
 
   /// Whether all bytes have been received. The last file might not be durable yet.
   boolean hasAllBytes() {
-    return complete.cardinality() + (pendingSync.isPresent() ? 1 : 0) == begin.files().size();
+    return completedFiles.cardinality() + (pendingSync.isPresent() ? 1 : 0) == begin.files().size();
   }
 
   /// The total size of the incomplete files.
   long missingBytes() {
     long missing = 0;
     for (int file = 0; file < begin.files().size(); file++) {
-      missing += complete.get(file) ? 0 : begin.files().get(file).sizeBytes();
+      missing += completedFiles.get(file) ? 0 : begin.files().get(file).sizeBytes();
     }
     return missing;
   }
 
   /// @throws IOException if the chunk is corrupt or out of order, or on a disk error
   void write(Chunk chunk) throws IOException {
-    OpenFile target = openFor(chunk.file());
-    long end = target.written + chunk.bytes().size();
-    if (chunk.offset() != target.written || end > begin.files().get(chunk.file()).sizeBytes()) {
+    OpenFile target = getOrOpenFile(chunk.file());
+    long end = target.writtenBytes + chunk.bytes().size();
+    if (chunk.offset() != target.writtenBytes
+        || end > begin.files().get(chunk.file()).sizeBytes()) {
       throw new IOException(
           "unexpected chunk [%d, %d) for file %d at offset %d"
-              .formatted(chunk.offset(), end, chunk.file(), target.written));
+              .formatted(chunk.offset(), end, chunk.file(), target.writtenBytes));
     }
     if (!chunk.hasValidChecksum()) {
       throw new IOException(
-          "chunk at offset %d of file %d is corrupt".formatted(target.written, target.number));
+          "chunk at offset %d of file %d is corrupt".formatted(target.writtenBytes, target.number));
     }
     ByteBuffer bytes = chunk.bytes().asReadOnlyByteBuffer();
     target.crc.update(bytes.duplicate());
-    target.file.writeFully(bytes, target.written);
-    target.written = end;
+    target.file.writeFully(bytes, target.writtenBytes);
+    target.writtenBytes = end;
   }
 
   /// Verifies a fully received file and starts syncing it once the previous file is durable.
   ///
   /// @throws IOException if data is missing or corrupt, or on a disk error
   void finishFile(FileEnd end) throws IOException {
-    OpenFile target = openFor(end.file());
-    if (target.written != begin.files().get(end.file()).sizeBytes()) {
+    OpenFile target = getOrOpenFile(end.file());
+    if (target.writtenBytes != begin.files().get(end.file()).sizeBytes()) {
       throw new IOException(
-          "file %d is truncated at offset %d".formatted(end.file(), target.written));
+          "file %d is truncated at offset %d".formatted(end.file(), target.writtenBytes));
     }
     if ((int) target.crc.getValue() != end.checksum()) {
       throw new IOException("checksum mismatch in file %d".formatted(end.file()));
@@ -134,7 +135,7 @@ final class IncomingFiles {
     PendingSync last = pendingSync.get();
     try {
       last.task().get();
-      complete.set(last.number());
+      completedFiles.set(last.number());
     } catch (ExecutionException e) {
       directory.delete(begin.files().get(last.number()).name());
       throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
@@ -146,7 +147,7 @@ final class IncomingFiles {
     }
   }
 
-  private OpenFile openFor(int file) throws IOException {
+  private OpenFile getOrOpenFile(int file) throws IOException {
     if (currentFile == null) {
       if (file < 0 || file >= begin.files().size() || isReceived(file)) {
         throw new IOException("unexpected file %d of %d".formatted(file, begin.files().size()));
@@ -161,7 +162,7 @@ final class IncomingFiles {
   }
 
   private boolean isReceived(int file) {
-    return complete.get(file) || pendingSync.filter(it -> it.number() == file).isPresent();
+    return completedFiles.get(file) || pendingSync.filter(it -> it.number() == file).isPresent();
   }
 
   /// Deletes the partially received file after a disconnect.

@@ -2,7 +2,7 @@ package io.kvorum.raft.snapshot;
 
 import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 final class OutgoingSnapshot {
   private final SnapshotId id;
   private final Path directory;
-  private final SnapshotMarker marker;
+  private final SnapshotMetadata metadata;
   private final List<SnapshotFile> files;
   private final long createdNanos;
   private final Map<MemberId, Long> reservedUntilNanos = new TreeMap<>();
@@ -30,26 +30,26 @@ final class OutgoingSnapshot {
   private OutgoingSnapshot(
       SnapshotId id,
       Path directory,
-      SnapshotMarker marker,
+      SnapshotMetadata metadata,
       List<SnapshotFile> files,
       long createdNanos) {
     this.id = id;
     this.directory = directory;
-    this.marker = marker;
+    this.metadata = metadata;
     this.files = List.copyOf(files);
     this.createdNanos = createdNanos;
   }
 
   /// Lists the files of the checkpoint in `directory`.
-  static OutgoingSnapshot of(SnapshotId id, Path directory, SnapshotMarker marker, long nowNanos)
-      throws IOException {
+  static OutgoingSnapshot of(
+      SnapshotId id, Path directory, SnapshotMetadata metadata, long nowNanos) throws IOException {
     List<SnapshotFile> files = new ArrayList<>();
     try (Stream<Path> paths = Files.list(directory)) {
       for (Path path : paths.sorted().toList()) {
         files.add(new SnapshotFile(String.valueOf(path.getFileName()), Files.size(path)));
       }
     }
-    return new OutgoingSnapshot(id, directory, marker, files, nowNanos);
+    return new OutgoingSnapshot(id, directory, metadata, files, nowNanos);
   }
 
   SnapshotId id() {
@@ -60,12 +60,12 @@ final class OutgoingSnapshot {
     return directory;
   }
 
-  SnapshotMarker marker() {
-    return marker;
+  SnapshotMetadata metadata() {
+    return metadata;
   }
 
   long index() {
-    return marker.id().index();
+    return metadata.id().index();
   }
 
   List<SnapshotFile> files() {
@@ -75,7 +75,7 @@ final class OutgoingSnapshot {
   /// Whether this snapshot satisfies the request (raft-S1, raft-S2).
   boolean satisfies(SnapshotRequest request) {
     return index() >= request.minIndex()
-        && marker.configuration().members().contains(request.peer());
+        && metadata.configuration().members().contains(request.peer());
   }
 
   /// Reserves the checkpoint for `peer` until `untilNanos`.
@@ -101,7 +101,7 @@ final class OutgoingSnapshot {
     return !reservedUntilNanos.isEmpty() || !receivers.isEmpty();
   }
 
-  boolean isCreatedSince(long sinceNanos) {
+  boolean wasCreatedSince(long sinceNanos) {
     return createdNanos - sinceNanos >= 0;
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.raft.snapshot;
 
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public final class OutgoingSnapshotRegistry {
   private final SnapshotStore store;
   private final SnapshotLimits limits;
   private final LongSupplier nanoClock;
-  private final List<OutgoingSnapshot> retained = new ArrayList<>();
+  private final List<OutgoingSnapshot> snapshots = new ArrayList<>();
   private long lastNumber;
   private Optional<Long> lastFailureNanos = Optional.empty();
   private volatile long pinnedIndex = NOT_PINNED; // read from any thread
@@ -50,7 +50,7 @@ public final class OutgoingSnapshotRegistry {
   Optional<OutgoingSnapshot> reserve(SnapshotRequest request) {
     sweep();
     Optional<OutgoingSnapshot> selected =
-        retained.stream()
+        snapshots.stream()
             .filter(snapshot -> snapshot.satisfies(request))
             .reduce((first, newer) -> newer)
             .or(() -> createCheckpoint().filter(snapshot -> snapshot.satisfies(request)));
@@ -63,9 +63,9 @@ public final class OutgoingSnapshotRegistry {
   }
 
   /// Returns the checkpoint reserved for `peer`, if it still exists.
-  Optional<OutgoingSnapshot> findReserved(MemberId peer, SnapshotMarker marker) {
-    return retained.stream()
-        .filter(snapshot -> snapshot.marker().equals(marker) && snapshot.isReservedFor(peer))
+  Optional<OutgoingSnapshot> findReserved(MemberId peer, SnapshotMetadata metadata) {
+    return snapshots.stream()
+        .filter(snapshot -> snapshot.metadata().equals(metadata) && snapshot.isReservedFor(peer))
         .findFirst();
   }
 
@@ -80,12 +80,12 @@ public final class OutgoingSnapshotRegistry {
         Math.min(pinnedIndex, store.appliedIndex()); // a lower bound for the new checkpoint
     Path directory = snapshotDirectory.outgoing(lastNumber);
     try {
-      SnapshotMarker marker = store.checkpoint(directory);
+      SnapshotMetadata metadata = store.checkpoint(directory);
       SnapshotId id = new SnapshotId(self, bootEpoch, lastNumber);
-      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, marker, nowNanos);
-      retained.add(snapshot);
+      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, metadata, nowNanos);
+      snapshots.add(snapshot);
       lastFailureNanos = Optional.empty();
-      LOG.atInfo().addKeyValue("entry", marker.id()).log("took snapshot");
+      LOG.atInfo().addKeyValue("entry", metadata.id()).log("took snapshot");
       return Optional.of(snapshot);
     } catch (IOException | RuntimeException e) {
       lastFailureNanos = Optional.of(nowNanos);
@@ -103,7 +103,7 @@ public final class OutgoingSnapshotRegistry {
   /// Deletes the checkpoints that are no longer needed.
   void sweep() {
     long nowNanos = nanoClock.getAsLong();
-    retained.removeIf(
+    snapshots.removeIf(
         snapshot -> {
           boolean isNeeded = snapshot.isNeeded(nowNanos);
           if (!isNeeded) {
@@ -117,8 +117,8 @@ public final class OutgoingSnapshotRegistry {
   private void updatePinnedIndex() {
     long since = nanoClock.getAsLong() - limits.pinTimeout().toNanos();
     pinnedIndex =
-        retained.stream()
-            .filter(snapshot -> snapshot.isCreatedSince(since))
+        snapshots.stream()
+            .filter(snapshot -> snapshot.wasCreatedSince(since))
             .mapToLong(OutgoingSnapshot::index)
             .min()
             .orElse(NOT_PINNED);

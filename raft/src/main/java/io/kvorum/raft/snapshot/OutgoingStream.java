@@ -5,8 +5,8 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.snapshot.SnapshotMessage.Begin;
 import io.kvorum.raft.snapshot.SnapshotMessage.Chunk;
 import io.kvorum.raft.snapshot.SnapshotMessage.FileEnd;
+import io.kvorum.raft.snapshot.SnapshotMessage.Result;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
-import io.kvorum.raft.snapshot.SnapshotMessage.Verdict;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -21,7 +21,7 @@ final class OutgoingStream {
   private final SnapshotConnection connection;
   private final ByteBuffer buffer; // holds one chunk
   private final SnapshotRateLimiter rateLimiter;
-  private boolean areFilesSuspect;
+  private boolean mayBeCorrupt;
 
   OutgoingStream(
       OutgoingSnapshot snapshot,
@@ -40,69 +40,69 @@ final class OutgoingStream {
   /// @throws IOException if the snapshot could not be delivered
   void run(Envelope offer) throws IOException {
     connection.send(new Begin(offer, snapshot.id(), snapshot.files()));
-    Set<Integer> complete =
+    Set<Integer> completedFiles =
         switch (connection.receive()) {
           case Resume(var files) -> new HashSet<>(files); // never iterated
-          case Verdict verdict -> throw rejected(verdict);
-          default -> throw outOfOrder();
+          case Result result -> throw rejectedException(result);
+          default -> throw unexpectedMessage();
         };
     for (int file = 0; file < snapshot.files().size(); file++) {
-      if (!complete.contains(file)) {
+      if (!completedFiles.contains(file)) {
         send(file);
       }
     }
-    areFilesSuspect = true;
+    mayBeCorrupt = true;
     switch (connection.receive()) {
-      case Verdict verdict -> {
-        if (verdict.outcome() != Verdict.Outcome.DELIVERED) {
-          throw rejected(verdict);
+      case Result result -> {
+        if (result.outcome() != Result.Outcome.DELIVERED) {
+          throw rejectedException(result);
         }
       }
-      default -> throw outOfOrder();
+      default -> throw unexpectedMessage();
     }
   }
 
   /// Whether a failure of [#run] may have been caused by corrupt files: either they could not be
   /// read, or the receiver rejected them after receiving all of them.
-  boolean areFilesSuspect() {
-    return areFilesSuspect;
+  boolean mayBeCorrupt() {
+    return mayBeCorrupt;
   }
 
-  private void send(int number) throws IOException {
-    areFilesSuspect = true;
-    SnapshotFile file = snapshot.files().get(number);
+  private void send(int fileIndex) throws IOException {
+    mayBeCorrupt = true;
+    SnapshotFile file = snapshot.files().get(fileIndex);
     CRC32C crc = new CRC32C();
-    try (FileChannel bytes = FileChannel.open(snapshot.directory().resolve(file.name()))) {
+    try (FileChannel channel = FileChannel.open(snapshot.directory().resolve(file.name()))) {
       long offset = 0;
       while (offset < file.sizeBytes()) {
         buffer.clear().limit((int) Math.min(buffer.capacity(), file.sizeBytes() - offset));
-        if (bytes.read(buffer) < 0) {
+        if (channel.read(buffer) < 0) {
           throw new IOException(file.name() + " is truncated at offset " + offset);
         }
         buffer.flip();
         crc.update(buffer.duplicate());
         rateLimiter.acquire(buffer.remaining());
-        transmit(Chunk.of(number, offset, UnsafeByteOperations.unsafeWrap(buffer)));
+        transmit(Chunk.of(fileIndex, offset, UnsafeByteOperations.unsafeWrap(buffer)));
         offset += buffer.remaining();
       }
     }
-    transmit(new FileEnd(number, (int) crc.getValue()));
+    transmit(new FileEnd(fileIndex, (int) crc.getValue()));
   }
 
   private void transmit(SnapshotMessage message) throws IOException {
     try {
       connection.send(message);
     } catch (IOException e) {
-      areFilesSuspect = false;
+      mayBeCorrupt = false;
       throw e;
     }
   }
 
-  private static IOException rejected(Verdict verdict) {
-    return new IOException("the receiver rejected the snapshot: " + verdict.reason());
+  private static IOException rejectedException(Result result) {
+    return new IOException("the receiver rejected the snapshot: " + result.reason());
   }
 
-  private static IOException outOfOrder() {
+  private static IOException unexpectedMessage() {
     return new IOException("unexpected message");
   }
 }

@@ -29,7 +29,7 @@ public final class SnapshotDirectory {
   private static final String INCOMING = "incoming";
   private static final Pattern RECEIVED =
       Pattern.compile("received-([0-7][0-9a-f]{15})-([0-7][0-9a-f]{15})");
-  private static final int HEX = 16;
+  private static final int HEX_RADIX = 16;
 
   private final Path root;
 
@@ -40,9 +40,9 @@ public final class SnapshotDirectory {
   /// Opens the directory, creating it if necessary, and deletes unfinished snapshots left by a
   /// previous run.
   public static SnapshotDirectory open(Path root) throws IOException {
-    DirectoryFiles.at(root).forceDirectory();
+    DirectoryFiles.openDirectory(root).forceDirectory();
     SnapshotDirectory snapshots = new SnapshotDirectory(root);
-    for (String name : snapshots.names()) {
+    for (String name : snapshots.listFileNames()) {
       if (name.startsWith(OUTGOING) || name.equals(INCOMING)) {
         deleteTree(root.resolve(name));
       }
@@ -64,7 +64,7 @@ public final class SnapshotDirectory {
   /// Returns an empty directory for a new incoming snapshot, deleting any previous files.
   LogFiles newIncoming() throws IOException {
     deleteTree(incoming());
-    return DirectoryFiles.at(incoming());
+    return DirectoryFiles.openDirectory(incoming());
   }
 
   /// The free space available, in bytes.
@@ -74,26 +74,27 @@ public final class SnapshotDirectory {
 
   /// Durably marks the incoming snapshot as complete. Its files must already be durable, and no
   /// complete snapshot with the same last entry may exist.
-  void complete(EntryId last) throws IOException {
-    DirectoryFiles.at(incoming()).forceDirectory();
-    Files.move(incoming(), pathOf(last), StandardCopyOption.ATOMIC_MOVE);
-    DirectoryFiles.at(root).forceDirectory();
+  void markComplete(EntryId lastEntry) throws IOException {
+    DirectoryFiles.openDirectory(incoming()).forceDirectory();
+    Files.move(incoming(), receivedPath(lastEntry), StandardCopyOption.ATOMIC_MOVE);
+    DirectoryFiles.openDirectory(root).forceDirectory();
   }
 
-  /// The complete snapshot whose last entry is `last`, if any.
-  public Optional<Path> received(EntryId last) {
-    return Optional.of(pathOf(last)).filter(Files::isDirectory);
+  /// The complete snapshot whose last entry is `lastEntry`, if any.
+  public Optional<Path> received(EntryId lastEntry) {
+    return Optional.of(receivedPath(lastEntry)).filter(Files::isDirectory);
   }
 
   /// The last entries of all complete snapshots, ordered by index.
   public List<EntryId> received() throws IOException {
     List<EntryId> received = new ArrayList<>();
-    for (String name : names()) {
+    for (String name : listFileNames()) {
       Matcher matcher = RECEIVED.matcher(name);
       if (matcher.matches()) {
         received.add(
             new EntryId(
-                Long.parseLong(matcher.group(1), HEX), Long.parseLong(matcher.group(2), HEX)));
+                Long.parseLong(matcher.group(1), HEX_RADIX),
+                Long.parseLong(matcher.group(2), HEX_RADIX)));
       }
     }
     received.sort(Comparator.comparingLong(EntryId::index));
@@ -103,22 +104,22 @@ public final class SnapshotDirectory {
   /// Deletes the complete snapshots up to `index`, which the state machine has applied and no
   /// longer needs.
   public void deleteReceivedUpTo(long index) throws IOException {
-    for (EntryId last : received()) {
-      if (last.index() <= index) {
-        deleteTree(pathOf(last));
+    for (EntryId lastEntry : received()) {
+      if (lastEntry.index() <= index) {
+        deleteTree(receivedPath(lastEntry));
       }
     }
   }
 
-  private Path pathOf(EntryId last) {
-    return root.resolve("received-" + hex(last.term()) + "-" + hex(last.index()));
+  private Path receivedPath(EntryId lastEntry) {
+    return root.resolve("received-" + hex(lastEntry.term()) + "-" + hex(lastEntry.index()));
   }
 
   private static String hex(long number) {
     return String.format(Locale.ROOT, "%016x", number);
   }
 
-  private List<String> names() throws IOException {
+  private List<String> listFileNames() throws IOException {
     try (Stream<Path> paths = Files.list(root)) {
       return paths.map(path -> String.valueOf(path.getFileName())).sorted().toList();
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
 /// receiver:        Resume                                        Result
 /// ```
 ///
-/// The receiver can send `Verdict` at any time and sends nothing after it. Files are identified by
+/// The receiver can send `Result` at any time and sends nothing after it. Files are identified by
 /// their index in `Begin`.
 public sealed interface SnapshotMessage {
   /// Starts a snapshot transfer.
@@ -32,17 +32,17 @@ public sealed interface SnapshotMessage {
       Invariant.check(
           offer.message() instanceof RaftMessage.SnapshotOffer, "%s is not an offer", offer);
       Invariant.check(files.size() <= MAX_FILES, "too many files: %d", files.size());
-      Invariant.check(areNamesUnique(files), "duplicate file names");
+      Invariant.check(hasUniqueNames(files), "duplicate file names");
     }
 
     /// Whether all file names are distinct.
-    public static boolean areNamesUnique(List<SnapshotFile> files) {
+    public static boolean hasUniqueNames(List<SnapshotFile> files) {
       Set<String> names = new HashSet<>();
       return files.stream().allMatch(file -> names.add(file.name()));
     }
 
-    SnapshotMarker marker() {
-      return ((RaftMessage.SnapshotOffer) offer.message()).marker();
+    SnapshotMetadata metadata() {
+      return ((RaftMessage.SnapshotOffer) offer.message()).metadata();
     }
 
     long sizeBytes() {
@@ -51,9 +51,9 @@ public sealed interface SnapshotMessage {
   }
 
   /// The indexes of the files that the receiver already has, in ascending order.
-  record Resume(List<Integer> complete) implements SnapshotMessage {
+  record Resume(List<Integer> completedFiles) implements SnapshotMessage {
     public Resume {
-      complete = List.copyOf(complete);
+      completedFiles = List.copyOf(completedFiles);
     }
   }
 
@@ -62,14 +62,14 @@ public sealed interface SnapshotMessage {
   /// @param checksum the CRC32C of the chunk
   record Chunk(int file, long offset, ByteString bytes, int checksum) implements SnapshotMessage {
     static Chunk of(int file, long offset, ByteString bytes) {
-      return new Chunk(file, offset, bytes, checksumOf(bytes));
+      return new Chunk(file, offset, bytes, computeChecksum(bytes));
     }
 
     boolean hasValidChecksum() {
-      return checksum == checksumOf(bytes);
+      return checksum == computeChecksum(bytes);
     }
 
-    private static int checksumOf(ByteString bytes) {
+    private static int computeChecksum(ByteString bytes) {
       CRC32C crc = new CRC32C();
       crc.update(bytes.asReadOnlyByteBuffer());
       return (int) crc.getValue();
@@ -84,7 +84,7 @@ public sealed interface SnapshotMessage {
   /// The receiver's final response.
   ///
   /// @param reason why the snapshot was rejected, for logging
-  record Verdict(Outcome outcome, String reason) implements SnapshotMessage {
+  record Result(Outcome outcome, String reason) implements SnapshotMessage {
     /// The outcome of the transfer.
     public enum Outcome {
       /// The files are complete and durable, and the receiver's core has been notified.

@@ -4,14 +4,14 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.snapshot.SnapshotMessage.Begin;
 import io.kvorum.raft.snapshot.SnapshotMessage.Chunk;
 import io.kvorum.raft.snapshot.SnapshotMessage.FileEnd;
+import io.kvorum.raft.snapshot.SnapshotMessage.Result;
+import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
-import io.kvorum.raft.snapshot.SnapshotMessage.Verdict;
-import io.kvorum.raft.snapshot.SnapshotMessage.Verdict.Outcome;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.Optional;
@@ -108,7 +108,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     if (!offer.from().equals(peer) || !offer.to().equals(self)) {
       return Optional.of("the offer has the wrong sender or receiver");
     }
-    return begin.marker().configuration().members().contains(self)
+    return begin.metadata().configuration().members().contains(self)
         ? Optional.empty()
         : Optional.of("the snapshot's configuration does not contain this member");
   }
@@ -147,7 +147,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   private void reject(MemberId peer, SnapshotConnection connection, String reason)
       throws IOException {
     LOG.atWarn().addKeyValue("peer", peer).addKeyValue("reason", reason).log("rejected snapshot");
-    connection.send(new Verdict(Outcome.REJECTED, reason));
+    connection.send(new Result(Outcome.REJECTED, reason));
   }
 
   private void receive(MemberId peer, Begin begin, SnapshotConnection connection)
@@ -156,14 +156,14 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     Delivery delivery = Delivery.FAILED;
     listener.onReceiveStarted(peer);
     try {
-      if (hasSnapshot(begin.marker())) {
+      if (hasSnapshot(begin.metadata())) {
         connection.send(new Resume(IntStream.range(0, begin.files().size()).boxed().toList()));
       } else {
         receiveFiles(peer, begin, connection);
       }
       if (core.test(begin.offer())) {
         delivery = Delivery.DELIVERED;
-        connection.send(new Verdict(Outcome.DELIVERED, ""));
+        connection.send(new Result(Outcome.DELIVERED, ""));
       } else {
         reject(peer, connection, "this member is overloaded");
       }
@@ -175,18 +175,18 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   /// Whether the transfer can be skipped, because the files have already been received or the state
   /// machine has already applied those entries. In the latter case, the core reports its log
   /// position to the sender.
-  private boolean hasSnapshot(SnapshotMarker marker) {
-    return directory.received(marker.id()).isPresent()
-        || store.appliedIndex() >= marker.id().index();
+  private boolean hasSnapshot(SnapshotMetadata metadata) {
+    return directory.received(metadata.id()).isPresent()
+        || store.appliedIndex() >= metadata.id().index();
   }
 
   private void receiveFiles(MemberId peer, Begin begin, SnapshotConnection connection)
       throws IOException {
-    EntryId last = begin.marker().id();
+    EntryId lastEntry = begin.metadata().id();
     IncomingFiles files = resumeOrCreateFiles(begin);
     LOG.atInfo()
         .addKeyValue("peer", peer)
-        .addKeyValue("entry", last)
+        .addKeyValue("entry", lastEntry)
         .addKeyValue("bytes", begin.sizeBytes())
         .addKeyValue("missing-bytes", files.missingBytes())
         .log("receiving snapshot");
@@ -200,7 +200,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
         }
       }
       files.awaitSync();
-      store.verify(directory.incoming(), begin.marker());
+      store.verify(directory.incoming(), begin.metadata());
     } catch (IOException e) {
       if (files.isComplete()) {
         incoming = Optional.empty(); // verification failed, so do not resume
@@ -211,8 +211,8 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
       files.discardPartialFile();
     }
     incoming = Optional.empty();
-    directory.complete(last);
-    LOG.atInfo().addKeyValue("peer", peer).addKeyValue("entry", last).log("received snapshot");
+    directory.markComplete(lastEntry);
+    LOG.atInfo().addKeyValue("peer", peer).addKeyValue("entry", lastEntry).log("received snapshot");
   }
 
   private IncomingFiles resumeOrCreateFiles(Begin begin) throws IOException {

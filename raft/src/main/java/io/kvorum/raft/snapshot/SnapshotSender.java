@@ -4,7 +4,7 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.util.Map;
@@ -54,7 +54,7 @@ public final class SnapshotSender implements AutoCloseable {
   /// Receives results on behalf of the core. Methods must not block.
   public interface Callbacks {
     /// Completes a snapshot request; see `Input.SnapshotReady`.
-    void snapshotReady(MemberId peer, long term, SnapshotMarker marker);
+    void snapshotReady(MemberId peer, long term, SnapshotMetadata metadata);
 
     /// Called once per offer, when its stream finishes; see `Input.SnapshotSent`.
     void snapshotSent(MemberId peer, long index, Delivery delivery);
@@ -107,17 +107,19 @@ public final class SnapshotSender implements AutoCloseable {
     if (request != null && !isBackingOff(peer)) {
       snapshots
           .reserve(request)
-          .ifPresent(snapshot -> core.snapshotReady(peer, request.term(), snapshot.marker()));
+          .ifPresent(snapshot -> core.snapshotReady(peer, request.term(), snapshot.metadata()));
     }
   }
 
   private boolean isBackingOff(MemberId peer) {
-    Long since = lastFailureNanos.get(peer);
-    return since != null && nanoClock.getAsLong() - since < limits.retryBackoff().toNanos();
+    Long failedAtNanos = lastFailureNanos.get(peer);
+    return failedAtNanos != null
+        && nanoClock.getAsLong() - failedAtNanos < limits.retryBackoff().toNanos();
   }
 
   private void startStream(Envelope offer) {
-    Optional<OutgoingSnapshot> snapshot = snapshots.findReserved(offer.to(), markerOf(offer));
+    Optional<OutgoingSnapshot> snapshot =
+        snapshots.findReserved(offer.to(), snapshotMetadata(offer));
     if (snapshot.isEmpty()) {
       report(offer, Delivery.FAILED);
       return;
@@ -148,7 +150,7 @@ public final class SnapshotSender implements AutoCloseable {
 
   private static LoggingEventBuilder log(
       LoggingEventBuilder event, OutgoingSnapshot snapshot, Envelope offer) {
-    return event.addKeyValue("peer", offer.to()).addKeyValue("entry", snapshot.marker().id());
+    return event.addKeyValue("peer", offer.to()).addKeyValue("entry", snapshot.metadata().id());
   }
 
   private void send(OutgoingSnapshot snapshot, Envelope offer) throws IOException {
@@ -163,7 +165,7 @@ public final class SnapshotSender implements AutoCloseable {
         }
         stream.run(offer);
       } catch (IOException e) {
-        if (stream.areFilesSuspect() && !isClosed) {
+        if (stream.mayBeCorrupt() && !isClosed) {
           snapshots.verify(snapshot); // otherwise a corrupt file would be resent forever
         }
         throw e;
@@ -194,11 +196,11 @@ public final class SnapshotSender implements AutoCloseable {
   }
 
   private void report(Envelope offer, Delivery delivery) {
-    core.snapshotSent(offer.to(), markerOf(offer).id().index(), delivery);
+    core.snapshotSent(offer.to(), snapshotMetadata(offer).id().index(), delivery);
   }
 
-  private static SnapshotMarker markerOf(Envelope offer) {
-    return ((SnapshotOffer) offer.message()).marker();
+  private static SnapshotMetadata snapshotMetadata(Envelope offer) {
+    return ((SnapshotOffer) offer.message()).metadata();
   }
 
   /// Aborts all streams, waits for them, and reports their outcomes. The core must not request any

@@ -1,6 +1,6 @@
 package io.kvorum.raft.snapshot;
 
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -11,13 +11,13 @@ public interface SnapshotStore {
   /// returns its metadata.
   ///
   /// @throws IOException on failure, in which case the directory might be left behind
-  SnapshotMarker checkpoint(Path directory) throws IOException;
+  SnapshotMetadata checkpoint(Path directory) throws IOException;
 
   /// Verifies that the files in `directory` are complete, match their checksums, and contain the
-  /// state identified by `marker`. After this, only a disk failure can prevent installation.
+  /// state identified by `metadata`. After this, only a disk failure can prevent installation.
   ///
   /// @throws IOException if verification fails
-  void verify(Path directory, SnapshotMarker marker) throws IOException;
+  void verify(Path directory, SnapshotMetadata metadata) throws IOException;
 
   /// Reads all files of a checkpoint created by [#checkpoint], and stops the member if they are
   /// corrupt.

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChange.Step;
 import io.kvorum.raft.membership.ConfigChange.Transition;
@@ -46,13 +46,13 @@ final class ConfigurationJson {
     members.forEach(member -> target.add(member.value()));
   }
 
-  static SnapshotMarker readMarker(JsonNode snapshot) {
-    return new SnapshotMarker(
+  static SnapshotMetadata readMarker(JsonNode snapshot) {
+    return new SnapshotMetadata(
         new EntryId(snapshot.path("term").asLong(), snapshot.path("index").asLong()),
         read(snapshot.path("config")));
   }
 
-  static void write(SnapshotMarker marker, ObjectNode target) {
+  static void write(SnapshotMetadata marker, ObjectNode target) {
     target.put("term", marker.id().term());
     target.put("index", marker.id().index());
     write(marker.configuration(), target.putObject("config"));

@@ -18,7 +18,7 @@ import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -170,7 +170,7 @@ final class HostedCore {
 
   /// Offers a snapshot of the applied state to the peer that the request names.
   private void snapshotReady(JsonNode request) {
-    SnapshotMarker marker = new SnapshotMarker(applied, configuration);
+    SnapshotMetadata marker = new SnapshotMetadata(applied, configuration);
     core.step(
         new Input.SnapshotReady(member(request.path("peer")), core.currentRole().term(), marker));
   }

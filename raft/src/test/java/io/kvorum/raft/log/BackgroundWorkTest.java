@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class BackgroundWorkTest {
   private static final int MIB = 1 << 20;
   private static final LogOptions THREADED =
-      OPTIONS.withBackground(task -> Thread.ofPlatform().daemon().start(task));
+      OPTIONS.withBackgroundExecutor(task -> Thread.ofPlatform().daemon().start(task));
 
   private final FaultyFiles files = bootstrapped();
   private volatile boolean isBlocked;
@@ -58,7 +58,7 @@ class BackgroundWorkTest {
 
     assertThat(logThreadStateAtRelease).isEqualTo(Thread.State.WAITING);
     assertThat(LogRecovery.segmentNumbers(files)).isEqualTo(segments.subList(1, segments.size()));
-    assertThat(LogFixture.open(files, 25).recovered().lastIndex()).isEqualTo(31);
+    assertThat(LogFixture.open(files, 25).recoveredLog().lastIndex()).isEqualTo(31);
   }
 
   private SegmentedLog open(LogOptions options) throws IOException {

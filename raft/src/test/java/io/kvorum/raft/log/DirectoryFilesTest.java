@@ -18,7 +18,7 @@ class DirectoryFilesTest {
     Path full = Path.of("/dev/full");
     assumeTrue(Files.exists(full), "needs a device on which writes fail");
     Files.createSymbolicLink(directory.resolve("spare"), full);
-    DirectoryFiles files = DirectoryFiles.at(directory);
+    DirectoryFiles files = DirectoryFiles.openDirectory(directory);
 
     try (LogFile file = files.open("spare")) {
       files.rename("spare", "17.segment");

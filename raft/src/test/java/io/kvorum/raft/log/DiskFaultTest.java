@@ -127,9 +127,10 @@ class DiskFaultTest {
 
         OpenedLog again = open(files.afterPowerLoss(new Random(seed)), 25);
 
-        assertThat(again.recovered().marker().orElseThrow().id()).isEqualTo(new EntryId(3, 25));
-        assertThat(again.recovered().firstIndex()).isLessThanOrEqualTo(26);
-        assertThat(again.recovered().lastIndex()).isEqualTo(31);
+        assertThat(again.recoveredLog().snapshot().orElseThrow().id())
+            .isEqualTo(new EntryId(3, 25));
+        assertThat(again.recoveredLog().firstIndex()).isLessThanOrEqualTo(26);
+        assertThat(again.recoveredLog().lastIndex()).isEqualTo(31);
       }
     }
   }
@@ -157,7 +158,7 @@ class DiskFaultTest {
     assertThatThrownBy(() -> append(log, write(entries(3, 32, 1, 10))))
         .hasMessageContaining("unusable after an earlier failure");
     assertThat(LogRecovery.segmentNumbers(files)).isEqualTo(segments.subList(1, segments.size()));
-    assertThat(open(files.afterKill(), 25).recovered().lastIndex()).isEqualTo(31);
+    assertThat(open(files.afterKill(), 25).recoveredLog().lastIndex()).isEqualTo(31);
   }
 
   @Test // 10
@@ -169,7 +170,7 @@ class DiskFaultTest {
 
     OpenedLog again = open(files.afterKill(), 40);
 
-    assertThat(again.recovered().previous()).isEqualTo(new EntryId(6, 40));
+    assertThat(again.recoveredLog().previous()).isEqualTo(new EntryId(6, 40));
     assertThat(allEntries(again)).isEqualTo(entries(6, 41, 2, 30));
   }
 
@@ -292,7 +293,7 @@ class DiskFaultTest {
 
   @Test // 22, raft-W12
   void logThread_interrupted_poisonsLog(@TempDir Path directory) throws IOException {
-    DirectoryFiles files = DirectoryFiles.at(directory);
+    DirectoryFiles files = DirectoryFiles.openDirectory(directory);
     SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), FIRST_TEN));
@@ -369,14 +370,14 @@ class DiskFaultTest {
     append(log, write(hardState(3, 5), FIRST_TEN));
     files = files.afterKill();
     open(files);
-    RecoveredLog first = open(files.afterKill()).recovered();
+    RecoveredLog first = open(files.afterKill()).recoveredLog();
     files = files.afterKill();
     List<String> names = files.list();
     byte[] segment = files.contents(LogFileNames.segment(1)).clone();
 
     for (int i = 1; i <= 100; i++) {
       files = i % 2 == 0 ? files.afterKill() : files.afterPowerLoss(new Random(i));
-      RecoveredLog reported = open(files).recovered();
+      RecoveredLog reported = open(files).recoveredLog();
       assertThat(reported.hardState()).isEqualTo(first.hardState());
       assertThat(reported.last()).isEqualTo(first.last());
       assertThat(reported.bootEpoch()).isEqualTo(first.bootEpoch() + i);

@@ -47,7 +47,7 @@ class LogCrashTest {
     private final RandomCommands commands;
     private final DeferringExecutor background = new DeferringExecutor();
     private final LogOptions options =
-        LogFixture.OPTIONS.withSegmentBytes(4096).withBackground(background);
+        LogFixture.OPTIONS.withSegmentBytes(4096).withBackgroundExecutor(background);
     private FaultyFiles files;
     private long crashAtStep;
 
@@ -141,7 +141,7 @@ class LogCrashTest {
     }
 
     private String difference(ModelLog candidate, OpenedLog openedLog) throws IOException {
-      RecoveredLog reported = openedLog.recovered();
+      RecoveredLog reported = openedLog.recoveredLog();
       long commit = Math.max(candidate.hardState().commitIndex(), candidate.marker().id().index());
       if (!reported.hardState().termAndVote().equals(candidate.hardState().termAndVote())
           || reported.hardState().commitIndex() != commit) {

@@ -6,7 +6,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -26,11 +26,11 @@ final class LogFixture {
   /// Small segments, preallocated on the calling thread so that the order of operations is
   /// deterministic.
   static final LogOptions OPTIONS =
-      LogOptions.defaults(() -> 0).withSegmentBytes(8192).withBackground(Runnable::run);
+      LogOptions.defaults(() -> 0).withSegmentBytes(8192).withBackgroundExecutor(Runnable::run);
 
   static final Configuration CONFIGURATION = Configuration.ofVoters(List.of(MEMBER_7));
-  static final SnapshotMarker BOOTSTRAP_MARKER =
-      new SnapshotMarker(new EntryId(1, 1), CONFIGURATION);
+  static final SnapshotMetadata BOOTSTRAP_MARKER =
+      new SnapshotMetadata(new EntryId(1, 1), CONFIGURATION);
 
   private LogFixture() {}
 
@@ -69,7 +69,7 @@ final class LogFixture {
         1,
         Optional.empty(),
         List.of(),
-        Optional.of(new SnapshotMarker(new EntryId(term, index), CONFIGURATION)));
+        Optional.of(new SnapshotMetadata(new EntryId(term, index), CONFIGURATION)));
   }
 
   static FaultyFiles bootstrapped() throws IOException {
@@ -103,7 +103,7 @@ final class LogFixture {
 
   /// Every entry that can be read.
   static List<Entry> allEntries(OpenedLog openedLog) throws IOException {
-    RecoveredLog reported = openedLog.recovered();
+    RecoveredLog reported = openedLog.recoveredLog();
     return openedLog.log().read(reported.firstIndex(), reported.lastIndex() + 1, Long.MAX_VALUE);
   }
 }

@@ -16,8 +16,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -55,7 +55,7 @@ class LogFormatTest {
                     .replace(" ", "")
                 + "0000000000000011 0000000000000028 0000000000000029 00001000 00000081"
                     .replace(" ", ""));
-    assertThat(bytes.getInt(96)).isEqualTo(Checksum.of(bytes.slice(0, 96)));
+    assertThat(bytes.getInt(96)).isEqualTo(Checksum.compute(bytes.slice(0, 96)));
     assertThat(FrameLayout.isZero(bytes, 100, 512)).isTrue();
   }
 
@@ -67,7 +67,8 @@ class LogFormatTest {
     assertThat(encoded(buffer -> RecordCodec.putEntry(buffer, entry(3, 17, "ab"))))
         .isEqualTo("0200000000000012" + "0000000000000003" + "0000000000000011" + "6162");
     assertThat(encoded(RecordCodec::putCleanShutdown)).isEqualTo("0400000000000000");
-    assertThat(encoded(buffer -> RecordCodec.putMarker(buffer, jointMarker(), MarkerMode.REPLACE)))
+    assertThat(
+            encoded(buffer -> RecordCodec.putSnapshot(buffer, jointMarker(), SnapshotMode.REPLACE)))
         .isEqualTo(
             "0302000000000041"
                 + "0000000000000003"
@@ -83,7 +84,7 @@ class LogFormatTest {
   void recordsOfEveryKind_truncatedAtEveryByte_areRejectedUnlessAtRecordBoundary()
       throws IOException {
     ByteBuffer all = ByteBuffer.allocate(500);
-    RecordCodec.putMarker(all, jointMarker(), MarkerMode.RETAIN);
+    RecordCodec.putSnapshot(all, jointMarker(), SnapshotMode.RETAIN);
     int afterMarker = all.position();
     RecordCodec.putEntry(all, entry(3, 17, "abc"));
     int afterEntry = all.position();
@@ -99,7 +100,8 @@ class LogFormatTest {
       }
     }
     RecordReader whole = new RecordReader(all.slice(0, end), "here");
-    assertThat(whole.next()).isEqualTo(new LogRecord.Marker(jointMarker(), MarkerMode.RETAIN));
+    assertThat(whole.next())
+        .isEqualTo(new LogRecord.SnapshotRecord(jointMarker(), SnapshotMode.RETAIN));
   }
 
   @Test
@@ -168,7 +170,7 @@ class LogFormatTest {
                 + "11223344556677880000000099aabbcc"
                 + "0000000000000002"
                 + "00000000");
-    assertThat(bytes.getInt(36)).isEqualTo(Checksum.of(bytes.slice(0, 36)));
+    assertThat(bytes.getInt(36)).isEqualTo(Checksum.compute(bytes.slice(0, 36)));
   }
 
   @Test
@@ -193,11 +195,11 @@ class LogFormatTest {
     FaultyFiles files = new FaultyFiles();
     SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
 
-    assertThat(open(files).recovered().marker()).contains(BOOTSTRAP_MARKER);
+    assertThat(open(files).recoveredLog().snapshot()).contains(BOOTSTRAP_MARKER);
   }
 
-  private static SnapshotMarker jointMarker() {
-    return new SnapshotMarker(
+  private static SnapshotMetadata jointMarker() {
+    return new SnapshotMetadata(
         new EntryId(3, 17),
         new Configuration(
             new TreeSet<>(List.of(MEMBER_7)),

@@ -123,7 +123,7 @@ class LogWriterTest {
     assertThat(completionRecorder.next()).isEqualTo(2);
 
     FaultyFiles left = files.copyAfterPowerLoss(new SplittableRandom(1));
-    assertThat(open(left).recovered().hardState().commitIndex()).isEqualTo(4);
+    assertThat(open(left).recoveredLog().hardState().commitIndex()).isEqualTo(4);
     writer.close();
   }
 

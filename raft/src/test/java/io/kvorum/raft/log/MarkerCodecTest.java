@@ -3,8 +3,8 @@ package io.kvorum.raft.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.SnapshotMarker;
-import io.kvorum.raft.log.LogRecord.MarkerMode;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /// Checks that every marker configuration survives a round trip through the log (raft-RC1,
 /// raft-S2).
 class MarkerCodecTest {
-  private static final List<MarkerMode> MODES = List.of(MarkerMode.values());
+  private static final List<SnapshotMode> MODES = List.of(SnapshotMode.values());
 
   private final SplittableRandom random = new SplittableRandom(20_254);
 
@@ -28,16 +28,16 @@ class MarkerCodecTest {
     for (int run = 0; run < 5_000; run++) {
       Configuration configuration = randomConfiguration();
       joints += configuration.isJoint() ? 1 : 0;
-      SnapshotMarker marker =
-          new SnapshotMarker(new EntryId(random.nextLong(1L << 40), run), configuration);
-      MarkerMode mode = MODES.get(random.nextInt(MODES.size()));
-      ByteBuffer bytes = ByteBuffer.allocate(RecordCodec.markerBytes(marker));
+      SnapshotMetadata marker =
+          new SnapshotMetadata(new EntryId(random.nextLong(1L << 40), run), configuration);
+      SnapshotMode mode = MODES.get(random.nextInt(MODES.size()));
+      ByteBuffer bytes = ByteBuffer.allocate(RecordCodec.snapshotBytes(marker));
 
-      RecordCodec.putMarker(bytes, marker, mode);
+      RecordCodec.putSnapshot(bytes, marker, mode);
 
       assertThat(bytes.hasRemaining()).as("encoded size of %s", configuration).isFalse();
       RecordReader reader = new RecordReader(bytes.flip(), "here");
-      assertThat(reader.next()).isEqualTo(new LogRecord.Marker(marker, mode));
+      assertThat(reader.next()).isEqualTo(new LogRecord.SnapshotRecord(marker, mode));
       assertThat(reader.hasNext()).isFalse();
     }
     assertThat(joints).isGreaterThan(1_000);

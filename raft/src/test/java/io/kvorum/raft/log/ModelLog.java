@@ -4,14 +4,15 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 
 /// An immutable list-based reference model of the log.
 ///
 /// @param previous the ID before the first entry
-record ModelLog(HardState hardState, SnapshotMarker marker, EntryId previous, List<Entry> entries) {
+record ModelLog(
+    HardState hardState, SnapshotMetadata marker, EntryId previous, List<Entry> entries) {
   ModelLog {
     entries = List.copyOf(entries);
   }
@@ -64,7 +65,7 @@ record ModelLog(HardState hardState, SnapshotMarker marker, EntryId previous, Li
     return new ModelLog(hardState, marker, previous, retained);
   }
 
-  private ModelLog withMarker(SnapshotMarker next) {
+  private ModelLog withMarker(SnapshotMetadata next) {
     long index = next.id().index();
     boolean holds =
         index >= previous.index() && index <= lastIndex() && idAt(index).equals(next.id());

@@ -28,7 +28,7 @@ class PowerLossTest {
 
     assertThat(PowerLoss.discardAfter(image, end)).isGreaterThan(2000);
 
-    OpenedLog again = open(DirectoryFiles.at(image));
+    OpenedLog again = open(DirectoryFiles.openDirectory(image));
     assertThat(allEntries(again)).isEqualTo(entries(3, 2, 2, 100));
     again.log().close();
   }
@@ -41,7 +41,7 @@ class PowerLossTest {
 
     PowerLoss.zeroSectorAfter(image, end, 2);
 
-    OpenedLog again = open(DirectoryFiles.at(image));
+    OpenedLog again = open(DirectoryFiles.openDirectory(image));
     assertThat(allEntries(again)).isEqualTo(entries(3, 2, 2, 100));
     again.log().close();
   }
@@ -49,7 +49,7 @@ class PowerLossTest {
   /// Copies the files of a running log, as a kill would leave them. Returns the end of its first
   /// batch.
   private static SyncedPosition killedAfterTwoBatches(Path running, Path image) throws IOException {
-    DirectoryFiles files = DirectoryFiles.at(running);
+    DirectoryFiles files = DirectoryFiles.openDirectory(running);
     SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     try (SegmentedLog log = open(files).log()) {
       append(log, write(hardState(3, 1), entries(3, 2, 2, 100)));

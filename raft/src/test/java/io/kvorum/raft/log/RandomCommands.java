@@ -6,7 +6,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +83,7 @@ final class RandomCommands {
         ++sequence,
         Optional.empty(),
         List.of(),
-        Optional.of(new SnapshotMarker(id, LogFixture.CONFIGURATION)));
+        Optional.of(new SnapshotMetadata(id, LogFixture.CONFIGURATION)));
   }
 
   private Persist install(ModelLog log) {
@@ -93,7 +93,7 @@ final class RandomCommands {
         ++sequence,
         Optional.of(new HardState(new TermAndVote(term, Optional.empty()), id.index())),
         List.of(),
-        Optional.of(new SnapshotMarker(id, LogFixture.CONFIGURATION)));
+        Optional.of(new SnapshotMetadata(id, LogFixture.CONFIGURATION)));
   }
 
   private long truncationPoint(ModelLog log) {

@@ -56,7 +56,7 @@ class SegmentPreallocatorTest {
     SegmentPreallocator busy =
         new SegmentPreallocator(
             files,
-            OPTIONS.withBackground(
+            OPTIONS.withBackgroundExecutor(
                 task -> Thread.ofPlatform().daemon().start(() -> runWhenThreadWaits(log, task))));
     busy.preallocateAhead(0.5);
 

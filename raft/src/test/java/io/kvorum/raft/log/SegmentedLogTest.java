@@ -31,10 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 class SegmentedLogTest {
   @Test
   void newLog_opened_startsAfterTheBootstrapMarker() throws IOException {
-    RecoveredLog reported = open(bootstrapped()).recovered();
+    RecoveredLog reported = open(bootstrapped()).recoveredLog();
 
     assertThat(reported.hardState().commitIndex()).isEqualTo(1);
-    assertThat(reported.marker()).contains(BOOTSTRAP_MARKER);
+    assertThat(reported.snapshot()).contains(BOOTSTRAP_MARKER);
     assertThat(reported.firstIndex()).isEqualTo(2);
     assertThat(reported.last()).isEqualTo(new EntryId(1, 1));
     assertThat(reported.termStarts()).isEmpty();
@@ -50,7 +50,7 @@ class SegmentedLogTest {
       append(log, write(List.of(configuration(6))));
     }
 
-    assertThat(open(files).recovered().committedConfigurationIndex()).isEqualTo(5);
+    assertThat(open(files).recoveredLog().committedConfigurationIndex()).isEqualTo(5);
   }
 
   private static Entry configuration(long index) {
@@ -60,7 +60,7 @@ class SegmentedLogTest {
   @Test
   void realDirectory_entriesOverManySegments_areReadBackAfterReopening(@TempDir Path directory)
       throws IOException {
-    DirectoryFiles files = DirectoryFiles.at(directory.resolve("wal"));
+    DirectoryFiles files = DirectoryFiles.openDirectory(directory.resolve("wal"));
     SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     List<Entry> written = entries(3, 2, 200, 300);
     try (SegmentedLog log = open(files).log()) {
@@ -73,8 +73,8 @@ class SegmentedLogTest {
     OpenedLog again = open(files);
     try (SegmentedLog log = again.log()) {
       assertThat(allEntries(again)).isEqualTo(written);
-      assertThat(again.recovered().termStarts()).containsExactly(new EntryId(3, 2));
-      assertThat(again.recovered().bootEpoch()).isEqualTo(2);
+      assertThat(again.recoveredLog().termStarts()).containsExactly(new EntryId(3, 2));
+      assertThat(again.recoveredLog().bootEpoch()).isEqualTo(2);
       assertThat(log.read(50, 202, 1000)).isEqualTo(written.subList(48, 51));
       assertThat(log.read(50, 202, 1)).hasSize(1);
     }
@@ -82,10 +82,10 @@ class SegmentedLogTest {
 
   @Test
   void secondOpener_sameDirectory_isRejected(@TempDir Path directory) throws IOException {
-    DirectoryFiles files = DirectoryFiles.at(directory);
+    DirectoryFiles files = DirectoryFiles.openDirectory(directory);
     SegmentedLog.create(files, IDENTITY, OPTIONS, BOOTSTRAP_MARKER);
     try (SegmentedLog _ = open(files).log()) {
-      assertThatThrownBy(() -> open(DirectoryFiles.at(directory)))
+      assertThatThrownBy(() -> open(DirectoryFiles.openDirectory(directory)))
           .isInstanceOfSatisfying(
               UnusableLogException.class,
               e -> assertThat(e.reason()).isEqualTo(UnusableLogException.Reason.LOCKED));
@@ -103,8 +103,8 @@ class SegmentedLogTest {
 
     OpenedLog again = open(files);
 
-    assertThat(again.recovered().last()).isEqualTo(new EntryId(4, 8));
-    assertThat(again.recovered().termStarts())
+    assertThat(again.recoveredLog().last()).isEqualTo(new EntryId(4, 8));
+    assertThat(again.recoveredLog().termStarts())
         .containsExactly(new EntryId(2, 2), new EntryId(4, 7));
     List<Entry> expected = new ArrayList<>(entries(2, 2, 5, 20));
     expected.addAll(entries(4, 7, 2, 20));
@@ -130,8 +130,8 @@ class SegmentedLogTest {
     assertThat(withoutMarker).isEqualTo(before);
     assertThat(segments(files)).isBetween(2, before - 2);
     OpenedLog again = open(files, 100);
-    assertThat(again.recovered().firstIndex()).isBetween(60L, 101L);
-    assertThat(again.recovered().marker().orElseThrow().id()).isEqualTo(new EntryId(2, 100));
+    assertThat(again.recoveredLog().firstIndex()).isBetween(60L, 101L);
+    assertThat(again.recoveredLog().snapshot().orElseThrow().id()).isEqualTo(new EntryId(2, 100));
     assertThat(allEntries(again)).endsWith(entries(2, 201, 1, 200).getFirst());
     assertThatThrownBy(() -> again.log().read(20, 30, 1)).isInstanceOf(LogCompactedException.class);
   }
@@ -149,7 +149,7 @@ class SegmentedLogTest {
 
     OpenedLog again = open(files, 30);
 
-    assertThat(again.recovered().previous()).isEqualTo(new EntryId(5, 30));
+    assertThat(again.recoveredLog().previous()).isEqualTo(new EntryId(5, 30));
     assertThat(allEntries(again)).isEqualTo(entries(5, 31, 3, 20));
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogTerms;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.LogStore;
 import io.kvorum.raft.log.RecoveredLog;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class InMemoryLog implements LogStore {
   private volatile boolean isBlocked;
   private volatile boolean isFailing;
   private HardState hardState;
-  private Optional<SnapshotMarker> marker = Optional.empty();
+  private Optional<SnapshotMetadata> marker = Optional.empty();
   private long compactedIndex;
   private boolean isClosed;
   private int entriesRead;
@@ -90,7 +90,7 @@ final class InMemoryLog implements LogStore {
     return List.copyOf(entries);
   }
 
-  synchronized Optional<SnapshotMarker> marker() {
+  synchronized Optional<SnapshotMetadata> marker() {
     return marker;
   }
 

@@ -14,7 +14,7 @@ import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChange.Alter;
@@ -64,9 +64,9 @@ class RaftGroupTest {
     final Map<Long, Entry> applied = new ConcurrentSkipListMap<>();
     final Map<Long, Long> reads = new ConcurrentHashMap<>();
     final Map<Long, ProposalRejection> rejections = new ConcurrentHashMap<>();
-    final Map<SnapshotMarker, Map<Long, Entry>> taken = new ConcurrentHashMap<>();
-    final Map<SnapshotMarker, Map<Long, Entry>> received = new ConcurrentHashMap<>();
-    final List<SnapshotMarker> installed = new CopyOnWriteArrayList<>();
+    final Map<SnapshotMetadata, Map<Long, Entry>> taken = new ConcurrentHashMap<>();
+    final Map<SnapshotMetadata, Map<Long, Entry>> received = new ConcurrentHashMap<>();
+    final List<SnapshotMetadata> installed = new CopyOnWriteArrayList<>();
     private int offered; // thread `raft`
     final RaftNode node;
     volatile Configuration configuration;
@@ -101,7 +101,7 @@ class RaftGroupTest {
 
     /// A snapshot consists of the sender's applied entries.
     @Override
-    public void onInstallSnapshot(SnapshotMarker marker) {
+    public void onInstallSnapshot(SnapshotMetadata marker) {
       installed.add(marker);
       applied.clear();
       applied.putAll(files(marker));
@@ -109,14 +109,14 @@ class RaftGroupTest {
       node.reportApplied(marker.id().index());
     }
 
-    private Map<Long, Entry> files(SnapshotMarker marker) {
+    private Map<Long, Entry> files(SnapshotMetadata marker) {
       return Objects.requireNonNull(received.get(marker), "installed before the files are there");
     }
 
     @Override
     public void onSnapshotRequested(SnapshotRequest request) {
-      SnapshotMarker marker =
-          new SnapshotMarker(
+      SnapshotMetadata marker =
+          new SnapshotMetadata(
               Objects.requireNonNull(applied.get(Collections.max(applied.keySet()))).id(),
               configuration);
       taken.put(marker, new TreeMap<>(applied));
@@ -126,7 +126,7 @@ class RaftGroupTest {
     /// Makes every other stream fail.
     @Override
     public void onSnapshotOffered(Envelope offer) {
-      SnapshotMarker marker = ((SnapshotOffer) offer.message()).marker();
+      SnapshotMetadata marker = ((SnapshotOffer) offer.message()).metadata();
       long index = marker.id().index();
       Member receiver = members.get(offer.to());
       if (++offered % 2 == 1 || receiver == null || isolated.contains(offer.to())) {

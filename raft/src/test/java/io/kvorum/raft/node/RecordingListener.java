@@ -6,7 +6,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -26,7 +26,7 @@ final class RecordingListener implements RaftListener {
 
     record StatusChanged(RaftStatus status) implements Event {}
 
-    record Install(SnapshotMarker marker) implements Event {}
+    record Install(SnapshotMetadata marker) implements Event {}
 
     record SnapshotRequested(SnapshotRequest request) implements Event {}
 
@@ -62,7 +62,7 @@ final class RecordingListener implements RaftListener {
   }
 
   @Override
-  public void onInstallSnapshot(SnapshotMarker marker) {
+  public void onInstallSnapshot(SnapshotMetadata marker) {
     events.add(new Event.Install(marker));
   }
 

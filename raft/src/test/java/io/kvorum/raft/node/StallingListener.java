@@ -4,7 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
@@ -32,7 +32,7 @@ final class StallingListener implements RaftListener {
   }
 
   @Override
-  public void onInstallSnapshot(SnapshotMarker marker) {}
+  public void onInstallSnapshot(SnapshotMetadata marker) {}
 
   @Override
   public void onSnapshotRequested(SnapshotRequest request) {}

@@ -3,8 +3,8 @@ package io.kvorum.raft.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.kvorum.raft.peer.HandshakeValidator.KnownPeer;
-import io.kvorum.raft.peer.HandshakeValidator.Verdict;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,11 +38,16 @@ class HandshakeValidatorTest {
     "1, 100, 1, 11, 9, STORE_REPLACED",
   })
   void handshake_validated_hasExpectedResult(
-      int version, long cluster, long member, long store, long boot, Verdict verdict) {
+      int version,
+      long cluster,
+      long member,
+      long store,
+      long boot,
+      HandshakeResult handshakeResult) {
     PeerIdentity sender = new PeerIdentity(cluster, new MemberId(member), new UUID(0, store), boot);
     Optional<KnownPeer> known =
         member == 2 ? Optional.of(new KnownPeer(new UUID(0, 20), 5)) : Optional.empty();
 
-    assertThat(validator.validate(version, sender, known)).isEqualTo(verdict);
+    assertThat(validator.validate(version, sender, known)).isEqualTo(handshakeResult);
   }
 }

@@ -47,7 +47,7 @@ class KnownPeersTest {
 
   @BeforeEach
   void openDirectory() throws IOException {
-    files = DirectoryFiles.at(directory);
+    files = DirectoryFiles.openDirectory(directory);
     file = directory.resolve(KnownPeers.FILE);
   }
 

@@ -81,7 +81,7 @@ final class PeerFixture {
   }
 
   PeerServer server(Path directory, int port, PeerLimits limits) throws IOException {
-    return server(DirectoryFiles.at(directory), port, limits);
+    return server(DirectoryFiles.openDirectory(directory), port, limits);
   }
 
   PeerServer server(LogFiles files, int port, PeerLimits limits) throws IOException {
@@ -115,7 +115,7 @@ final class PeerFixture {
     return new SnapshotDialer(
         links::self,
         links.sockets(),
-        links::addressesOf,
+        links::peerAddresses,
         links::requestSnapshotConnection,
         links.listener());
   }

@@ -67,7 +67,7 @@ class PeerTransportIT {
         .listen(
             List.of(PeerAddress.plaintext(address)),
             new PeerServer.Context(
-                KnownPeers.open(DirectoryFiles.at(files), self.storeUuid()),
+                KnownPeers.open(DirectoryFiles.openDirectory(files), self.storeUuid()),
                 _ -> false,
                 _ -> {},
                 (_, _) -> {},

@@ -7,7 +7,7 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftMessage;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally.Response;
@@ -37,7 +37,7 @@ final class RandomMessages {
       case 0 -> append(term);
       case 1 -> new RaftMessage.Heartbeat(number(), number());
       case 2 -> new RaftMessage.HeartbeatReply(number(), number());
-      case 3 -> new RaftMessage.SnapshotOffer(new SnapshotMarker(id(), configuration()));
+      case 3 -> new RaftMessage.SnapshotOffer(new SnapshotMetadata(id(), configuration()));
       case 4 -> new RaftMessage.TimeoutNow(id());
       case 5 -> new RaftMessage.AppendReply.Matched(number());
       case 6 -> new RaftMessage.AppendReply.Conflict(number(), id());

@@ -54,7 +54,8 @@ class SnapshotSocketIT {
                 PeerAddress.plaintext(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
             new PeerServer.Context(
                     KnownPeers.open(
-                        DirectoryFiles.at(directory.resolve("peers")), SECOND_IDENTITY.storeUuid()),
+                        DirectoryFiles.openDirectory(directory.resolve("peers")),
+                        SECOND_IDENTITY.storeUuid()),
                     fixture.removed::contains,
                     fixture.delivered::add,
                     (_, _) -> {},
@@ -137,7 +138,7 @@ class SnapshotSocketIT {
                 PeerAddress.plaintext(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
             new PeerServer.Context(
                     KnownPeers.open(
-                        DirectoryFiles.at(directory.resolve("others")),
+                        DirectoryFiles.openDirectory(directory.resolve("others")),
                         SECOND_IDENTITY.storeUuid()),
                     _ -> false,
                     fixture.delivered::add,

@@ -49,7 +49,7 @@ final class TransportNode implements AutoCloseable {
         transport.listen(
             free,
             new PeerServer.Context(
-                    KnownPeers.open(DirectoryFiles.at(files), self.storeUuid()),
+                    KnownPeers.open(DirectoryFiles.openDirectory(files), self.storeUuid()),
                     _ -> false,
                     delivered::add,
                     (_, _) -> {},

@@ -194,7 +194,7 @@ class UnreachablePeerIT {
   @Test
   void peerWithDifferentStoreId_responds_isIgnored() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
-    KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
+    KnownPeers.open(DirectoryFiles.openDirectory(files), SECOND_IDENTITY.storeUuid())
         .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = startSecond(SECOND_IDENTITY);
     first.events.await("connected 2 OUTGOING");
@@ -211,7 +211,7 @@ class UnreachablePeerIT {
   @Test
   void peerThatRejectsThisMember_connects_getsNothingOnItsConnection() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
-    KnownPeers.open(DirectoryFiles.at(files), SECOND_IDENTITY.storeUuid())
+    KnownPeers.open(DirectoryFiles.openDirectory(files), SECOND_IDENTITY.storeUuid())
         .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
     first.setPeer(SECOND, second.addresses());

@@ -63,14 +63,14 @@ class QuorumTest {
         }
       }
 
-      VoteOutcome outcome = tally.outcome(Quorum.of(configuration));
+      VoteResult outcome = tally.result(Quorum.of(configuration));
 
       boolean isWon = hasQuorum(configuration, member -> responses.get(member) == Response.GRANTED);
       boolean canBeWon =
           hasQuorum(configuration, member -> responses.get(member) != Response.REJECTED);
       assertThat(outcome)
           .as("%s %s", configuration, responses)
-          .isEqualTo(isWon ? VoteOutcome.WON : canBeWon ? VoteOutcome.PENDING : VoteOutcome.LOST);
+          .isEqualTo(isWon ? VoteResult.WON : canBeWon ? VoteResult.PENDING : VoteResult.LOST);
     }
   }
 
@@ -129,7 +129,7 @@ class QuorumTest {
     "- - - + +, LOST",
     "+ + + - -, WON",
   })
-  void simpleMajority_votes_decideOutcome(String responses, VoteOutcome expected) {
+  void simpleMajority_votes_decideOutcome(String responses, VoteResult expected) {
     VoteTally tally = new VoteTally();
     String[] tokens = responses.split(" ", -1);
     for (int i = 0; i < tokens.length; i++) {
@@ -139,7 +139,7 @@ class QuorumTest {
       }
     }
 
-    assertThat(tally.outcome(Quorum.of(voters(responses)))).isEqualTo(expected);
+    assertThat(tally.result(Quorum.of(voters(responses)))).isEqualTo(expected);
   }
 
   /// raft-M5, mutant 20: neither the majority of one half nor that of the union is enough.
@@ -175,9 +175,9 @@ class QuorumTest {
       Quorum once = Quorum.of(Configuration.ofVoters(first));
 
       assertThat(one.quorumValue(values::get)).isEqualTo(other.quorumValue(values::get));
-      assertThat(tally.outcome(one)).isEqualTo(tally.outcome(other));
+      assertThat(tally.result(one)).isEqualTo(tally.result(other));
       assertThat(twice.quorumValue(values::get)).isEqualTo(once.quorumValue(values::get));
-      assertThat(tally.outcome(twice)).isEqualTo(tally.outcome(once));
+      assertThat(tally.result(twice)).isEqualTo(tally.result(once));
     }
   }
 
@@ -217,8 +217,8 @@ class QuorumTest {
 
     tally.record(voter, Response.GRANTED);
 
-    assertThat(tally.outcome(Quorum.of(Configuration.ofVoters(Collections.singleton(voter)))))
-        .isEqualTo(VoteOutcome.LOST);
+    assertThat(tally.result(Quorum.of(Configuration.ofVoters(Collections.singleton(voter)))))
+        .isEqualTo(VoteResult.LOST);
   }
 
   @Test
@@ -227,7 +227,7 @@ class QuorumTest {
 
     assertThat(noVoters.quorumValue(_ -> 17)).isZero();
     assertThat(noVoters.hasQuorum(_ -> true)).isFalse();
-    assertThat(new VoteTally().outcome(noVoters)).isEqualTo(VoteOutcome.LOST);
+    assertThat(new VoteTally().result(noVoters)).isEqualTo(VoteResult.LOST);
   }
 
   private Configuration randomConfiguration() {

@@ -16,7 +16,7 @@ import io.kvorum.raft.RaftMessage.TimeoutNow;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally.Response;
@@ -124,8 +124,8 @@ final class MessageSyntax {
   }
 
   /// `at=2/5 voters=1,2 outgoing=… learners=… next=… auto`
-  static SnapshotMarker marker(ScenarioLine scenarioLine) {
-    return new SnapshotMarker(id(scenarioLine, "at"), configuration(scenarioLine));
+  static SnapshotMetadata marker(ScenarioLine scenarioLine) {
+    return new SnapshotMetadata(id(scenarioLine, "at"), configuration(scenarioLine));
   }
 
   private static Configuration configuration(ScenarioLine scenarioLine) {

@@ -16,7 +16,7 @@ import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChanger;
 import io.kvorum.raft.membership.Configuration;
@@ -219,7 +219,7 @@ final class ScriptedMember {
 
   /// A marker that does not match the log replaces it. The snapshot files are already complete, so
   /// a restart finds the state (raft-S4).
-  private void mark(SnapshotMarker marker) {
+  private void mark(SnapshotMetadata marker) {
     Entry held = durableLog.get(marker.id().index());
     boolean leadsUpToIt =
         marker.id().equals(base) || (held != null && held.id().equals(marker.id()));
@@ -258,7 +258,7 @@ final class ScriptedMember {
   void apply(int count) {
     for (int i = 0; i < count && !unapplied.isEmpty(); i++) {
       switch (unapplied.removeFirst()) {
-        case SnapshotMarker snapshot -> {
+        case SnapshotMetadata snapshot -> {
           applied = snapshot.id();
           configuration = snapshot.configuration();
         }
@@ -290,8 +290,8 @@ final class ScriptedMember {
   }
 
   /// A snapshot of the state machine's current state.
-  SnapshotMarker snapshot() {
-    return new SnapshotMarker(applied, configuration);
+  SnapshotMetadata snapshot() {
+    return new SnapshotMetadata(applied, configuration);
   }
 
   boolean isRunning() {

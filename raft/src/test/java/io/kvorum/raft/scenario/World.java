@@ -11,7 +11,7 @@ import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -221,7 +221,7 @@ final class World {
       case "ready" -> {
         Ready.SnapshotRequest request = sender.snapshotRequests.removeFirst();
         if (scenarioLine.named("at").isPresent()) {
-          SnapshotMarker other = MessageSyntax.marker(scenarioLine);
+          SnapshotMetadata other = MessageSyntax.marker(scenarioLine);
           sender.step(new Input.SnapshotReady(request.peer(), request.term(), other));
         } else {
           offerSnapshot(sender, request);

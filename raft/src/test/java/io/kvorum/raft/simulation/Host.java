@@ -1,7 +1,7 @@
 package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.LogIdentity;
 import io.kvorum.raft.log.LogOptions;
@@ -69,11 +69,13 @@ final class Host {
   // Null while the machine or the process is down.
   private @Nullable MemberProcess process;
 
-  Host(MemberId id, SnapshotMarker bootstrapMarker, int segmentBytes) {
+  Host(MemberId id, SnapshotMetadata bootstrapMarker, int segmentBytes) {
     this.id = id;
     this.identity = new LogIdentity(CLUSTER, id, new UUID(id.value(), 1));
     this.logOptions =
-        LogOptions.defaults(() -> 0).withSegmentBytes(segmentBytes).withBackground(Runnable::run);
+        LogOptions.defaults(() -> 0)
+            .withSegmentBytes(segmentBytes)
+            .withBackgroundExecutor(Runnable::run);
     this.durable = new LogImage(bootstrapMarker.id());
     this.flushed = new KvState(bootstrapMarker.id(), bootstrapMarker.configuration());
     try {

@@ -241,7 +241,7 @@ final class LogChecker {
         "the log and the state of %s differ at %d",
         host,
         index);
-    for (Entry entry : start.unapplied()) {
+    for (Entry entry : start.unappliedEntries()) {
       hash = LogImage.hashAfter(hash, entry);
     }
     SimulationFailureException.check(

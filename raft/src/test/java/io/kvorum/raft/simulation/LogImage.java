@@ -4,7 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import java.util.Arrays;
 import java.util.Optional;
@@ -111,7 +111,7 @@ final class LogImage {
   /// @param prefixHash returns the hash of everything up to a marker that replaces the log
   void apply(Persist command, LongUnaryOperator prefixHash) {
     if (command.snapshot().isPresent()) {
-      SnapshotMarker marker = command.snapshot().get();
+      SnapshotMetadata marker = command.snapshot().get();
       EntryId id = marker.id();
       if (id.index() > lastIndex()
           || (id.index() >= baseIndex && termAt(id.index()) != id.term())) {

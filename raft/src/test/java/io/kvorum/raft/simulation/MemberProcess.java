@@ -10,7 +10,7 @@ import io.kvorum.raft.RaftCore;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready;
 import io.kvorum.raft.RemovalTracker;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -46,7 +46,7 @@ final class MemberProcess {
   private sealed interface ApplyTask {
     record ApplyEntry(Entry entry) implements ApplyTask {}
 
-    record Install(SnapshotMarker marker) implements ApplyTask {}
+    record Install(SnapshotMetadata marker) implements ApplyTask {}
   }
 
   final Host host;
@@ -366,7 +366,7 @@ final class MemberProcess {
     scheduleApply();
   }
 
-  private void install(SnapshotMarker marker) {
+  private void install(SnapshotMetadata marker) {
     @Nullable Snapshot snapshot = host.snapshots.get(marker.id().index());
     SimulationFailureException.check(
         snapshot != null, "raft-S4", "%s installs %s without files", id(), marker);

@@ -193,9 +193,9 @@ final class ProcessController {
     InitialState start =
         InitialStateLoader.load(
             openedLog.log(),
-            openedLog.recovered(),
+            openedLog.recoveredLog(),
             new AppliedState(state.applied(), state.configuration()));
-    world.checkers().onRecovered(host, openedLog.recovered(), start);
+    world.checkers().onRecovered(host, openedLog.recoveredLog(), start);
     RaftCore core =
         new RaftCore(
             host.id,

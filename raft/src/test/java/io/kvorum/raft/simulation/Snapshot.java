@@ -1,11 +1,11 @@
 package io.kvorum.raft.simulation;
 
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 
 /// The files of a snapshot: the state at the marker. `state` must not be changed.
-record Snapshot(SnapshotMarker marker, KvState state) {
+record Snapshot(SnapshotMetadata marker, KvState state) {
   static Snapshot of(KvState state) {
-    return new Snapshot(new SnapshotMarker(state.applied(), state.configuration()), state.copy());
+    return new Snapshot(new SnapshotMetadata(state.applied(), state.configuration()), state.copy());
   }
 
   long index() {

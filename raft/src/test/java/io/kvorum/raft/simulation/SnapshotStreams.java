@@ -3,7 +3,7 @@ package io.kvorum.raft.simulation;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +34,7 @@ final class SnapshotStreams {
     }
   }
 
-  void open(MemberProcess sender, Envelope offer, SnapshotMarker marker) {
+  void open(MemberProcess sender, Envelope offer, SnapshotMetadata marker) {
     Snapshot snapshot =
         checkpoints.stream()
             .filter(kept -> kept.owner().equals(sender) && kept.snapshot().marker().equals(marker))

@@ -2,7 +2,7 @@ package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Input;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.ConfigChange.LeaveJoint;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -44,7 +44,7 @@ final class World {
     this.initialConfiguration = initialConfiguration(profile);
     this.checkers = new Checkers(this, checkMode);
     for (MemberId ignored : initialConfiguration.members()) {
-      addHost(new SnapshotMarker(new EntryId(1, 1), initialConfiguration));
+      addHost(new SnapshotMetadata(new EntryId(1, 1), initialConfiguration));
     }
   }
 
@@ -57,7 +57,7 @@ final class World {
     return Configuration.of(voters, learners);
   }
 
-  private Host addHost(SnapshotMarker bootstrapMarker) {
+  private Host addHost(SnapshotMetadata bootstrapMarker) {
     Host host = new Host(new MemberId(hosts.size() + 1L), bootstrapMarker, profile.segmentBytes());
     hosts.add(host);
     schedule(0, new Event.Restart(host));
@@ -66,7 +66,7 @@ final class World {
 
   /// Adds a host whose member has no configuration yet.
   Host addEmptyHost() {
-    return addHost(new SnapshotMarker(EntryId.NONE, Configuration.EMPTY));
+    return addHost(new SnapshotMetadata(EntryId.NONE, Configuration.EMPTY));
   }
 
   boolean canAddHost() {

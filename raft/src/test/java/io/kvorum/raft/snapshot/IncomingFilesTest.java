@@ -86,7 +86,7 @@ class IncomingFilesTest {
     receive(0);
 
     assertThatThrownBy(() -> files.awaitSync()).hasMessage("disk is gone");
-    assertThat(files.progress().complete()).isEmpty();
+    assertThat(files.progress().completedFiles()).isEmpty();
     assertThat(disk.list()).isEmpty();
   }
 
@@ -97,7 +97,7 @@ class IncomingFilesTest {
     receive(slow, 0);
     slow.write(chunk(1, 0, 1500));
     assertThat(slow.hasAllBytes()).isFalse();
-    assertThat(slow.progress().complete()).isEmpty();
+    assertThat(slow.progress().completedFiles()).isEmpty();
     Thread second = Thread.ofPlatform().start(() -> endSecond(slow));
 
     while (second.isAlive() && second.getState() != Thread.State.WAITING) {
@@ -107,7 +107,7 @@ class IncomingFilesTest {
     waiting.remove().run();
     second.join();
 
-    assertThat(slow.progress().complete()).containsExactly(0);
+    assertThat(slow.progress().completedFiles()).containsExactly(0);
     assertThat(slow.hasAllBytes()).isTrue();
     waiting.remove().run();
     slow.awaitSync();
@@ -146,7 +146,7 @@ class IncomingFilesTest {
 
     files.discardPartialFile();
 
-    assertThat(files.progress().complete()).containsExactly(0);
+    assertThat(files.progress().completedFiles()).containsExactly(0);
     assertThat(files.missingBytes()).isEqualTo(1500);
     assertThat(disk.list()).containsExactly("a");
     receive(1);

@@ -7,7 +7,7 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -52,7 +52,7 @@ public final class SnapshotFixture implements AutoCloseable {
   final BlockingQueue<Envelope> offered = new LinkedBlockingQueue<>();
 
   /// Notifications delivered to the sender's core.
-  final BlockingQueue<SnapshotMarker> ready = new LinkedBlockingQueue<>();
+  final BlockingQueue<SnapshotMetadata> ready = new LinkedBlockingQueue<>();
 
   final BlockingQueue<Delivery> results = new LinkedBlockingQueue<>();
   volatile boolean isCoreBusy;
@@ -88,7 +88,7 @@ public final class SnapshotFixture implements AutoCloseable {
 
   private final class RecordingCallbacks implements SnapshotSender.Callbacks {
     @Override
-    public void snapshotReady(MemberId peer, long term, SnapshotMarker marker) {
+    public void snapshotReady(MemberId peer, long term, SnapshotMetadata marker) {
       ready.add(marker);
     }
 
@@ -101,7 +101,7 @@ public final class SnapshotFixture implements AutoCloseable {
   /// A state machine whose state is a few files.
   public static final class FakeStateMachine implements SnapshotStore {
     final Map<String, byte[]> files = new TreeMap<>();
-    volatile SnapshotMarker marker = markerOf(1);
+    volatile SnapshotMetadata marker = markerOf(1);
     final AtomicInteger checkpoints = new AtomicInteger();
     final AtomicInteger verifications = new AtomicInteger();
     final BlockingQueue<IOException> diskFailures = new LinkedBlockingQueue<>();
@@ -115,7 +115,7 @@ public final class SnapshotFixture implements AutoCloseable {
     }
 
     @Override
-    public SnapshotMarker checkpoint(Path directory) throws IOException {
+    public SnapshotMetadata checkpoint(Path directory) throws IOException {
       checkpoints.incrementAndGet();
       Files.createDirectory(directory);
       if (isFailing) {
@@ -128,7 +128,7 @@ public final class SnapshotFixture implements AutoCloseable {
     }
 
     @Override
-    public void verify(Path directory, SnapshotMarker expected) throws IOException {
+    public void verify(Path directory, SnapshotMetadata expected) throws IOException {
       if (isFailing) {
         throw new IOException("not what was promised");
       }
@@ -150,12 +150,12 @@ public final class SnapshotFixture implements AutoCloseable {
     }
   }
 
-  public static SnapshotMarker markerOf(long index) {
-    return new SnapshotMarker(
+  public static SnapshotMetadata markerOf(long index) {
+    return new SnapshotMetadata(
         new EntryId(5, index), Configuration.ofVoters(List.of(SENDER, RECEIVER)));
   }
 
-  static Envelope offerOf(SnapshotMarker marker) {
+  static Envelope offerOf(SnapshotMetadata marker) {
     return new Envelope(SENDER, RECEIVER, TERM, new SnapshotOffer(marker));
   }
 
@@ -174,7 +174,7 @@ public final class SnapshotFixture implements AutoCloseable {
 
   /// Asserts that the receiver has exactly the sender's files and that its core was notified.
   public void assertDelivered() throws InterruptedException {
-    SnapshotMarker marker = senderState.marker;
+    SnapshotMetadata marker = senderState.marker;
     assertThat(next(offered)).isEqualTo(offerOf(marker));
     Map<String, byte[]> arrived = contents(receiverDirectory.received(marker.id()).orElseThrow());
     assertThat(arrived.keySet()).isEqualTo(senderState.files.keySet());

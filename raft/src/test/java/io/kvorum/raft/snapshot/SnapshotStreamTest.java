@@ -14,15 +14,15 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready.SnapshotRequest;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.snapshot.SnapshotMessage.Begin;
 import io.kvorum.raft.snapshot.SnapshotMessage.Chunk;
 import io.kvorum.raft.snapshot.SnapshotMessage.FileEnd;
+import io.kvorum.raft.snapshot.SnapshotMessage.Result;
+import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
-import io.kvorum.raft.snapshot.SnapshotMessage.Verdict;
-import io.kvorum.raft.snapshot.SnapshotMessage.Verdict.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,7 +125,7 @@ class SnapshotStreamTest {
         message -> message instanceof FileEnd end && end.file() == 1 ? end(-1) : message,
         message -> message instanceof FileEnd end ? end(end.file()) : message,
         message -> message instanceof FileEnd ? new Resume(List.of()) : message,
-        message -> message instanceof Begin ? new Verdict(Outcome.DELIVERED, "") : message);
+        message -> message instanceof Begin ? new Result(Outcome.DELIVERED, "") : message);
   }
 
   private static FileEnd end(int file) {
@@ -219,7 +219,7 @@ class SnapshotStreamTest {
     }
     fixture.senderState.isFailing = false;
 
-    SnapshotMarker marker = null;
+    SnapshotMetadata marker = null;
     while (marker == null) {
       fixture.sender.requestSnapshot(
           new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
@@ -233,7 +233,7 @@ class SnapshotStreamTest {
   void senderCloses_streamInProgress_isReportedAsFailed() throws Exception {
     fixture.sender.requestSnapshot(
         new SnapshotRequest(SnapshotFixture.RECEIVER, SnapshotFixture.TERM, 1));
-    SnapshotMarker marker = next(fixture.ready);
+    SnapshotMetadata marker = next(fixture.ready);
     network.setTransformer(message -> message instanceof FileEnd ? stop(message) : message);
 
     fixture.sender.offer(offerOf(marker));
@@ -254,8 +254,8 @@ class SnapshotStreamTest {
   // raft-S2: the recipient would be left outside of its own group.
   @Test
   void configurationWithoutTheReceiver_streamed_isRejected() throws Exception {
-    SnapshotMarker marker =
-        new SnapshotMarker(
+    SnapshotMetadata marker =
+        new SnapshotMetadata(
             new EntryId(5, 9), Configuration.ofVoters(List.of(SnapshotFixture.SENDER)));
 
     assertRejected(offerOf(marker));
@@ -273,7 +273,7 @@ class SnapshotStreamTest {
 
       assertThat(connection.receive())
           .isInstanceOfSatisfying(
-              Verdict.class, verdict -> assertThat(verdict.outcome()).isEqualTo(Outcome.REJECTED));
+              Result.class, result -> assertThat(result.outcome()).isEqualTo(Outcome.REJECTED));
     }
     assertThat(fixture.offered).isEmpty();
   }
@@ -291,7 +291,7 @@ class SnapshotStreamTest {
     assertThatThrownBy(earlier::receive).isInstanceOf(IOException.class);
     SnapshotConnection tooLate = network.connect(fixture.receiver);
     tooLate.send(beginOf(7));
-    assertThat(tooLate.receive()).isInstanceOf(Verdict.class);
+    assertThat(tooLate.receive()).isInstanceOf(Result.class);
   }
 
   private static Begin beginOf(long term) {

@@ -2,7 +2,7 @@ package io.kvorum.replica.apply;
 
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.apply.ApplyInbox.PendingWork;
 import io.kvorum.replica.auth.SimpleTokenProvider;
@@ -41,7 +41,7 @@ public final class Applier implements AutoCloseable {
   private final ApplyBacklog backlog;
   private final ApplyInbox inbox;
   private final SimpleTokenProvider tokens;
-  private final BatchApplier batches;
+  private final BatchApplier batchApplier;
   private final LeaseRequestHandler leases;
   private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
   private final Queue<LeaseTaskQueue.Task> tasks = new ArrayDeque<>();
@@ -66,11 +66,11 @@ public final class Applier implements AutoCloseable {
     this.backlog = proposalTracker.backlog();
     this.inbox = new ApplyInbox(limits.lessor().maxRequests(), backlog);
     this.tokens = new SimpleTokenProvider(limits.tokenTtl(), nanoClock);
-    this.batches = new BatchApplier(store, proposalTracker, listener, recorder, tokens);
+    this.batchApplier = new BatchApplier(store, proposalTracker, listener, recorder, tokens);
     this.leases =
-        new LeaseRequestHandler(batches.leases(), proposalTracker, inbox, limits.lessor());
-    this.lookahead = new CommitLookahead(batches.leases().registry());
-    store.onPurgePending(() -> inbox.execute(batches::commitEmpty));
+        new LeaseRequestHandler(batchApplier.leases(), proposalTracker, inbox, limits.lessor());
+    this.lookahead = new CommitLookahead(batchApplier.leases().registry());
+    store.setPurgeListener(() -> inbox.execute(batchApplier::commitEmpty));
   }
 
   /// Starts the thread.
@@ -86,13 +86,14 @@ public final class Applier implements AutoCloseable {
 
   /// Enqueues a snapshot, to be installed after the entries already queued. Called on the `raft`
   /// thread. Never blocks.
-  public void install(SnapshotMarker snapshot) {
+  public void install(SnapshotMetadata snapshot) {
     inbox.addSnapshot(snapshot);
   }
 
   /// Enqueues a Raft status change. Called on the `raft` thread. Never blocks.
   public void onStatusChanged(RaftStatus status) {
-    inbox.put(nowNanos -> leases.onStatusChanged(status, batches.applied().term(), nowNanos));
+    inbox.put(
+        nowNanos -> leases.onStatusChanged(status, batchApplier.lastApplied().term(), nowNanos));
   }
 
   /// Returns a lessor backed by this member's local state. Thread-safe.
@@ -109,12 +110,12 @@ public final class Applier implements AutoCloseable {
 
   /// Returns the applied index visible to this member's readers. Thread-safe.
   public AppliedIndex appliedIndex() {
-    return batches.appliedIndex();
+    return batchApplier.appliedIndex();
   }
 
   /// Returns the alarms, membership and cluster version as of the last applied batch. Thread-safe.
   public ClusterState clusterState() {
-    return batches.clusterState();
+    return batchApplier.clusterState();
   }
 
   /// Applies the queued entries, fails pending lease requests, and stops the thread. Close the Raft
@@ -160,7 +161,7 @@ public final class Applier implements AutoCloseable {
   /// responses.
   private void applyAll(PendingWork pendingWork) {
     List<Entry> entries = pendingWork.entries();
-    backlog.onBatchStarted(pendingWork.arrivedNanos());
+    backlog.onBatchStarted(pendingWork.arrivalNanos());
     sliceEndNanos = leaseClock() + TIME_SLICE_NANOS;
     int from = 0;
     long bytes = 0;
@@ -168,8 +169,8 @@ public final class Applier implements AutoCloseable {
       bytes += entries.get(to - 1).payloadBytes();
       boolean isFull = to - from >= limits.batchEntries() || bytes >= limits.batchBytes();
       if (isFull || to == entries.size()) {
-        batches.apply(entries.subList(from, to), this::leaseClock, () -> maybeYield(entries));
-        listener.onApplied(batches.applied().index());
+        batchApplier.apply(entries.subList(from, to), this::leaseClock, () -> maybeYield(entries));
+        listener.onApplied(batchApplier.lastApplied().index());
         backlog.onApplied(bytes);
         from = to;
         bytes = 0;
@@ -218,7 +219,7 @@ public final class Applier implements AutoCloseable {
     long nowNanos = leaseClock();
     lookahead.advanceTo(appliedIndex().get());
     leases.onPublished(appliedIndex().get(), nowNanos);
-    leases.maybePromote(batches.applied().term(), nowNanos);
+    leases.maybePromote(batchApplier.lastApplied().term(), nowNanos);
     while (!tasks.isEmpty()) {
       tasks.remove().run(nowNanos);
     }
@@ -229,11 +230,11 @@ public final class Applier implements AutoCloseable {
     leases.flush();
   }
 
-  private void installSnapshot(SnapshotMarker snapshot) {
-    batches.install(snapshot);
-    leases.onSnapshotInstalled(batches.leases());
-    lookahead = new CommitLookahead(batches.leases().registry());
-    listener.onApplied(batches.applied().index());
+  private void installSnapshot(SnapshotMetadata snapshot) {
+    batchApplier.install(snapshot);
+    leases.onSnapshotInstalled(batchApplier.leases());
+    lookahead = new CommitLookahead(batchApplier.leases().registry());
+    listener.onApplied(batchApplier.lastApplied().index());
   }
 
   /// Returns the lease clock, which starts at 0 at member startup and so is never negative.

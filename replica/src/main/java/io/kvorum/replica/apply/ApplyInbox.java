@@ -2,7 +2,7 @@ package io.kvorum.replica.apply;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.raft.Entry;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.replica.lease.LeaseTaskQueue;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import java.util.ArrayList;
@@ -28,13 +28,13 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   private List<Entry> entries = new ArrayList<>();
 
   @GuardedBy("lock")
-  private Optional<SnapshotMarker> snapshot = Optional.empty();
+  private Optional<SnapshotMetadata> snapshot = Optional.empty();
 
   @GuardedBy("lock")
   private List<Task> tasks = new ArrayList<>();
 
   @GuardedBy("lock")
-  private int requests;
+  private int requestCount;
 
   @GuardedBy("lock")
   private long oldestEntryNanos;
@@ -49,13 +49,13 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
 
   /// The drained contents of the queue.
   ///
-  /// @param arrivedNanos when the first entry arrived
+  /// @param arrivalNanos when the first entry arrived
   /// @param snapshot must be installed after the entries
   /// @param closed whether the thread must exit after this work
   record PendingWork(
       List<Entry> entries,
-      long arrivedNanos,
-      Optional<SnapshotMarker> snapshot,
+      long arrivalNanos,
+      Optional<SnapshotMetadata> snapshot,
       List<Task> tasks,
       boolean closed) {}
 
@@ -79,10 +79,10 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
 
   /// Enqueues a snapshot, replacing any pending one. Raft delivers no entries until the snapshot is
   /// installed.
-  void addSnapshot(SnapshotMarker marker) {
+  void addSnapshot(SnapshotMetadata metadata) {
     lock.lock();
     try {
-      snapshot = Optional.of(marker);
+      snapshot = Optional.of(metadata);
       notEmpty.signal();
     } finally {
       lock.unlock();
@@ -96,10 +96,10 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
       if (closed) {
         return OfferResult.CLOSED;
       }
-      if (requests >= maxRequests) {
+      if (requestCount >= maxRequests) {
         return OfferResult.FULL;
       }
-      requests++;
+      requestCount++;
       tasks.add(request);
       notEmpty.signal();
       return OfferResult.ACCEPTED;
@@ -136,7 +136,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
       entries = new ArrayList<>();
       snapshot = Optional.empty();
       tasks = new ArrayList<>();
-      requests = 0;
+      requestCount = 0;
       return pendingWork;
     } finally {
       lock.unlock();
@@ -175,7 +175,7 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
       List<Task> drained = tasks;
       if (!drained.isEmpty()) {
         tasks = new ArrayList<>();
-        requests = 0;
+        requestCount = 0;
       }
       return drained;
     } finally {

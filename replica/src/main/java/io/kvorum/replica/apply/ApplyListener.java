@@ -1,7 +1,7 @@
 package io.kvorum.replica.apply;
 
 import io.kvorum.mvcc.ChangeSet;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.replica.state.ClusterState;
 import java.util.List;
@@ -29,7 +29,7 @@ public interface ApplyListener {
 
   /// Replaces the store's contents with a received snapshot. Returns once the state at the
   /// snapshot's index is durable.
-  void install(SnapshotMarker snapshot);
+  void install(SnapshotMetadata snapshot);
 
   /// Called at most once, when the thread has failed and stopped applying entries. The member's
   /// state may be inconsistent, so it must halt.

@@ -7,7 +7,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyContext;
@@ -47,7 +47,7 @@ public final class BatchApplier {
   private final List<ConfigChange> configChanges = new ArrayList<>(); // in the open batch
   private StateMachine stateMachine;
   private volatile ClusterState publishedState;
-  private EntryId applied;
+  private EntryId lastApplied;
   private boolean isBatchOpen;
 
   /// Resumes from the store's last applied entry.
@@ -66,8 +66,8 @@ public final class BatchApplier {
     this.tokens = tokens;
     this.stateMachine = new StateMachine(store, tokens);
     this.publishedState = stateMachine.clusterState();
-    this.applied = new EntryId(store.appliedTerm(), store.appliedIndex());
-    this.appliedIndex = new AppliedIndex(applied.index());
+    this.lastApplied = new EntryId(store.appliedTerm(), store.appliedIndex());
+    this.appliedIndex = new AppliedIndex(lastApplied.index());
   }
 
   private record Completion(ProposalId id, ApplyResult result) {}
@@ -75,8 +75,8 @@ public final class BatchApplier {
   private record ConfigChange(long index, Configuration configuration) {}
 
   /// Returns the ID of the last applied entry.
-  EntryId applied() {
-    return applied;
+  EntryId lastApplied() {
+    return lastApplied;
   }
 
   /// Returns the leases as of the last applied entry. [#install] replaces the instance.
@@ -108,13 +108,13 @@ public final class BatchApplier {
     boolean hasRevokedLeases = false;
     List<Completion> completions = new ArrayList<>();
     for (Entry entry : entries) {
-      if (entry.index() <= applied.index()) {
+      if (entry.index() <= lastApplied.index()) {
         continue;
       }
       Optional<LogCommand> command = decodeCommand(entry);
-      if (applied.index() > appliedIndex.get()
+      if (lastApplied.index() > appliedIndex.get()
           && (hasRevokedLeases
-              || batch.isLarge()
+              || batch.isFull()
               || clock.getAsLong() > batchDeadlineNanos
               || (command.isPresent() && LargeCommands.isLarge(command.get(), batch)))) {
         publish(commit(batch, clock), completions);
@@ -145,11 +145,11 @@ public final class BatchApplier {
     if (isBatchOpen) {
       return;
     }
-    publish(store.newBatch().commit(applied.index(), applied.term()), List.of());
+    publish(store.newBatch().commit(lastApplied.index(), lastApplied.term()), List.of());
   }
 
   /// Installs a snapshot, which covers entries that this member will never receive.
-  void install(SnapshotMarker snapshot) {
+  void install(SnapshotMetadata snapshot) {
     listener.install(snapshot);
     Invariant.check(
         store.appliedIndex() == snapshot.id().index()
@@ -159,7 +159,7 @@ public final class BatchApplier {
         store.appliedIndex());
     tokens.invalidateAll(); // the skipped entries may have invalidated any of them
     stateMachine = new StateMachine(store, tokens);
-    applied = snapshot.id();
+    lastApplied = snapshot.id();
     publish(List.of(), List.of());
     proposalTracker.onSnapshotInstalled();
   }
@@ -187,10 +187,10 @@ public final class BatchApplier {
       LongSupplier clock,
       List<Completion> completions) {
     Invariant.check(
-        entry.index() == applied.index() + 1,
+        entry.index() == lastApplied.index() + 1,
         "entry %s does not directly follow %s",
         entry.id(),
-        applied);
+        lastApplied);
     if (decoded.isPresent()) {
       LogCommand command = decoded.get();
       ProposalId id = ProposalId.of(command);
@@ -205,15 +205,15 @@ public final class BatchApplier {
       }
     }
     if (entry.kind() == EntryKind.CONFIGURATION) {
-      Configuration effective = stateMachine.clusterState().configurationAt(entry.index());
-      configChanges.add(new ConfigChange(entry.index(), effective));
+      Configuration effectiveConfig = stateMachine.clusterState().configurationAt(entry.index());
+      configChanges.add(new ConfigChange(entry.index(), effectiveConfig));
     }
-    applied = entry.id();
+    lastApplied = entry.id();
   }
 
   private List<ChangeSet> commit(ApplyBatch batch, LongSupplier clock) {
     long startNanos = clock.getAsLong();
-    List<ChangeSet> changes = batch.commit(applied.index(), applied.term());
+    List<ChangeSet> changes = batch.commit(lastApplied.index(), lastApplied.term());
     recorder.recordCommit(clock.getAsLong() - startNanos);
     return changes;
   }
@@ -235,7 +235,7 @@ public final class BatchApplier {
           .take(command.id())
           .ifPresent(completionHandle -> completionHandle.complete(command.result(), responses));
     }
-    appliedIndex.advanceTo(applied.index(), responses);
+    appliedIndex.advanceTo(lastApplied.index(), responses);
     responses.dispatch();
   }
 }

@@ -158,7 +158,7 @@ public final class AuthCommands {
       return Optional.empty();
     }
     tokens.invalidateAll();
-    return commitChange(nextRevision().toBuilder().setEnabled(false).build(), batch);
+    return commitChange(statusWithNextRevision().toBuilder().setEnabled(false).build(), batch);
   }
 
   private Optional<AuthError> addUser(AuthUserAddRequest request, ApplyBatch batch) {
@@ -176,7 +176,7 @@ public final class AuthCommands {
             .setOptions(request.getOptions())
             .build();
     store(List.of(user), batch);
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   /// Decodes the password hash encoded by the proposer. Invalid input yields a hash that matches no
@@ -199,7 +199,7 @@ public final class AuthCommands {
     batch.removeAuth(AuthState.userKey(request.getName()));
     state = state.withoutUser(request.getName());
     tokens.invalidateUser(request.getName());
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private Optional<AuthError> changePassword(
@@ -213,7 +213,7 @@ public final class AuthCommands {
       store(List.of(user.get().toBuilder().setPassword(hash).build()), batch);
     }
     tokens.invalidateUser(request.getName());
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private Optional<AuthError> grantRole(AuthUserGrantRoleRequest request, ApplyBatch batch) {
@@ -232,7 +232,7 @@ public final class AuthCommands {
     roles.add(role);
     roles.sort(AuthState.BY_NAME);
     store(List.of(user.get().toBuilder().clearRoles().addAllRoles(roles).build()), batch);
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private Optional<AuthError> revokeRole(AuthUserRevokeRoleRequest request, ApplyBatch batch) {
@@ -250,13 +250,14 @@ public final class AuthCommands {
       return Optional.of(AuthError.ROLE_NOT_GRANTED);
     }
     store(List.of(withoutRole(role, user.get())), batch);
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private static User withoutRole(String role, User user) {
     return user.toBuilder()
         .clearRoles()
-        .addAllRoles(user.getRolesList().stream().filter(each -> !each.equals(role)).toList())
+        .addAllRoles(
+            user.getRolesList().stream().filter(candidate -> !candidate.equals(role)).toList())
         .build();
   }
 
@@ -268,7 +269,7 @@ public final class AuthCommands {
       return Optional.of(AuthError.ROLE_EXISTS);
     }
     store(Role.newBuilder().setName(request.getNameBytes()).build(), batch);
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private Optional<AuthError> deleteRole(AuthRoleDeleteRequest request, ApplyBatch batch) {
@@ -287,7 +288,7 @@ public final class AuthCommands {
             .map(user -> withoutRole(name, user))
             .toList(),
         batch);
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private Optional<AuthError> grantPermission(
@@ -295,33 +296,34 @@ public final class AuthCommands {
     if (!request.hasPerm()) {
       return Optional.of(AuthError.PERMISSION_NOT_GIVEN);
     }
-    Permission granted = request.getPerm();
-    if (granted.getKey().isEmpty()
-        || KeyRange.of(granted.getKey(), granted.getRangeEnd()).isEmpty()) {
+    Permission newPermission = request.getPerm();
+    if (newPermission.getKey().isEmpty()
+        || KeyRange.of(newPermission.getKey(), newPermission.getRangeEnd()).isEmpty()) {
       return Optional.of(AuthError.INVALID_MANAGEMENT);
     }
     Optional<Role> role = state.role(request.getName());
     if (role.isEmpty()) {
       return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
-    store(withPermission(granted, role.get()), batch);
-    return commitChange(nextRevision(), batch);
+    store(withPermission(newPermission, role.get()), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   /// Returns a copy of the role with the permission added. It replaces an existing permission for
   /// the same range, or is otherwise inserted after those with an equal or smaller key.
-  private static Role withPermission(Permission granted, Role role) {
+  private static Role withPermission(Permission newPermission, Role role) {
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
     int position = 0;
     while (position < permissions.size()
-        && KEY_ORDER.compare(permissions.get(position).getKey(), granted.getKey()) <= 0) {
-      if (matchesRange(granted.getKey(), granted.getRangeEnd(), permissions.get(position))) {
+        && KEY_ORDER.compare(permissions.get(position).getKey(), newPermission.getKey()) <= 0) {
+      if (matchesRange(
+          newPermission.getKey(), newPermission.getRangeEnd(), permissions.get(position))) {
         permissions.remove(position);
         break;
       }
       position++;
     }
-    permissions.add(position, granted);
+    permissions.add(position, newPermission);
     return role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build();
   }
 
@@ -332,12 +334,13 @@ public final class AuthCommands {
       return Optional.of(AuthError.ROLE_NOT_FOUND);
     }
     List<Permission> remaining = new ArrayList<>(role.get().getKeyPermissionList());
-    if (!remaining.removeIf(each -> matchesRange(request.getKey(), request.getRangeEnd(), each))) {
+    if (!remaining.removeIf(
+        candidate -> matchesRange(request.getKey(), request.getRangeEnd(), candidate))) {
       return Optional.of(AuthError.PERMISSION_NOT_GRANTED);
     }
     store(
         role.get().toBuilder().clearKeyPermission().addAllKeyPermission(remaining).build(), batch);
-    return commitChange(nextRevision(), batch);
+    return commitChange(statusWithNextRevision(), batch);
   }
 
   private static boolean matchesRange(ByteString key, ByteString rangeEnd, Permission permission) {
@@ -356,7 +359,7 @@ public final class AuthCommands {
     state = state.with(role);
   }
 
-  private AuthStatus nextRevision() {
+  private AuthStatus statusWithNextRevision() {
     return state.status().toBuilder().setRevision(state.revision() + 1).build();
   }
 

@@ -184,9 +184,9 @@ public final class AuthState {
       case RequiredAccess.Root() -> checkRoot(principal);
       case RequiredAccess.MembersOnly() -> Optional.of(AuthError.PERMISSION_DENIED);
       case RequiredAccess.ReadUser(var target) ->
-          nameOf(principal).equals(target) ? Optional.empty() : checkRoot(principal);
+          userName(principal).equals(target) ? Optional.empty() : checkRoot(principal);
       case RequiredAccess.ReadRole(var target) ->
-          user(nameOf(principal)).filter(user -> user.getRolesList().contains(target)).isPresent()
+          user(userName(principal)).filter(user -> user.getRolesList().contains(target)).isPresent()
               ? Optional.empty()
               : checkRoot(principal);
       case RequiredAccess.Keys(var accesses) -> checkPermissions(principal, accesses, leasedKeys);
@@ -196,12 +196,12 @@ public final class AuthState {
   }
 
   /// Returns the principal's name, which is empty for anonymous clients and for some certificates.
-  private static String nameOf(Principal principal) {
+  private static String userName(Principal principal) {
     return principal instanceof Principal.User(var name, var authRevision) ? name : "";
   }
 
   private Optional<AuthError> checkRoot(Principal principal) {
-    String name = nameOf(principal);
+    String name = userName(principal);
     if (name.isEmpty()) {
       return Optional.of(AuthError.USER_EMPTY);
     }
@@ -220,7 +220,7 @@ public final class AuthState {
     if (authRevision < revision()) {
       return Optional.of(AuthError.OLD_REVISION);
     }
-    Account account = accountOf(name);
+    Account account = getAccount(name);
     return account.isRoot() || allowsAll(account, accesses, leasedKeys)
         ? Optional.empty()
         : Optional.of(AuthError.PERMISSION_DENIED);
@@ -228,7 +228,7 @@ public final class AuthState {
 
   /// Returns a user's permissions. An unknown name comes from a certificate or from a deleted
   /// user's token.
-  private Account accountOf(String name) {
+  private Account getAccount(String name) {
     return accounts.getOrDefault(name, NO_PERMISSIONS);
   }
 
@@ -238,7 +238,7 @@ public final class AuthState {
     if (!(principal instanceof Principal.User(var name, var authRevision))) {
       return Optional.of(AuthError.USER_EMPTY);
     }
-    Account account = accountOf(name);
+    Account account = getAccount(name);
     boolean isCurrent = authRevision >= revision();
     if (account.isRoot()
         || leases.stream()
@@ -266,14 +266,14 @@ public final class AuthState {
       case KeyAccess.InRange(var accessType, var range) ->
           (accessType == AccessType.READ ? account.readable() : account.writable())
               .containsAll(range);
-      case KeyAccess.AttachToLease(var attached, var lease) ->
+      case KeyAccess.AttachToLease(var attachedKey, var lease) ->
           leasedKeys.allMatch(lease, key -> account.hasPermission(AccessType.WRITE, key));
     };
   }
 
   /// Returns whether a user's roles permit writing a key.
   public boolean canWrite(String user, ByteString key) {
-    Account account = accountOf(user);
+    Account account = getAccount(user);
     return account.isRoot() || account.hasPermission(AccessType.WRITE, key);
   }
 

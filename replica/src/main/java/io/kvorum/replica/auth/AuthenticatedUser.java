@@ -17,16 +17,16 @@ public record AuthenticatedUser(String user, Optional<ByteString> passwordHash, 
 
   public static AuthenticatedUser of(Principal.User user, AuthState state) {
     return new AuthenticatedUser(
-        user.name(), passwordHashOf(user.name(), state), user.authRevision() >= state.revision());
+        user.name(), findPasswordHash(user.name(), state), user.authRevision() >= state.revision());
   }
 
-  private static Optional<ByteString> passwordHashOf(String user, AuthState state) {
+  private static Optional<ByteString> findPasswordHash(String user, AuthState state) {
     return state.user(user).map(User::getPassword);
   }
 
   /// Returns the user, or empty if this authentication is no longer valid.
   public Optional<Principal> resolve(AuthState state) {
-    return passwordHashOf(user, state).equals(passwordHash)
+    return findPasswordHash(user, state).equals(passwordHash)
         ? Optional.of(new Principal.User(user, isCurrent ? state.revision() : STALE_REVISION))
         : Optional.empty();
   }

@@ -74,7 +74,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     return secret + "." + index;
   }
 
-  public static ByteString hashOf(String secret) {
+  public static ByteString hashSecret(String secret) {
     return UnsafeByteOperations.unsafeWrap(
         sha256().digest(secret.getBytes(StandardCharsets.UTF_8)));
   }
@@ -93,7 +93,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     if (index < 0) {
       return Optional.empty();
     }
-    IssuedToken issuedToken = bySecretHash.get(hashOf(token.substring(0, token.indexOf('.'))));
+    IssuedToken issuedToken = bySecretHash.get(hashSecret(token.substring(0, token.indexOf('.'))));
     long nowNanos = nanoClock.getAsLong();
     if (issuedToken == null || issuedToken.index != index || hasExpired(issuedToken, nowNanos)) {
       return Optional.empty();

@@ -12,7 +12,7 @@ public record ApiVersion(int major, int minor) implements Comparable<ApiVersion>
       Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
   /// Parses `major.minor.patch`. Returns empty if the string is malformed.
-  public static Optional<ApiVersion> of(String version) {
+  public static Optional<ApiVersion> parse(String version) {
     Matcher matcher = PATTERN.matcher(version);
     return matcher.matches()
         ? Optional.of(

@@ -29,10 +29,10 @@ public sealed interface ApplyResult {
   /// that responds to the client executes it. It sees the same state as the command did, which may
   /// be between two writes of the same transaction.
   ///
-  /// @param operation the zero-based index of the transaction operation, in response order and
+  /// @param operationIndex the zero-based index of the transaction operation, in response order and
   ///   including nested transactions; 0 if the command is not a transaction
   /// @param end the first change that is not visible to the read
-  record DeferredRead(int operation, RangeQuery query, Revision end) {}
+  record DeferredRead(int operationIndex, RangeQuery query, Revision end) {}
 
   /// The command was rejected and had no effect.
   record Rejected(Rejection rejection) implements ApplyResult {}

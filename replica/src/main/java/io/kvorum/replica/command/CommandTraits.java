@@ -38,11 +38,12 @@ public record CommandTraits(
     BlockedBy blockedBy,
     Effect effect,
     int featureLevel) {
-  private static final Map<CommandCase, CommandTraits> TABLE = new EnumMap<>(CommandCase.class);
+  private static final Map<CommandCase, CommandTraits> TRAITS_BY_COMMAND =
+      new EnumMap<>(CommandCase.class);
 
   static {
     for (CommandCase command : CommandCase.values()) {
-      TABLE.put(command, createTraits(command));
+      TRAITS_BY_COMMAND.put(command, createTraits(command));
     }
   }
 
@@ -86,37 +87,39 @@ public record CommandTraits(
 
   /// Returns the traits of a command type.
   public static CommandTraits of(CommandCase command) {
-    return Objects.requireNonNull(TABLE.get(command));
+    return Objects.requireNonNull(TRAITS_BY_COMMAND.get(command));
   }
 
   private static CommandTraits createTraits(CommandCase command) {
     return switch (command) {
-      case PUT -> etcd("Put", NORMAL, RETRY, ANY_ALARM, BOUNDED);
-      case DELETE_RANGE -> etcd("DeleteRange", NORMAL, RETRY, CORRUPT, RANGES);
-      case TXN -> etcd("Txn", NORMAL, RETRY, ANY_ALARM, RANGES);
-      case COMPACTION -> etcd("Compaction", RESERVED, RETRY, CORRUPT, BOUNDED);
-      case LEASE_GRANT -> etcd("LeaseGrant", NORMAL, RETRY, ANY_ALARM, BOUNDED);
-      case LEASE_REVOKE -> etcd("LeaseRevoke", RESERVED, RETRY, CORRUPT, REVOKES_LEASES);
-      case LEASE_EXPIRY -> internal(RESERVED, FAIL_FAST, CORRUPT, REVOKES_LEASES);
-      case LEASE_CHECKPOINTS -> etcd("LeaseCheckpoint", RESERVED, FAIL_FAST, NO_ALARM, BOUNDED);
-      case ALARM -> etcd("Alarm", RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case MEMBER_ATTRIBUTES -> etcd("ClusterMemberAttrSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case CLUSTER_VERSION -> etcd("ClusterVersionSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case MEMBER_CHANGE, MEMBER_ADDRESSES -> internal(RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case AUTH_CHANGE -> internal(RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case LOGIN -> etcd("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case PUT -> etcdCommand("Put", NORMAL, RETRY, ANY_ALARM, BOUNDED);
+      case DELETE_RANGE -> etcdCommand("DeleteRange", NORMAL, RETRY, CORRUPT, RANGES);
+      case TXN -> etcdCommand("Txn", NORMAL, RETRY, ANY_ALARM, RANGES);
+      case COMPACTION -> etcdCommand("Compaction", RESERVED, RETRY, CORRUPT, BOUNDED);
+      case LEASE_GRANT -> etcdCommand("LeaseGrant", NORMAL, RETRY, ANY_ALARM, BOUNDED);
+      case LEASE_REVOKE -> etcdCommand("LeaseRevoke", RESERVED, RETRY, CORRUPT, REVOKES_LEASES);
+      case LEASE_EXPIRY -> internalCommand(RESERVED, FAIL_FAST, CORRUPT, REVOKES_LEASES);
+      case LEASE_CHECKPOINTS ->
+          etcdCommand("LeaseCheckpoint", RESERVED, FAIL_FAST, NO_ALARM, BOUNDED);
+      case ALARM -> etcdCommand("Alarm", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case MEMBER_ATTRIBUTES ->
+          etcdCommand("ClusterMemberAttrSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case CLUSTER_VERSION -> etcdCommand("ClusterVersionSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case MEMBER_CHANGE, MEMBER_ADDRESSES -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case AUTH_CHANGE -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case LOGIN -> etcdCommand("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
       // Written by a newer build. The state machine stops the member.
-      case COMMAND_NOT_SET -> internal(NORMAL, FAIL_FAST, NO_ALARM, BOUNDED);
+      case COMMAND_NOT_SET -> internalCommand(NORMAL, FAIL_FAST, NO_ALARM, BOUNDED);
     };
   }
 
-  private static CommandTraits etcd(
+  private static CommandTraits etcdCommand(
       String name, Priority priority, RetryPolicy retryPolicy, BlockedBy blockedBy, Effect effect) {
     return new CommandTraits(
         Optional.of(name), priority, retryPolicy, blockedBy, effect, FeatureLevel.INITIAL);
   }
 
-  private static CommandTraits internal(
+  private static CommandTraits internalCommand(
       Priority priority, RetryPolicy retryPolicy, BlockedBy blockedBy, Effect effect) {
     return new CommandTraits(
         Optional.empty(), priority, retryPolicy, blockedBy, effect, FeatureLevel.INITIAL);

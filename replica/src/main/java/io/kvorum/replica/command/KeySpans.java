@@ -40,7 +40,7 @@ public final class KeySpans {
   }
 
   public boolean contains(ByteString key) {
-    if (isUnboundedFrom(key)) {
+    if (isInUnboundedSpan(key)) {
       return true;
     }
     Map.Entry<ByteString, ByteString> span = endByStart.floorEntry(key);
@@ -50,27 +50,27 @@ public final class KeySpans {
   /// Returns whether the set contains every key in a range. An empty range is contained only if its
   /// start key is.
   public boolean containsAll(KeyRange range) {
-    if (isUnboundedFrom(range.start())) {
+    if (isInUnboundedSpan(range.start())) {
       return true;
     }
     Map.Entry<ByteString, ByteString> span = endByStart.floorEntry(range.start());
     if (span == null || KEY_ORDER.compare(range.start(), span.getValue()) >= 0) {
       return false;
     }
-    return isUnboundedFrom(span.getValue())
+    return isInUnboundedSpan(span.getValue())
         || range.end().filter(end -> KEY_ORDER.compare(end, span.getValue()) <= 0).isPresent();
   }
 
-  private boolean isUnboundedFrom(ByteString key) {
+  private boolean isInUnboundedSpan(ByteString key) {
     return unboundedStart.isPresent() && KEY_ORDER.compare(key, unboundedStart.get()) >= 0;
   }
 
   /// Returns whether the set contains any of `keys`. Iterates over the smaller of the two.
-  public boolean containsAnyOf(NavigableSet<ByteString> keys) {
+  public boolean containsAny(NavigableSet<ByteString> keys) {
     if (keys.size() <= spanCount()) {
       return keys.stream().anyMatch(this::contains);
     }
-    if (isUnboundedFrom(keys.last())) {
+    if (isInUnboundedSpan(keys.last())) {
       return true;
     }
     for (Map.Entry<ByteString, ByteString> span : endByStart.entrySet()) {

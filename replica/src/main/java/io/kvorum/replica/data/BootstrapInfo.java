@@ -4,7 +4,7 @@ import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
@@ -50,12 +50,12 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
             .map(
                 urls ->
                     Member.newBuilder()
-                        .setId(MemberIds.ofInitialMember(urls, token).value())
+                        .setId(MemberIds.computeMemberId(urls, token).value())
                         .addAllPeerUrls(urls)
                         .build())
             .toList();
     long clusterId =
-        MemberIds.ofCluster(
+        MemberIds.computeClusterId(
             initialMembers.stream().map(member -> new MemberId(member.getId())).toList());
     return new BootstrapInfo(
         clusterId, findMemberId(name, cluster, initialMembers), initialMembers, Kind.NEW_CLUSTER);
@@ -81,14 +81,14 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
   /// the leader.
   void initialize(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
       throws IOException {
-    SnapshotMarker initialSnapshot =
+    SnapshotMetadata initialSnapshot =
         switch (kind) {
           case NEW_CLUSTER ->
-              new SnapshotMarker(BOOTSTRAP_ENTRY, ClusterState.configurationOf(members));
-          case EXISTING_CLUSTER -> new SnapshotMarker(EntryId.NONE, Configuration.EMPTY);
+              new SnapshotMetadata(BOOTSTRAP_ENTRY, ClusterState.toConfiguration(members));
+          case EXISTING_CLUSTER -> new SnapshotMetadata(EntryId.NONE, Configuration.EMPTY);
         };
     SegmentedLog.create(
-        DirectoryFiles.at(directory.wal()),
+        DirectoryFiles.openDirectory(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
         initialSnapshot);

@@ -90,12 +90,12 @@ public final class DataDirectory implements AutoCloseable {
         throw failure;
       }
     } catch (IOException e) {
-      throw unusable(dataDirectory, e);
+      throw wrapIoException(dataDirectory, e);
     }
   }
 
   /// Wraps an I/O error that occurred while accessing the data directory.
-  public static DataDirectoryException unusable(Path dataDirectory, IOException cause) {
+  public static DataDirectoryException wrapIoException(Path dataDirectory, IOException cause) {
     return new DataDirectoryException("cannot use data directory " + dataDirectory, cause);
   }
 
@@ -148,7 +148,7 @@ public final class DataDirectory implements AutoCloseable {
   /// Durably creates a log directory and its [#ETCD_GUARD_FILE] if they do not exist.
   private static void createEtcdGuardFile(Path wal) throws IOException {
     if (!Files.exists(wal.resolve(ETCD_GUARD_FILE))) {
-      DirectoryFiles files = DirectoryFiles.at(wal);
+      DirectoryFiles files = DirectoryFiles.openDirectory(wal);
       files.create(ETCD_GUARD_FILE).close();
       files.forceDirectory();
     }
@@ -168,10 +168,10 @@ public final class DataDirectory implements AutoCloseable {
   /// bootstrapping would delete it.
   private static void requireDirectories(Path wal, Path memberDirectory)
       throws DataDirectoryException {
-    for (Path required : List.of(wal, database(memberDirectory))) {
-      if (Files.exists(required) && !Files.isDirectory(required)) {
+    for (Path requiredPath : List.of(wal, database(memberDirectory))) {
+      if (Files.exists(requiredPath) && !Files.isDirectory(requiredPath)) {
         throw new DataDirectoryException(
-            "data directory cannot be used: " + required + " is not a directory");
+            "data directory cannot be used: " + requiredPath + " is not a directory");
       }
     }
   }
@@ -186,11 +186,11 @@ public final class DataDirectory implements AutoCloseable {
       log.atWarn().log("data directory was only partially initialized; reinitializing it");
       return;
     }
-    for (Path required : List.of(wal, database(memberDirectory))) {
-      if (hasEntries(required)) {
+    for (Path requiredPath : List.of(wal, database(memberDirectory))) {
+      if (hasEntries(requiredPath)) {
         throw new DataDirectoryException(
             "data directory has "
-                + required
+                + requiredPath
                 + " but no identity file; it is corrupt or belongs to another application");
       }
     }
@@ -198,11 +198,11 @@ public final class DataDirectory implements AutoCloseable {
 
   private static void requireLogAndDatabase(DataDirectory directory)
       throws IOException, DataDirectoryException {
-    for (Path required : List.of(directory.wal(), directory.database())) {
-      if (!hasEntries(required)) {
+    for (Path requiredPath : List.of(directory.wal(), directory.database())) {
+      if (!hasEntries(requiredPath)) {
         throw new DataDirectoryException(
             "data directory is incomplete: "
-                + required
+                + requiredPath
                 + " is missing or empty; a member that has lost its log or state must be removed from"
                 + " the cluster and re-added");
       }
@@ -260,7 +260,7 @@ public final class DataDirectory implements AutoCloseable {
       throw e;
     }
     channel.close();
-    throw inUse(file);
+    throw inUseException(file);
   }
 
   /// Acquires a shared lock, which does not require write permission, until the channel is closed.
@@ -268,14 +268,14 @@ public final class DataDirectory implements AutoCloseable {
       throws IOException, DataDirectoryException {
     try {
       if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
-        throw inUse(file);
+        throw inUseException(file);
       }
     } catch (OverlappingFileLockException e) {
-      throw inUse(file);
+      throw inUseException(file);
     }
   }
 
-  private static DataDirectoryException inUse(Path file) {
+  private static DataDirectoryException inUseException(Path file) {
     return new DataDirectoryException(
         "data directory is in use by another process: cannot lock " + file.toAbsolutePath());
   }
@@ -337,7 +337,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Returns the path for the database of the snapshot at `index`.
-  Path databaseAt(long index) {
+  Path databaseForSnapshot(long index) {
     return memberDirectory.resolve(String.format(Locale.ROOT, "%s-%016x", DATABASE, index));
   }
 

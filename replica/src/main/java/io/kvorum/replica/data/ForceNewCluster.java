@@ -35,18 +35,18 @@ final class ForceNewCluster {
 
   /// Durably appends the entry and logs a warning.
   ///
-  /// @param stored the cluster state at the applied index
+  /// @param storedState the cluster state at the applied index
   /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
   /// @throws DataDirectoryException if the member has no data to start a cluster from
   static void apply(
-      OpenedLog openedLog, StoreIdentity identity, ClusterState stored, List<String> peerUrls)
+      OpenedLog openedLog, StoreIdentity identity, ClusterState storedState, List<String> peerUrls)
       throws IOException, DataDirectoryException {
-    RecoveredLog recovered = openedLog.recovered();
+    RecoveredLog recovered = openedLog.recoveredLog();
     Persist entry = buildWrite(recovered, identity, peerUrls);
     log.atWarn()
         .addKeyValue("cluster-id", Long.toHexString(identity.clusterId()))
         .addKeyValue("local-member-id", identity.memberId())
-        .addKeyValue("removed-members", otherMembers(identity.memberId(), stored))
+        .addKeyValue("removed-members", otherMembers(identity.memberId(), storedState))
         .addKeyValue("commit-index", recovered.hardState().commitIndex())
         .addKeyValue("last-index", recovered.lastIndex())
         .log(
@@ -87,8 +87,8 @@ final class ForceNewCluster {
         Optional.empty());
   }
 
-  private static List<MemberId> otherMembers(MemberId self, ClusterState stored) {
-    return stored.membership().getMembersList().stream()
+  private static List<MemberId> otherMembers(MemberId self, ClusterState storedState) {
+    return storedState.membership().getMembersList().stream()
         .map(member -> new MemberId(member.getId()))
         .filter(member -> !member.equals(self))
         .toList();

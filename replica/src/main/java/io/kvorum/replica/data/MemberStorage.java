@@ -97,7 +97,7 @@ public record MemberStorage(
         | StorageException e) {
       throw new DataDirectoryException(e);
     } catch (IOException e) {
-      throw DataDirectory.unusable(directory.path(), e);
+      throw DataDirectory.wrapIoException(directory.path(), e);
     }
   }
 
@@ -107,12 +107,12 @@ public record MemberStorage(
       DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataDirectoryException {
     SnapshotFiles snapshotFiles = SnapshotFiles.open(directory);
-    try (StateAndLog opened =
-        StateAndLog.open(directory, snapshotFiles, storeOptions, options.log())) {
+    try (StoreAndLog storeAndLog =
+        StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log())) {
       ForceNewCluster.apply(
-          opened.openedLog(),
+          storeAndLog.openedLog(),
           directory.identity(),
-          loadClusterState(opened.store(), options),
+          loadClusterState(storeAndLog.store(), options),
           options.forceNewCluster().orElseThrow());
     }
   }
@@ -122,12 +122,14 @@ public record MemberStorage(
       throws IOException, DataDirectoryException {
     KnownPeers knownPeers =
         KnownPeers.open(
-            DirectoryFiles.at(directory.knownPeersDirectory()), directory.identity().storeUuid());
+            DirectoryFiles.openDirectory(directory.knownPeersDirectory()),
+            directory.identity().storeUuid());
     SnapshotFiles snapshotFiles = SnapshotFiles.open(directory);
-    StateAndLog opened = StateAndLog.open(directory, snapshotFiles, storeOptions, options.log());
+    StoreAndLog storeAndLog =
+        StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log());
     try {
       snapshotFiles.deleteObsolete();
-      MvccStore store = opened.store();
+      MvccStore store = storeAndLog.store();
       ClusterState.backupFingerprint(store::meta)
           .ifPresent(
               fingerprint ->
@@ -140,9 +142,9 @@ public record MemberStorage(
           new StoreSnapshots(store, directory, snapshotFiles),
           store,
           loadClusterState(store, options).configurationAt(store.appliedIndex()),
-          opened.openedLog());
+          storeAndLog.openedLog());
     } catch (Throwable failure) {
-      try (opened) {
+      try (storeAndLog) {
         throw failure;
       }
     }
@@ -163,7 +165,7 @@ public record MemberStorage(
       throws DataDirectoryException {
     ApiVersion localVersion = options.version();
     Optional<ApiVersion> clusterVersion =
-        state.version().flatMap(stored -> ApiVersion.of(stored.getClusterVersion()));
+        state.version().flatMap(stored -> ApiVersion.parse(stored.getClusterVersion()));
     if (clusterVersion.filter(version -> version.compareTo(localVersion) > 0).isPresent()) {
       throw new DataDirectoryException(
           "cluster cannot be downgraded: cluster version is %s, but this member supports %s"
@@ -178,7 +180,7 @@ public record MemberStorage(
         identity.clusterId(),
         identity.memberId(),
         identity.storeUuid(),
-        openedLog.recovered().bootEpoch(),
+        openedLog.recoveredLog().bootEpoch(),
         ClusterState.backupFingerprint(store::meta));
   }
 
@@ -194,11 +196,11 @@ public record MemberStorage(
 
   /// Returns whether this is the first start with this data directory.
   public boolean isFirstBoot() {
-    return openedLog.recovered().bootEpoch() == 1;
+    return openedLog.recoveredLog().bootEpoch() == 1;
   }
 
   /// Returns the last applied entry and the configuration at that entry.
-  public AppliedState applied() {
+  public AppliedState appliedState() {
     return new AppliedState(new EntryId(store.appliedTerm(), store.appliedIndex()), configuration);
   }
 

@@ -59,15 +59,15 @@ public final class RestoreStagingArea implements AutoCloseable {
       throw new DataDirectoryException("wal-dir \"" + logDirectory.get() + "\" exists");
     }
     PrivateFiles.createDirectories(staging);
-    RestoreStagingArea opened =
+    RestoreStagingArea stagingArea =
         new RestoreStagingArea(
             dataDirectory, logDirectory, DataDirectory.lock(staging.resolve("LOCK")), isNew);
     try {
-      opened.deleteFiles();
+      stagingArea.deleteFiles();
       PrivateFiles.writeString(staging.resolve(MARKER), UUID.randomUUID().toString());
-      return opened;
+      return stagingArea;
     } catch (Throwable failure) {
-      opened.close();
+      stagingArea.close();
       throw failure;
     }
   }
@@ -87,12 +87,12 @@ public final class RestoreStagingArea implements AutoCloseable {
   /// `staging`.
   private static boolean isAvailable(Path logDirectory, Path staging) throws IOException {
     Path marker = staging.resolve(MARKER);
-    Path copy = logDirectory.resolve(NAME);
+    Path logMarker = logDirectory.resolve(NAME);
     return !Files.exists(logDirectory)
         || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD_FILE))
         || (Files.exists(marker)
-            && Files.exists(copy)
-            && Files.readString(marker).equals(Files.readString(copy)));
+            && Files.exists(logMarker)
+            && Files.readString(marker).equals(Files.readString(logMarker)));
   }
 
   /// Returns the staged data directory for the restore to populate.

@@ -33,17 +33,17 @@ public final class SnapshotFiles {
   /// Returns the complete snapshots newer than `appliedIndex`, ordered by index.
   List<EntryId> receivedAfter(long appliedIndex) throws IOException {
     return snapshotDirectory.received().stream()
-        .filter(last -> last.index() > appliedIndex)
+        .filter(lastEntry -> lastEntry.index() > appliedIndex)
         .toList();
   }
 
   /// Durably makes a complete snapshot the current state, and returns its database path.
-  Path moveIntoPlace(EntryId last) throws IOException {
+  Path moveIntoPlace(EntryId lastEntry) throws IOException {
     Path received =
         snapshotDirectory
-            .received(last)
-            .orElseThrow(() -> new IOException("snapshot at " + last + " is missing"));
-    Path database = directory.databaseAt(last.index());
+            .received(lastEntry)
+            .orElseThrow(() -> new IOException("snapshot at " + lastEntry + " is missing"));
+    Path database = directory.databaseForSnapshot(lastEntry.index());
     Files.move(received, database, StandardCopyOption.ATOMIC_MOVE);
     directory.syncDatabases();
     DataDirectory.syncDirectory(directory.snapshots());
@@ -55,8 +55,8 @@ public final class SnapshotFiles {
   void deleteObsolete() throws IOException {
     snapshotDirectory.deleteReceivedUpTo(Long.MAX_VALUE);
     List<Path> databases = directory.databases();
-    for (Path replaced : databases.subList(0, databases.size() - 1)) {
-      SnapshotDirectory.deleteTree(replaced);
+    for (Path obsoleteDatabase : databases.subList(0, databases.size() - 1)) {
+      SnapshotDirectory.deleteTree(obsoleteDatabase);
     }
   }
 }

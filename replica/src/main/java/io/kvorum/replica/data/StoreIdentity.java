@@ -68,7 +68,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     String content = Files.readString(file, StandardCharsets.UTF_8);
     checkFormat(file, content);
     List<String> values = parseValues(content);
-    if (values.size() != KEYS.size() || !values.getLast().equals(checksumOf(content))) {
+    if (values.size() != KEYS.size() || !values.getLast().equals(computeChecksum(content))) {
       throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
     }
     try {
@@ -88,11 +88,11 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   /// Rejects an unsupported format. The format line comes first and is checked first, so later
   /// versions are free to change the rest.
   private static void checkFormat(Path file, String content) throws DataDirectoryException {
-    String first = content.lines().findFirst().orElse("");
-    if (!first.startsWith("format=")) {
+    String firstLine = content.lines().findFirst().orElse("");
+    if (!firstLine.startsWith("format=")) {
       throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
     }
-    String format = first.substring("format=".length());
+    String format = firstLine.substring("format=".length());
     if (!format.equals(Integer.toString(FORMAT))) {
       throw new DataDirectoryException(
           "data directory has format " + format + ", this version reads format " + FORMAT);
@@ -101,18 +101,18 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
 
   private static List<String> parseValues(String content) {
     List<String> values = new ArrayList<>();
-    int expected = 0;
+    int keyIndex = 0;
     for (String line : content.lines().toList()) {
-      if (expected == KEYS.size() || !line.startsWith(KEYS.get(expected) + "=")) {
+      if (keyIndex == KEYS.size() || !line.startsWith(KEYS.get(keyIndex) + "=")) {
         return List.of();
       }
-      values.add(line.substring(KEYS.get(expected).length() + 1));
-      expected++;
+      values.add(line.substring(KEYS.get(keyIndex).length() + 1));
+      keyIndex++;
     }
     return values;
   }
 
-  private static String checksumOf(String content) {
+  private static String computeChecksum(String content) {
     int end = content.indexOf("crc32c=");
     CRC32C crc = new CRC32C();
     crc.update(content.substring(0, Math.max(end, 0)).getBytes(StandardCharsets.UTF_8));
@@ -124,7 +124,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
         "format=%d\ncluster-id=%s\nmember-id=%s\nstore-uuid=%s\nstate=%s\n"
             .formatted(
                 FORMAT, Long.toHexString(clusterId), memberId.toString(), storeUuid, state.value);
-    return body + "crc32c=" + checksumOf(body + "crc32c=") + "\n";
+    return body + "crc32c=" + computeChecksum(body + "crc32c=") + "\n";
   }
 
   /// Atomically and durably replaces the file in `directory`: writes and fsyncs a temporary file,

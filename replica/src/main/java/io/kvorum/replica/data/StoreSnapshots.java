@@ -6,7 +6,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.snapshot.SnapshotDirectory;
 import io.kvorum.raft.snapshot.SnapshotStore;
 import io.kvorum.replica.state.ClusterState;
@@ -37,10 +37,10 @@ public final class StoreSnapshots implements SnapshotStore {
   }
 
   @Override
-  public SnapshotMarker checkpoint(Path path) throws IOException {
+  public SnapshotMetadata checkpoint(Path path) throws IOException {
     try {
       store.checkpoint(path);
-      return markerOf(CheckpointMetadata.inspect(path, directory.tempDirectory()));
+      return toSnapshotMetadata(CheckpointMetadata.inspect(path, directory.tempDirectory()));
     } catch (StoreOpenException | StorageException e) {
       store.onCheckpointFailure(e);
       throw new IOException(e);
@@ -57,26 +57,26 @@ public final class StoreSnapshots implements SnapshotStore {
   }
 
   @Override
-  public void verify(Path path, SnapshotMarker marker) throws IOException {
-    SnapshotMarker actual;
+  public void verify(Path path, SnapshotMetadata expected) throws IOException {
+    SnapshotMetadata actual;
     try {
-      actual = markerOf(CheckpointMetadata.verify(path, directory.tempDirectory()));
+      actual = toSnapshotMetadata(CheckpointMetadata.verify(path, directory.tempDirectory()));
     } catch (StoreOpenException | StorageException | InvariantViolationException e) {
       throw new IOException("invalid snapshot: " + e.getMessage(), e);
     }
-    if (!actual.equals(marker)) {
+    if (!actual.equals(expected)) {
       throw new IOException(
           "snapshot metadata mismatch: found %s with members %s, expected %s with %s"
               .formatted(
                   actual.id(),
                   actual.configuration().members(),
-                  marker.id(),
-                  marker.configuration().members()));
+                  expected.id(),
+                  expected.configuration().members()));
     }
   }
 
-  private static SnapshotMarker markerOf(CheckpointMetadata metadata) {
-    return new SnapshotMarker(
+  private static SnapshotMetadata toSnapshotMetadata(CheckpointMetadata metadata) {
+    return new SnapshotMetadata(
         new EntryId(metadata.appliedTerm(), metadata.appliedIndex()),
         ClusterState.load(metadata::find).configurationAt(metadata.appliedIndex()));
   }
@@ -92,24 +92,24 @@ public final class StoreSnapshots implements SnapshotStore {
   }
 
   /// Replaces the state of the store with a received snapshot.
-  public void install(SnapshotMarker snapshot) {
+  public void install(SnapshotMetadata snapshot) {
     try {
-      Path replaced = directory.database();
+      Path oldDatabase = directory.database();
       Path database = files.moveIntoPlace(snapshot.id());
-      var closed = store.install(database);
+      var oldDatabaseClosed = store.install(database);
       log.atInfo()
           .addKeyValue("entry", snapshot.id())
           .addKeyValue("revision", store.currentRevision())
           .log("installed snapshot");
-      var unused = closed.thenRun(() -> delete(replaced));
+      var unused = oldDatabaseClosed.thenRun(() -> delete(oldDatabase));
     } catch (IOException e) {
       throw new UncheckedIOException("failed to install snapshot at " + snapshot.id(), e);
     }
   }
 
-  private static void delete(Path replaced) {
+  private static void delete(Path oldDatabase) {
     try {
-      SnapshotDirectory.deleteTree(replaced);
+      SnapshotDirectory.deleteTree(oldDatabase);
     } catch (IOException e) {
       log.atWarn().setCause(e).log("failed to delete the database replaced by a snapshot");
     }

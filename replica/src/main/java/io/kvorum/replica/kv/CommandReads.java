@@ -41,7 +41,7 @@ final class CommandReads {
     }
     if (query.range().isSingleKey() && inlineBytes <= MAX_INLINE_BYTES) {
       RangeResult result = txn.range(query, revision);
-      if (result.kvs().stream().allMatch(this::fits)) {
+      if (result.kvs().stream().allMatch(this::tryInline)) {
         return Optional.of(result);
       }
     }
@@ -57,7 +57,7 @@ final class CommandReads {
     if (responseMode == ApplyContext.ResponseMode.DISCARDED || previous.isEmpty()) {
       return Optional.empty();
     }
-    if (fits(previous.get())) {
+    if (tryInline(previous.get())) {
       return previous;
     }
     KeyRange key = KeyRange.single(previous.get().key());
@@ -66,7 +66,7 @@ final class CommandReads {
   }
 
   /// Adds a key-value to the inline byte count and returns whether it fits.
-  private boolean fits(KeyValue kv) {
+  private boolean tryInline(KeyValue kv) {
     inlineBytes += (long) kv.key().size() + kv.value().size();
     return inlineBytes <= MAX_INLINE_BYTES;
   }

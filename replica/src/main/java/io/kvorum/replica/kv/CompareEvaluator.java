@@ -15,14 +15,14 @@ public final class CompareEvaluator {
   /// Returns whether the stored key-value satisfies the compare. If the operand does not match the
   /// target, 0 or an empty value is used. An unknown target compares as equal, and an unknown
   /// operator always succeeds.
-  public static boolean matches(Compare compare, KeyValue stored) {
+  public static boolean matches(Compare compare, KeyValue kv) {
     int order =
         switch (compare.getTarget()) {
-          case VERSION -> Long.compare(stored.version(), compare.getVersion());
-          case CREATE -> Long.compare(stored.createRevision(), compare.getCreateRevision());
-          case MOD -> Long.compare(stored.modRevision(), compare.getModRevision());
-          case LEASE -> Long.compare(stored.lease(), compare.getLease());
-          case VALUE -> KEY_ORDER.compare(stored.value(), compare.getValue());
+          case VERSION -> Long.compare(kv.version(), compare.getVersion());
+          case CREATE -> Long.compare(kv.createRevision(), compare.getCreateRevision());
+          case MOD -> Long.compare(kv.modRevision(), compare.getModRevision());
+          case LEASE -> Long.compare(kv.lease(), compare.getLease());
+          case VALUE -> KEY_ORDER.compare(kv.value(), compare.getValue());
           case UNRECOGNIZED -> 0;
         };
     return matches(compare, order);

@@ -75,13 +75,13 @@ final class CompareSweep {
               compare.getLease()));
     }
 
-    static Operand of(CompareTarget target, KeyValue stored) {
+    static Operand of(CompareTarget target, KeyValue kv) {
       return switch (target) {
-        case VERSION -> new Operand(stored.version(), ByteString.EMPTY);
-        case CREATE -> new Operand(stored.createRevision(), ByteString.EMPTY);
-        case MOD -> new Operand(stored.modRevision(), ByteString.EMPTY);
-        case LEASE -> new Operand(stored.lease(), ByteString.EMPTY);
-        case VALUE -> new Operand(0, stored.value());
+        case VERSION -> new Operand(kv.version(), ByteString.EMPTY);
+        case CREATE -> new Operand(kv.createRevision(), ByteString.EMPTY);
+        case MOD -> new Operand(kv.modRevision(), ByteString.EMPTY);
+        case LEASE -> new Operand(kv.lease(), ByteString.EMPTY);
+        case VALUE -> new Operand(0, kv.value());
         case UNRECOGNIZED -> new Operand(0, ByteString.EMPTY);
       };
     }
@@ -123,13 +123,13 @@ final class CompareSweep {
   private void scan(RangeCursor cursor, Deque<RangeCompare> pending, Runnable yieldHook) {
     while (!cursor.isExhausted() && !(pending.isEmpty() && active.isEmpty())) {
       yieldHook.run();
-      for (KeyValue stored : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
-        advanceTo(stored.key(), pending);
-        active.forEach((group, buckets) -> test(stored, group.target(), buckets));
+      for (KeyValue kv : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
+        advanceTo(kv.key(), pending);
+        active.forEach((group, buckets) -> evaluate(kv, group.target(), buckets));
       }
       active.values().removeIf(Map::isEmpty);
     }
-    pending.forEach(this::testMissing);
+    pending.forEach(this::evaluateMissingKey);
     active.clear();
     byEnd.clear();
   }
@@ -143,7 +143,7 @@ final class CompareSweep {
       if (next.range().contains(key)) {
         activate(next);
       } else {
-        testMissing(next);
+        evaluateMissingKey(next);
       }
     }
   }
@@ -171,29 +171,29 @@ final class CompareSweep {
     }
   }
 
-  private void test(KeyValue stored, CompareTarget target, NavigableMap<Operand, Bucket> buckets) {
-    while (!buckets.isEmpty() && failIfMismatched(buckets.firstEntry().getValue(), stored)) {
+  private void evaluate(KeyValue kv, CompareTarget target, NavigableMap<Operand, Bucket> buckets) {
+    while (!buckets.isEmpty() && failIfMismatched(buckets.firstEntry().getValue(), kv)) {
       buckets.pollFirstEntry();
     }
-    while (!buckets.isEmpty() && failIfMismatched(buckets.lastEntry().getValue(), stored)) {
+    while (!buckets.isEmpty() && failIfMismatched(buckets.lastEntry().getValue(), kv)) {
       buckets.pollLastEntry();
     }
-    Operand actual = Operand.of(target, stored);
-    if (failIfMismatched(buckets.get(actual), stored)) {
+    Operand actual = Operand.of(target, kv);
+    if (failIfMismatched(buckets.get(actual), kv)) {
       buckets.remove(actual);
     }
   }
 
   /// Marks the bucket's compares as failed if the key does not satisfy them.
-  private boolean failIfMismatched(@Nullable Bucket bucket, KeyValue stored) {
-    if (bucket == null || CompareEvaluator.matches(bucket.representative(), stored)) {
+  private boolean failIfMismatched(@Nullable Bucket bucket, KeyValue kv) {
+    if (bucket == null || CompareEvaluator.matches(bucket.representative(), kv)) {
       return false;
     }
     failed.addAll(bucket.compares());
     return true;
   }
 
-  private void testMissing(RangeCompare entry) {
+  private void evaluateMissingKey(RangeCompare entry) {
     if (!CompareEvaluator.matchesMissingKey(entry.compare())) {
       failed.add(entry.compare());
     }

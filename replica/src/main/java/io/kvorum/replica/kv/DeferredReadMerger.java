@@ -12,7 +12,7 @@ import java.util.Optional;
 /// single response, whose operations must be visited in order.
 public final class DeferredReadMerger {
   private final Map<Integer, RangeResponse> results;
-  private int operation;
+  private int operationIndex;
 
   /// @param results the results, keyed by operation index as defined by [ApplyResult.DeferredRead]
   public DeferredReadMerger(Map<Integer, RangeResponse> results) {
@@ -59,6 +59,6 @@ public final class DeferredReadMerger {
   }
 
   private Optional<RangeResponse> next() {
-    return Optional.ofNullable(results.get(operation++));
+    return Optional.ofNullable(results.get(operationIndex++));
   }
 }

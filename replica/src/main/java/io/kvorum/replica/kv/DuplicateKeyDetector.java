@@ -40,12 +40,12 @@ final class DuplicateKeyDetector {
   /// Returns whether the transaction modifies a key twice. This method recurses, so the caller must
   /// have checked the nesting depth ([RequestValidator#MAX_TXN_DEPTH]).
   static boolean hasDuplicates(TxnRequest transaction) {
-    return writeSetOf(transaction.getSuccessList()).isEmpty()
-        || writeSetOf(transaction.getFailureList()).isEmpty();
+    return computeWriteSet(transaction.getSuccessList()).isEmpty()
+        || computeWriteSet(transaction.getFailureList()).isEmpty();
   }
 
   /// Returns the write set of a list, or empty if the list contains a conflict.
-  private static Optional<WriteSet> writeSetOf(List<RequestOp> operations) {
+  private static Optional<WriteSet> computeWriteSet(List<RequestOp> operations) {
     WriteSet writes = WriteSet.empty();
     for (RequestOp operation : operations) {
       if (operation.hasRequestDeleteRange()) {
@@ -55,7 +55,7 @@ final class DuplicateKeyDetector {
     }
     for (RequestOp operation : operations) {
       if (operation.hasRequestTxn()) {
-        Optional<WriteSet> merged = withNested(writes, operation.getRequestTxn());
+        Optional<WriteSet> merged = mergeNested(writes, operation.getRequestTxn());
         if (merged.isEmpty()) {
           return Optional.empty();
         }
@@ -73,9 +73,9 @@ final class DuplicateKeyDetector {
     return Optional.of(writes);
   }
 
-  private static Optional<WriteSet> withNested(WriteSet preceding, TxnRequest nested) {
-    Optional<WriteSet> success = writeSetOf(nested.getSuccessList());
-    Optional<WriteSet> failure = writeSetOf(nested.getFailureList());
+  private static Optional<WriteSet> mergeNested(WriteSet preceding, TxnRequest nested) {
+    Optional<WriteSet> success = computeWriteSet(nested.getSuccessList());
+    Optional<WriteSet> failure = computeWriteSet(nested.getFailureList());
     if (success.isEmpty()
         || failure.isEmpty()
         || hasConflict(preceding, success.get())
@@ -88,11 +88,10 @@ final class DuplicateKeyDetector {
   /// Returns whether a put in a nested branch conflicts with a delete in the enclosing list or with
   /// a write by an earlier nested transaction.
   private static boolean hasConflict(WriteSet preceding, WriteSet branch) {
-    return preceding.deletes.containsAnyOf(branch.puts)
-        || haveCommonKey(preceding.puts, branch.puts);
+    return preceding.deletes.containsAny(branch.puts) || intersects(preceding.puts, branch.puts);
   }
 
-  private static boolean haveCommonKey(NavigableSet<ByteString> a, NavigableSet<ByteString> b) {
+  private static boolean intersects(NavigableSet<ByteString> a, NavigableSet<ByteString> b) {
     return a.size() <= b.size()
         ? a.stream().anyMatch(b::contains)
         : b.stream().anyMatch(a::contains);

@@ -34,7 +34,7 @@ public final class KvCommands {
   }
 
   public ApplyResult put(PutRequest request, ApplyContext applyContext) {
-    WriteTxn txn = applyContext.batch().write();
+    WriteTxn txn = applyContext.batch().beginWrite();
     Optional<Rejection> rejection = check(request, txn);
     if (rejection.isPresent()) {
       txn.end();
@@ -46,7 +46,7 @@ public final class KvCommands {
   }
 
   public ApplyResult deleteRange(DeleteRangeRequest request, ApplyContext applyContext) {
-    WriteTxn txn = applyContext.batch().write();
+    WriteTxn txn = applyContext.batch().beginWrite();
     CommandReads reads = new CommandReads(txn, applyContext.responseMode());
     DeleteRangeResponse.Builder response = deleteRange(request, txn, reads);
     return new ApplyResult.Applied(response.build(), txn.end(), reads.deferredReads());
@@ -96,12 +96,12 @@ public final class KvCommands {
         lease = existing.map(KeyValue::lease).orElse(0L);
       }
     }
-    Revision change = txn.readBound(0);
+    Revision changeRevision = txn.readBound(0);
     Optional<KeyValue> previous = txn.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder();
     if (request.getPrevKv()) {
       reads
-          .capturePrevKv(previous, change)
+          .capturePrevKv(previous, changeRevision)
           .ifPresent(kv -> response.setPrevKv(RangeConverter.toProto(kv)));
     }
     reads.nextOperation();

@@ -30,7 +30,7 @@ public final class LargeCommands {
               ? isLarge(command.getTxn(), batch)
               : isLarge(command.getDeleteRange(), batch);
       case REVOKES_LEASES ->
-          leasesRevokedBy(command).stream()
+          revokedLeases(command).stream()
               .anyMatch(lease -> batch.hasAttachedKeys(lease.value(), LARGE_KEY_COUNT));
     };
   }
@@ -58,7 +58,7 @@ public final class LargeCommands {
 
   /// Returns the leases listed in a command with the `REVOKES_LEASES` effect. The command revokes
   /// all of them, except those revoked and granted again in the meantime.
-  public static List<LeaseId> leasesRevokedBy(LogCommand command) {
+  public static List<LeaseId> revokedLeases(LogCommand command) {
     return command.hasLeaseRevoke()
         ? List.of(new LeaseId(command.getLeaseRevoke().getID()))
         : command.getLeaseExpiry().getLeasesList().stream()

@@ -23,13 +23,13 @@ public final class RangeConverter {
     return new RangeQuery(
         KeyRange.of(request.getKey(), request.getRangeEnd()),
         request.getLimit(),
-        order(request.getSortOrder()),
-        target(request.getSortTarget()),
+        toSortOrder(request.getSortOrder()),
+        toSortTarget(request.getSortTarget()),
         request.getMinModRevision(),
         request.getMaxModRevision(),
         request.getMinCreateRevision(),
         request.getMaxCreateRevision(),
-        projection(request));
+        toProjection(request));
   }
 
   /// Converts a range result to an API response without a header.
@@ -64,14 +64,14 @@ public final class RangeConverter {
     out.writeMessage(RangeResponse.KVS_FIELD_NUMBER, toProto(kv));
   }
 
-  private static Projection projection(RangeRequest request) {
+  private static Projection toProjection(RangeRequest request) {
     if (request.getCountOnly()) {
       return Projection.COUNT_ONLY;
     }
     return request.getKeysOnly() ? Projection.KEYS_ONLY : Projection.FULL;
   }
 
-  private static SortOrder order(RangeRequest.SortOrder order) {
+  private static SortOrder toSortOrder(RangeRequest.SortOrder order) {
     return switch (order) {
       case NONE, UNRECOGNIZED -> SortOrder.NONE;
       case ASCEND -> SortOrder.ASCEND;
@@ -79,7 +79,7 @@ public final class RangeConverter {
     };
   }
 
-  private static SortTarget target(RangeRequest.SortTarget target) {
+  private static SortTarget toSortTarget(RangeRequest.SortTarget target) {
     return switch (target) {
       case KEY, UNRECOGNIZED -> SortTarget.KEY;
       case VERSION -> SortTarget.VERSION;

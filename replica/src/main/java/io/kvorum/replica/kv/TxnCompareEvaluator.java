@@ -46,10 +46,10 @@ public final class TxnCompareEvaluator {
   /// Returns whether the compares of a read-only transaction succeed against a pinned read view.
   ///
   /// @param yieldHook see the constructor
-  public static boolean evaluateAt(ReadView state, TxnRequest txn, Runnable yieldHook) {
+  public static boolean evaluateAt(ReadView view, TxnRequest txn, Runnable yieldHook) {
     Function<ByteString, Optional<KeyValue>> lookup =
-        key -> state.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
-    return new TxnCompareEvaluator(txn, lookup, state::cursor, yieldHook)
+        key -> view.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
+    return new TxnCompareEvaluator(txn, lookup, view::cursor, yieldHook)
         .allMatch(txn.getCompareList());
   }
 
@@ -73,7 +73,7 @@ public final class TxnCompareEvaluator {
     yieldHook.run();
     return lookup
         .apply(compare.getKey())
-        .map(stored -> CompareEvaluator.matches(compare, stored))
+        .map(kv -> CompareEvaluator.matches(compare, kv))
         .orElseGet(() -> CompareEvaluator.matchesMissingKey(compare));
   }
 

@@ -21,15 +21,15 @@ public final class WatchRequests {
         request.getWatchId() == 0
             ? new CreateWatchRequest.WatcherId.Auto()
             : new CreateWatchRequest.WatcherId.Explicit(request.getWatchId()),
-        range(request),
+        toKeyRange(request),
         request.getStartRevision() == 0
             ? new CreateWatchRequest.Start.Now()
             : new CreateWatchRequest.Start.At(request.getStartRevision()),
-        options(request));
+        toOptions(request));
   }
 
   /// Copies the bounds, because slices would retain the entire request.
-  private static KeyRange range(WatchCreateRequest request) {
+  private static KeyRange toKeyRange(WatchCreateRequest request) {
     ByteString key = request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
     return KeyRange.of(copy(key), copy(request.getRangeEnd()));
   }
@@ -38,7 +38,7 @@ public final class WatchRequests {
     return ByteString.copyFrom(slice.asReadOnlyByteBuffer());
   }
 
-  private static Set<Option> options(WatchCreateRequest request) {
+  private static Set<Option> toOptions(WatchCreateRequest request) {
     Set<Option> options = EnumSet.noneOf(Option.class);
     for (WatchCreateRequest.FilterType filter : request.getFiltersList()) {
       switch (filter) {

@@ -45,7 +45,7 @@ public final class CommitLookahead {
     for (Entry entry : entriesAfter(index, entries)) {
       if (CommandTraits.of(CommandCodec.peekType(entry.payload())).effect()
           == CommandTraits.Effect.REVOKES_LEASES) {
-        for (LeaseId lease : LargeCommands.leasesRevokedBy(CommandCodec.decode(entry.payload()))) {
+        for (LeaseId lease : LargeCommands.revokedLeases(CommandCodec.decode(entry.payload()))) {
           pendingRevokes.putLast(lease, entry.index());
         }
       }

@@ -83,11 +83,11 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
+  public void keepAlive(LeaseId lease, Executor eventLoop, Callback<KeepAliveResult> callback) {
     start(
-        loop,
+        eventLoop,
         callback,
-        request -> local.keepAlive(lease, loop, request),
+        request -> local.keepAlive(lease, eventLoop, request),
         (leader, request) ->
             forwardToLeader(
                 leader,
@@ -97,11 +97,11 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
+  public void timeToLive(LeaseId lease, Executor eventLoop, Callback<TimeToLiveResult> callback) {
     start(
-        loop,
+        eventLoop,
         callback,
-        request -> local.timeToLive(lease, loop, request),
+        request -> local.timeToLive(lease, eventLoop, request),
         (leader, request) ->
             forwardToLeader(
                 leader,
@@ -113,8 +113,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   /// Lists the leases known to this member. It does not query the leader, so recently granted
   /// leases may be missing.
   @Override
-  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-    local.listLeases(loop, callback);
+  public void listLeases(Executor eventLoop, Callback<List<ListedLease>> callback) {
+    local.listLeases(eventLoop, callback);
   }
 
   private <RespT extends PeerResponse, T> void forwardToLeader(
@@ -126,7 +126,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         leader,
         peerRequest,
         limits.attemptTimeout(),
-        request.loop,
+        request.eventLoop,
         new PeerRpc.Callback<>() {
           @Override
           public void onResponse(RespT response) {
@@ -145,19 +145,19 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   }
 
   private <T> void start(
-      Executor loop,
+      Executor eventLoop,
       Callback<T> callback,
       Consumer<Request<T>> localSender,
       BiConsumer<MemberId, Request<T>> remoteSender) {
     if (inFlight.size() >= limits.maxInFlight()) {
-      loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
+      eventLoop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
       return;
     }
-    Request<T> request = new Request<>(loop, callback, localSender, remoteSender);
+    Request<T> request = new Request<>(eventLoop, callback, localSender, remoteSender);
     inFlight.add(request);
     request.send();
     if (isClosed) {
-      loop.execute(() -> request.fail(LeaseFailure.STOPPED));
+      eventLoop.execute(() -> request.fail(LeaseFailure.STOPPED));
     }
   }
 
@@ -167,9 +167,9 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     CallbackBatch tasks = new CallbackBatch();
     for (Request<?> request : inFlight) {
       if (nowNanos - request.startNanos >= limits.requestTimeout().toNanos()) {
-        tasks.add(request.loop, request::expire);
-      } else if (request.needsAttempt(current)) {
-        tasks.add(request.loop, request::send);
+        tasks.add(request.eventLoop, request::expire);
+      } else if (request.shouldSend(current)) {
+        tasks.add(request.eventLoop, request::send);
       }
     }
     tasks.dispatch();
@@ -180,13 +180,14 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   public void close() {
     isClosed = true;
     CallbackBatch tasks = new CallbackBatch();
-    inFlight.forEach(request -> tasks.add(request.loop, () -> request.fail(LeaseFailure.STOPPED)));
+    inFlight.forEach(
+        request -> tasks.add(request.eventLoop, () -> request.fail(LeaseFailure.STOPPED)));
     tasks.dispatch();
   }
 
   /// A client request, which also serves as the callback for each of its attempts.
   private final class Request<T> implements Callback<T> {
-    final Executor loop;
+    final Executor eventLoop;
     final long startNanos = nanoClock.getAsLong();
     private volatile boolean isParked = true;
     private volatile long attemptTerm;
@@ -196,23 +197,23 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     private boolean isDone;
 
     Request(
-        Executor loop,
+        Executor eventLoop,
         Callback<T> callback,
         Consumer<Request<T>> localSender,
         BiConsumer<MemberId, Request<T>> remoteSender) {
-      this.loop = loop;
+      this.eventLoop = eventLoop;
       this.callback = callback;
       this.localSender = localSender;
       this.remoteSender = remoteSender;
     }
 
-    boolean needsAttempt(RaftStatus current) {
+    boolean shouldSend(RaftStatus current) {
       return isParked || (current.term() > attemptTerm && current.leader().isPresent());
     }
 
     void send() {
       RaftStatus current = status.get();
-      if (isDone || !needsAttempt(current)) {
+      if (isDone || !shouldSend(current)) {
         return;
       }
       attemptTerm = current.term();

@@ -72,12 +72,12 @@ final class LeaderLeases {
           callback.onSuccess(new KeepAliveResult.Renewed(lease.ttlSeconds()));
       case RenewalResult.ClearRequired(var lease) -> {
         pendingClears.add(new RemainingTtl(lease.id(), lease.generation(), 0));
-        add(awaitingClear, id, new PendingKeepAlive(callback, nowNanos));
+        addWaiter(awaitingClear, id, new PendingKeepAlive(callback, nowNanos));
       }
       case RenewalResult.ClearPending clearPending ->
-          add(awaitingClear, id, new PendingKeepAlive(callback, nowNanos));
+          addWaiter(awaitingClear, id, new PendingKeepAlive(callback, nowNanos));
       case RenewalResult.Expired() ->
-          add(awaitingRevoke, id, new PendingKeepAlive(callback, nowNanos));
+          addWaiter(awaitingRevoke, id, new PendingKeepAlive(callback, nowNanos));
       case RenewalResult.NotFound() -> callback.onSuccess(new KeepAliveResult.NotFound());
     }
   }
@@ -92,10 +92,10 @@ final class LeaderLeases {
   /// Completes all keep-alives waiting on a lease that has been revoked.
   void onRevoked(LeaseId id) {
     deadlines.onRevoked(id);
-    for (PendingKeepAlive waiter : take(awaitingRevoke, id)) {
+    for (PendingKeepAlive waiter : removeWaiters(awaitingRevoke, id)) {
       waiter.callback().onSuccess(new KeepAliveResult.NotFound());
     }
-    for (PendingKeepAlive waiter : take(awaitingClear, id)) {
+    for (PendingKeepAlive waiter : removeWaiters(awaitingClear, id)) {
       waiter.callback().onSuccess(new KeepAliveResult.NotFound());
     }
   }
@@ -103,13 +103,13 @@ final class LeaderLeases {
   /// Completes the renewals that were waiting for the lease's checkpoint to be cleared.
   void onCheckpointCleared(Lease lease) {
     deadlines.onCheckpointCleared(lease.id());
-    for (PendingKeepAlive waiter : take(awaitingClear, lease.id())) {
+    for (PendingKeepAlive waiter : removeWaiters(awaitingClear, lease.id())) {
       waiter.callback().onSuccess(new KeepAliveResult.Renewed(lease.ttlSeconds()));
     }
   }
 
   /// Proposes clearing the checkpoints of leases renewed since the last call.
-  void proposeClears() {
+  void proposeCheckpointClears() {
     for (int from = 0; from < pendingClears.size(); from += limits.maxLeasesPerTick()) {
       int to = Math.min(pendingClears.size(), from + limits.maxLeasesPerTick());
       List<RemainingTtl> chunk = List.copyOf(pendingClears.subList(from, to));
@@ -126,12 +126,12 @@ final class LeaderLeases {
   /// revoke. A failed proposal is retried when the lease is next due.
   void tick(long nowNanos) {
     failTimedOut(nowNanos);
-    List<Lease> expired = deadlines.takeExpired(nowNanos, limits.maxLeasesPerTick());
+    List<Lease> expired = deadlines.pollExpired(nowNanos, limits.maxLeasesPerTick());
     if (!expired.isEmpty()) {
       proposalTracker.submit(
           Principal.MEMBER, expiryCommand(expired), applyExecutor, new NoopCallback());
     }
-    List<RemainingTtl> due = deadlines.takeCheckpoints(nowNanos, limits.maxLeasesPerTick());
+    List<RemainingTtl> due = deadlines.pollCheckpoints(nowNanos, limits.maxLeasesPerTick());
     if (!due.isEmpty()) {
       proposalTracker.submit(
           Principal.MEMBER, checkpointCommand(due), applyExecutor, new NoopCallback());
@@ -158,7 +158,7 @@ final class LeaderLeases {
   /// Fails all pending keep-alives on loss of leadership or shutdown.
   void close(LeaseFailure failure) {
     for (Map<LeaseId, List<PendingKeepAlive>> items : List.of(awaitingRevoke, awaitingClear)) {
-      items.values().forEach(waiters -> fail(waiters, failure));
+      items.values().forEach(waiters -> failWaiters(waiters, failure));
       items.clear();
     }
   }
@@ -186,18 +186,18 @@ final class LeaderLeases {
     return LogCommand.newBuilder().setLeaseCheckpoints(checkpoints);
   }
 
-  private static void add(
+  private static void addWaiter(
       Map<LeaseId, List<PendingKeepAlive>> items, LeaseId id, PendingKeepAlive waiter) {
     items.computeIfAbsent(id, key -> new ArrayList<>()).add(waiter);
   }
 
-  private static List<PendingKeepAlive> take(
+  private static List<PendingKeepAlive> removeWaiters(
       Map<LeaseId, List<PendingKeepAlive>> items, LeaseId id) {
     List<PendingKeepAlive> removed = items.remove(id);
     return removed == null ? List.of() : removed;
   }
 
-  private static void fail(List<PendingKeepAlive> items, LeaseFailure failure) {
+  private static void failWaiters(List<PendingKeepAlive> items, LeaseFailure failure) {
     items.forEach(waiter -> waiter.callback().failed(failure));
   }
 
@@ -227,7 +227,7 @@ final class LeaderLeases {
     public void onFailed(ProposalFailure failure) {
       for (RemainingTtl clear : pendingClears) {
         deadlines.onClearFailed(clear.lease());
-        fail(take(awaitingClear, clear.lease()), toLeaseFailure(failure));
+        failWaiters(removeWaiters(awaitingClear, clear.lease()), toLeaseFailure(failure));
       }
     }
 

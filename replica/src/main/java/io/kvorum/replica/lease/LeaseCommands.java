@@ -41,7 +41,7 @@ public final class LeaseCommands {
   /// Loads the leases from the store.
   public LeaseCommands(MvccStore store) {
     for (LeaseRecord record : store.leases()) {
-      leaseRegistry.grant(leaseOf(record));
+      leaseRegistry.grant(toLease(record));
     }
   }
 
@@ -78,7 +78,7 @@ public final class LeaseCommands {
     }
     long ttlSeconds = Math.max(request.getTTL(), MIN_TTL_SECONDS);
     LeaseGeneration generation = new LeaseGeneration(applyContext.entry().index());
-    Lease lease = Lease.granted(id, ttlSeconds, generation);
+    Lease lease = Lease.create(id, ttlSeconds, generation);
     leaseRegistry.grant(lease);
     store(lease, applyContext);
     leader.ifPresent(
@@ -160,7 +160,7 @@ public final class LeaseCommands {
   /// keys still exist.
   private static long deleteKeys(LeaseId id, ApplyContext applyContext) {
     applyContext.batch().yieldNow();
-    WriteTxn txn = applyContext.batch().write();
+    WriteTxn txn = applyContext.batch().beginWrite();
     txn.deleteAttachedKeys(id.value());
     return txn.end();
   }
@@ -182,11 +182,11 @@ public final class LeaseCommands {
                 lease.generation().grantIndex()));
   }
 
-  private static Lease leaseOf(LeaseRecord record) {
+  private static Lease toLease(LeaseRecord record) {
     LeaseId id = new LeaseId(record.id());
     LeaseGeneration generation = new LeaseGeneration(record.generation());
     return record.remainingMillis() == 0
-        ? Lease.granted(id, record.ttlSeconds(), generation)
+        ? Lease.create(id, record.ttlSeconds(), generation)
         : new Lease(id, record.ttlSeconds(), generation, record.remainingMillis());
   }
 

@@ -59,12 +59,12 @@ public final class LeaseRequestHandler {
   private sealed interface LeaderRequest {
     Lessor.Callback<?> callback();
 
-    long arrivedNanos();
+    long arrivalNanos();
 
-    record Renew(LeaseId lease, Lessor.Callback<KeepAliveResult> callback, long arrivedNanos)
+    record Renew(LeaseId lease, Lessor.Callback<KeepAliveResult> callback, long arrivalNanos)
         implements LeaderRequest {}
 
-    record GetTtl(LeaseId lease, Lessor.Callback<TimeToLiveResult> callback, long arrivedNanos)
+    record GetTtl(LeaseId lease, Lessor.Callback<TimeToLiveResult> callback, long arrivalNanos)
         implements LeaderRequest {}
   }
 
@@ -73,14 +73,18 @@ public final class LeaseRequestHandler {
 
   /// Renews a lease.
   public void keepAlive(
-      LeaseId lease, Executor loop, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
-    serve(new LeaderRequest.Renew(lease, batchedCallback(loop, callback), nowNanos), nowNanos);
+      LeaseId lease, Executor eventLoop, Lessor.Callback<KeepAliveResult> callback, long nowNanos) {
+    serve(new LeaderRequest.Renew(lease, batchedCallback(eventLoop, callback), nowNanos), nowNanos);
   }
 
   /// Looks up a lease's remaining TTL.
   void timeToLive(
-      LeaseId lease, Executor loop, Lessor.Callback<TimeToLiveResult> callback, long nowNanos) {
-    serve(new LeaderRequest.GetTtl(lease, batchedCallback(loop, callback), nowNanos), nowNanos);
+      LeaseId lease,
+      Executor eventLoop,
+      Lessor.Callback<TimeToLiveResult> callback,
+      long nowNanos) {
+    serve(
+        new LeaderRequest.GetTtl(lease, batchedCallback(eventLoop, callback), nowNanos), nowNanos);
   }
 
   /// Lists all leases, in no particular order.
@@ -111,10 +115,10 @@ public final class LeaseRequestHandler {
 
   /// Switches to the leases of an installed snapshot. A member that receives a snapshot is no
   /// longer the leader, even if [#onStatusChanged] has not reported it yet.
-  public void onSnapshotInstalled(LeaseCommands installed) {
+  public void onSnapshotInstalled(LeaseCommands newLeases) {
     owner.check();
     stepDown();
-    leases = installed;
+    leases = newLeases;
     lookahead = Optional.empty();
   }
 
@@ -163,7 +167,7 @@ public final class LeaseRequestHandler {
       serveNow(request, nowNanos);
     } else if (checkCapacity(waitingForEntries, request)) {
       waitingForEntries.add(new DeferredRequest(request, lookahead.get().index()));
-      if (request instanceof LeaderRequest.Renew(var lease, var callback, var arrivedNanos)) {
+      if (request instanceof LeaderRequest.Renew(var lease, var callback, var arrivalNanos)) {
         // A pending revoke may still be rejected, so the lease must not expire in the meantime.
         leases.leader().ifPresent(leader -> leader.extend(lease, nowNanos));
       }
@@ -184,9 +188,9 @@ public final class LeaseRequestHandler {
   /// Returns whether the unpublished entries cannot change the response.
   private static boolean canServeEarly(LeaderRequest request, CommitLookahead lookahead) {
     return switch (request) {
-      case LeaderRequest.Renew(var lease, var callback, var arrivedNanos) ->
+      case LeaderRequest.Renew(var lease, var callback, var arrivalNanos) ->
           lookahead.remainsValid(lease);
-      case LeaderRequest.GetTtl(var lease, var callback, var arrivedNanos) ->
+      case LeaderRequest.GetTtl(var lease, var callback, var arrivalNanos) ->
           lookahead.remainsValid(lease);
     };
   }
@@ -201,9 +205,9 @@ public final class LeaseRequestHandler {
 
   private void respond(LeaderRequest request, LeaderLeases leader, long nowNanos) {
     switch (request) {
-      case LeaderRequest.Renew(var lease, var callback, var arrivedNanos) ->
+      case LeaderRequest.Renew(var lease, var callback, var arrivalNanos) ->
           leader.keepAlive(lease, callback, nowNanos);
-      case LeaderRequest.GetTtl(var id, var callback, var arrivedNanos) -> {
+      case LeaderRequest.GetTtl(var id, var callback, var arrivalNanos) -> {
         OptionalLong remaining = leader.deadlines().remainingSeconds(id, nowNanos);
         Optional<Lease> lease = leases.registry().find(id);
         callback.onSuccess(
@@ -216,16 +220,16 @@ public final class LeaseRequestHandler {
 
   /// Wraps a callback so that [#flush] delivers its response, batched with others for the same
   /// event loop.
-  private <T> Lessor.Callback<T> batchedCallback(Executor loop, Lessor.Callback<T> callback) {
+  private <T> Lessor.Callback<T> batchedCallback(Executor eventLoop, Lessor.Callback<T> callback) {
     return new Lessor.Callback<>() {
       @Override
       public void onSuccess(T response) {
-        responses.add(loop, () -> callback.onSuccess(response));
+        responses.add(eventLoop, () -> callback.onSuccess(response));
       }
 
       @Override
       public void failed(LeaseFailure failure) {
-        responses.add(loop, () -> callback.failed(failure));
+        responses.add(eventLoop, () -> callback.failed(failure));
       }
     };
   }
@@ -234,7 +238,7 @@ public final class LeaseRequestHandler {
   /// applied entries are published.
   public void flush() {
     owner.check();
-    leases.leader().ifPresent(LeaderLeases::proposeClears);
+    leases.leader().ifPresent(LeaderLeases::proposeCheckpointClears);
     responses.dispatch();
   }
 
@@ -243,7 +247,7 @@ public final class LeaseRequestHandler {
     owner.check();
     long timeoutNanos = limits.requestTimeout().toNanos();
     while (!waitingForLeader.isEmpty()
-        && nowNanos - waitingForLeader.element().arrivedNanos() >= timeoutNanos) {
+        && nowNanos - waitingForLeader.element().arrivalNanos() >= timeoutNanos) {
       waitingForLeader.remove().callback().failed(LeaseFailure.NO_LEADER);
     }
     leases.leader().ifPresent(leader -> leader.tick(nowNanos));
@@ -252,7 +256,8 @@ public final class LeaseRequestHandler {
   /// Fails all pending requests. No requests are served afterward.
   public void close() {
     failWaitingForLeader(LeaseFailure.STOPPED);
-    waitingForEntries.forEach(waiting -> waiting.request().callback().failed(LeaseFailure.STOPPED));
+    waitingForEntries.forEach(
+        deferred -> deferred.request().callback().failed(LeaseFailure.STOPPED));
     leases.leader().ifPresent(leader -> leader.close(LeaseFailure.STOPPED));
     responses.dispatch();
   }

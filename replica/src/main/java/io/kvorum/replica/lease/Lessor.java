@@ -16,13 +16,13 @@ import java.util.function.Consumer;
 public interface Lessor {
   /// Renews the lease for its full TTL. If the lease has expired but has not been revoked yet, the
   /// response is delayed until it is.
-  void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback);
+  void keepAlive(LeaseId lease, Executor eventLoop, Callback<KeepAliveResult> callback);
 
   /// Looks up the lease's remaining TTL.
-  void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback);
+  void timeToLive(LeaseId lease, Executor eventLoop, Callback<TimeToLiveResult> callback);
 
   /// Lists the leases known to this member, in no particular order.
-  void listLeases(Executor loop, Callback<List<ListedLease>> callback);
+  void listLeases(Executor eventLoop, Callback<List<ListedLease>> callback);
 
   /// Receives the outcome of a request, exactly once.
   interface Callback<T> {

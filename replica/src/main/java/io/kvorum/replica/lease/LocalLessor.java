@@ -50,44 +50,50 @@ public final class LocalLessor implements Lessor {
   }
 
   @Override
-  public void keepAlive(LeaseId lease, Executor loop, Callback<KeepAliveResult> callback) {
-    runIfLeader(loop, callback, term -> new KeepAliveRequest(lease, term, loop, callback).start());
+  public void keepAlive(LeaseId lease, Executor eventLoop, Callback<KeepAliveResult> callback) {
+    runIfLeader(
+        eventLoop,
+        callback,
+        term -> new KeepAliveRequest(lease, term, eventLoop, callback).start());
   }
 
   @Override
-  public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
-    LeaseTaskQueue.Task lookup = nowNanos -> leases.timeToLive(lease, loop, callback, nowNanos);
+  public void timeToLive(LeaseId lease, Executor eventLoop, Callback<TimeToLiveResult> callback) {
+    LeaseTaskQueue.Task lookup =
+        nowNanos -> leases.timeToLive(lease, eventLoop, callback, nowNanos);
     runIfLeader(
-        loop,
+        eventLoop,
         callback,
         term ->
             leadershipVerifier.verify(
-                term, loop, readCallback(callback, () -> submit(loop, callback, lookup))));
+                term,
+                eventLoop,
+                readCallback(callback, () -> submit(eventLoop, callback, lookup))));
   }
 
   @Override
-  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-    submit(loop, callback, ignored -> respond(loop, callback, leases.list()));
+  public void listLeases(Executor eventLoop, Callback<List<ListedLease>> callback) {
+    submit(eventLoop, callback, ignored -> respond(eventLoop, callback, leases.list()));
   }
 
-  private void runIfLeader(Executor loop, Callback<?> callback, LongConsumer action) {
+  private void runIfLeader(Executor eventLoop, Callback<?> callback, LongConsumer action) {
     leadershipVerifier
         .term()
         .ifPresentOrElse(
-            action, () -> loop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
+            action, () -> eventLoop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
   }
 
   /// Submits a request's task to the `apply` thread.
-  private void submit(Executor loop, Callback<?> callback, LeaseTaskQueue.Task task) {
+  private void submit(Executor eventLoop, Callback<?> callback, LeaseTaskQueue.Task task) {
     switch (inbox.offer(task)) {
       case ACCEPTED -> {}
-      case FULL -> loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
-      case CLOSED -> loop.execute(() -> callback.failed(LeaseFailure.STOPPED));
+      case FULL -> eventLoop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
+      case CLOSED -> eventLoop.execute(() -> callback.failed(LeaseFailure.STOPPED));
     }
   }
 
-  private static <T> void respond(Executor loop, Callback<T> callback, T response) {
-    loop.execute(() -> callback.onSuccess(response));
+  private static <T> void respond(Executor eventLoop, Callback<T> callback, T response) {
+    eventLoop.execute(() -> callback.onSuccess(response));
   }
 
   /// Returns a callback that runs `next` once the read is ready, and fails the request if the read
@@ -116,13 +122,14 @@ public final class LocalLessor implements Lessor {
   private final class KeepAliveRequest {
     private final LeaseId lease;
     private final long term;
-    private final Executor loop;
+    private final Executor eventLoop;
     private final Callback<KeepAliveResult> callback;
 
-    KeepAliveRequest(LeaseId lease, long term, Executor loop, Callback<KeepAliveResult> callback) {
+    KeepAliveRequest(
+        LeaseId lease, long term, Executor eventLoop, Callback<KeepAliveResult> callback) {
       this.lease = lease;
       this.term = term;
-      this.loop = loop;
+      this.eventLoop = eventLoop;
       this.callback = callback;
     }
 
@@ -148,13 +155,13 @@ public final class LocalLessor implements Lessor {
 
     private void renew(Consumer<KeepAliveResult> next) {
       submit(
-          loop,
+          eventLoop,
           callback,
-          nowNanos -> leases.keepAlive(lease, loop, callback.chain(next), nowNanos));
+          nowNanos -> leases.keepAlive(lease, eventLoop, callback.chain(next), nowNanos));
     }
 
     private void confirmLeadership(Runnable next) {
-      leadershipVerifier.verify(term, loop, readCallback(callback, next));
+      leadershipVerifier.verify(term, eventLoop, readCallback(callback, next));
     }
   }
 }

@@ -62,8 +62,11 @@ public record HeapLimits(long heapBytes) {
     WatchLimits.LargeRevision largeRevision = defaults.largeRevision();
     return new WatchLimits(
         new WatchLimits.Ring(
-            scaleCacheSize(ring.bytes()), ring.revisions(), scaleCacheSize(ring.blockBytes())),
-        new WatchLimits.Slice(defaults.slice().events(), scaleCacheSize(defaults.slice().bytes())),
+            scaleCacheSize(ring.maxBytes()),
+            ring.maxRevisions(),
+            scaleCacheSize(ring.maxBlockBytes())),
+        new WatchLimits.Slice(
+            defaults.slice().maxEvents(), scaleCacheSize(defaults.slice().maxBytes())),
         new WatchLimits.LargeRevision(
             scaleCacheSize(largeRevision.bufferBytes()),
             scaleCacheSize(largeRevision.chunkBytes()),

@@ -54,7 +54,7 @@ public final class AutoCompactor {
       }
     }
     policy
-        .dueRevision(nowNanos, currentRevision.getAsLong())
+        .nextCompactRevision(nowNanos, currentRevision.getAsLong())
         .ifPresent(
             revision -> {
               if (!inFlight && isLeader.getAsBoolean()) {
@@ -75,7 +75,7 @@ public final class AutoCompactor {
         new ProposalTracker.Callback() {
           @Override
           public void onApplied(ApplyResult result) {
-            outcomes.add(new Outcome(revision, errorOf(result)));
+            outcomes.add(new Outcome(revision, errorMessage(result)));
           }
 
           @Override
@@ -100,7 +100,7 @@ public final class AutoCompactor {
 
   /// Returns why the compaction failed. It is not an error if a client compacted the revision
   /// first.
-  private static Optional<String> errorOf(ApplyResult result) {
+  private static Optional<String> errorMessage(ApplyResult result) {
     return switch (result) {
       case ApplyResult.Applied applied -> Optional.empty();
       case ApplyResult.Rejected(Rejection.Compacted compacted) -> Optional.empty();

@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 public sealed interface CompactionPolicy {
   /// Returns the revision to compact to, or empty if no compaction is due. Only the leader
   /// compacts, but every member calls this so that a new leader already has revision samples.
-  OptionalLong dueRevision(long nowNanos, long currentRevision);
+  OptionalLong nextCompactRevision(long nowNanos, long currentRevision);
 
   /// Called when the compaction at `revision` succeeds. It is not called on failure, so a failed
   /// compaction becomes due again.
@@ -22,7 +22,7 @@ public sealed interface CompactionPolicy {
   String mode();
 
   /// Retains a fixed number of revisions, compacting older ones every five minutes.
-  final class ByRevision implements CompactionPolicy {
+  final class RevisionBased implements CompactionPolicy {
     private static final long INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
     private final long retainedRevisions;
@@ -30,7 +30,7 @@ public sealed interface CompactionPolicy {
     private long lastRevision;
 
     /// @param retainedRevisions the number of revisions to retain before the current one
-    public ByRevision(long retainedRevisions, long nowNanos) {
+    public RevisionBased(long retainedRevisions, long nowNanos) {
       if (retainedRevisions < 1) {
         throw new IllegalArgumentException(
             "invalid retention: " + retainedRevisions + " revisions");
@@ -40,7 +40,7 @@ public sealed interface CompactionPolicy {
     }
 
     @Override
-    public OptionalLong dueRevision(long nowNanos, long currentRevision) {
+    public OptionalLong nextCompactRevision(long nowNanos, long currentRevision) {
       if (nowNanos - nextCheckNanos < 0) {
         return OptionalLong.empty();
       }
@@ -70,7 +70,7 @@ public sealed interface CompactionPolicy {
     private static final int SAMPLES_PER_INTERVAL = 10;
 
     private final long intervalNanos;
-    private final long sampleNanos;
+    private final long sampleIntervalNanos;
     private final long maxSamples;
     private final Deque<Long> samples = new ArrayDeque<>();
     private long waitNanos;
@@ -86,20 +86,20 @@ public sealed interface CompactionPolicy {
       }
       Duration interval = period.compareTo(MAX_INTERVAL) < 0 ? period : MAX_INTERVAL;
       this.intervalNanos = interval.toNanos();
-      this.sampleNanos = intervalNanos / SAMPLES_PER_INTERVAL;
-      this.maxSamples = period.toNanos() / sampleNanos + 1;
+      this.sampleIntervalNanos = intervalNanos / SAMPLES_PER_INTERVAL;
+      this.maxSamples = period.toNanos() / sampleIntervalNanos + 1;
       this.waitNanos = period.toNanos();
       this.lastSuccessNanos = nowNanos;
       this.nextSampleNanos = nowNanos;
     }
 
     @Override
-    public OptionalLong dueRevision(long nowNanos, long currentRevision) {
+    public OptionalLong nextCompactRevision(long nowNanos, long currentRevision) {
       if (nowNanos - nextSampleNanos < 0) {
         return OptionalLong.empty();
       }
       OptionalLong due = oldestDueSample(nowNanos);
-      nextSampleNanos = nowNanos + sampleNanos;
+      nextSampleNanos = nowNanos + sampleIntervalNanos;
       samples.addLast(currentRevision);
       if (samples.size() > maxSamples) {
         samples.removeFirst();

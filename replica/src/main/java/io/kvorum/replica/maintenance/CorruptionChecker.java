@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /// [#tick] must be called from a single thread.
 public final class CorruptionChecker {
   private static final Logger log = LoggerFactory.getLogger(CorruptionChecker.class);
-  private static final MemberId WHOLE_CLUSTER = new MemberId(0);
+  private static final MemberId ALL_MEMBERS = new MemberId(0);
 
   private final KeyspaceHasher hasher;
   private final PeerHashFetcher peers;
@@ -89,10 +89,10 @@ public final class CorruptionChecker {
       PeerHashFetcher.LocalHash before,
       PeerHashFetcher.LocalHash after,
       NavigableMap<MemberId, Optional<PeerResponse.Hash>> responses) {
-    Optional<PeriodicHashCheck.Mismatch> suspect =
+    Optional<PeriodicHashCheck.Mismatch> firstMismatch =
         PeriodicHashCheck.evaluate(
             status.get().self(), before.response(), after.response(), responses);
-    suspect.ifPresent(
+    firstMismatch.ifPresent(
         mismatch -> {
           log.atError()
               .addKeyValue("member-id", mismatch.member())
@@ -122,18 +122,18 @@ public final class CorruptionChecker {
     return checkNext(hasher.compactionHashes().iterator());
   }
 
-  private CompletableFuture<Void> checkNext(Iterator<HashResult> latestFirst) {
-    if (!latestFirst.hasNext()) {
+  private CompletableFuture<Void> checkNext(Iterator<HashResult> hashes) {
+    if (!hashes.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
-    HashResult local = latestFirst.next();
+    HashResult local = hashes.next();
     return peers
         .fetchPeerHashes(local, 0)
         .thenCompose(
             responses ->
                 compareCompactionHashes(local, responses)
                     ? CompletableFuture.<Void>completedFuture(null)
-                    : checkNext(latestFirst));
+                    : checkNext(hashes));
   }
 
   /// Compares the hashes and raises any resulting alarms. Returns false if the result is
@@ -147,7 +147,7 @@ public final class CorruptionChecker {
           case CompactHashCheck.Result.Consistent consistent -> List.of();
           case CompactHashCheck.Result.Inconclusive inconclusive -> List.of();
           case CompactHashCheck.Result.MinorityMismatch(var members) -> members;
-          case CompactHashCheck.Result.NoMajority noMajority -> List.of(WHOLE_CLUSTER);
+          case CompactHashCheck.Result.NoMajority noMajority -> List.of(ALL_MEMBERS);
         };
     if (!corruptMembers.isEmpty()) {
       log.atError()

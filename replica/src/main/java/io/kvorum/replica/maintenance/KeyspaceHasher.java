@@ -118,24 +118,25 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
   /// Schedules a hash if a compaction has happened since the last call. Called from a single
   /// thread, a few times per second.
   public void tick() {
-    long compacted = store.compactedRevision();
-    if (compactionHashing == CompactionHashing.DISABLED || compacted <= lastHashedCompaction) {
+    long compactedRevision = store.compactedRevision();
+    if (compactionHashing == CompactionHashing.DISABLED
+        || compactedRevision <= lastHashedCompaction) {
       return;
     }
     try {
-      executor.execute(() -> cacheCompactionHash(compacted));
-      lastHashedCompaction = compacted;
+      executor.execute(() -> cacheCompactionHash(compactedRevision));
+      lastHashedCompaction = compactedRevision;
     } catch (RejectedExecutionException e) {
       // The queue is full; retry on the next tick.
     }
   }
 
-  private void cacheCompactionHash(long compacted) {
+  private void cacheCompactionHash(long compactedRevision) {
     CompletableFuture<PeerResponse.Hash> hash = new CompletableFuture<>();
-    complete(hash, compacted);
+    complete(hash, compactedRevision);
     if (!hash.isCompletedExceptionally()
         && hash.join() instanceof PeerResponse.HashSuccess(HashResult result, var currentRevision)
-        && result.compactRevision() == compacted) {
+        && result.compactRevision() == compactedRevision) {
       synchronized (lock) {
         compactionHashes.addFirst(result);
         if (compactionHashes.size() > MAX_CACHED_HASHES) {
@@ -146,8 +147,8 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
   }
 
   private void complete(CompletableFuture<PeerResponse.Hash> hash, long revision) {
-    try (ReadTxn pinned = store.read()) {
-      hash.complete(computeHash(pinned, revision));
+    try (ReadTxn txn = store.read()) {
+      hash.complete(computeHash(txn, revision));
     } catch (CancellationException e) {
       hash.completeExceptionally(e);
     } catch (RuntimeException | Error e) {
@@ -156,9 +157,9 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
     }
   }
 
-  private PeerResponse.Hash computeHash(ReadTxn pinned, long revision) {
+  private PeerResponse.Hash computeHash(ReadTxn txn, long revision) {
     try {
-      HashResult result = pinned.hashWithEvents(revision);
+      HashResult result = txn.hashWithEvents(revision);
       return new PeerResponse.HashSuccess(result, store.currentRevision());
     } catch (RevisionOutOfRangeException e) {
       return switch (e.kind()) {

@@ -64,10 +64,10 @@ public final class PeerHashFetcher {
   /// Requests every other member's hash at the revision of `local`. The timeout scales with the
   /// local hashing time.
   CompletableFuture<NavigableMap<MemberId, Optional<PeerResponse.Hash>>> fetchPeerHashes(
-      HashResult local, long localNanos) {
+      HashResult local, long localHashNanos) {
     return peers.broadcast(
         new PeerRequest.Hash(local.revision()),
-        requestTimeout.plusNanos(localNanos * TIMEOUT_MULTIPLIER));
+        requestTimeout.plusNanos(localHashNanos * TIMEOUT_MULTIPLIER));
   }
 
   /// Compares the local keyspace at the current revision with that of every member that responds.

@@ -81,8 +81,8 @@ final class PeriodicHashCheck {
             ? Optional.of(Reason.HASH_MISMATCH)
             : Optional.empty();
       }
-      case PeerResponse.CompactedRevision(var compacted) ->
-          compacted > after.result().compactRevision()
+      case PeerResponse.CompactedRevision(var compactedRevision) ->
+          compactedRevision > after.result().compactRevision()
               ? Optional.of(Reason.COMPACTION_AHEAD)
               : Optional.empty();
       case PeerResponse.FutureRevision futureRevision -> Optional.empty();

@@ -30,27 +30,27 @@ public final class StorageQuota {
   }
 
   /// Estimates the bytes that a request adds to the store, using etcd's formula (spec/api.md §3.6).
-  public static long costOf(PutRequest request) {
+  public static long cost(PutRequest request) {
     return PUT_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
   }
 
-  public static long costOf(LeaseGrantRequest request) {
+  public static long cost(LeaseGrantRequest request) {
     return LEASE_BYTES;
   }
 
   /// Returns the cost of the more expensive branch, including nested transactions. The recursion is
   /// safe because the parser limits the depth.
-  public static long costOf(TxnRequest request) {
-    return Math.max(costOf(request.getSuccessList()), costOf(request.getFailureList()));
+  public static long cost(TxnRequest request) {
+    return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
   }
 
-  private static long costOf(List<RequestOp> operations) {
+  private static long cost(List<RequestOp> operations) {
     long bytes = 0;
     for (RequestOp operation : operations) {
       if (operation.hasRequestPut()) {
-        bytes += costOf(operation.getRequestPut());
+        bytes += cost(operation.getRequestPut());
       } else if (operation.hasRequestTxn()) {
-        bytes += costOf(operation.getRequestTxn());
+        bytes += cost(operation.getRequestTxn());
       }
     }
     return bytes;

@@ -63,7 +63,7 @@ public final class ChangeRouter {
   }
 
   private void reject(long token, MembershipError reason) {
-    proposalTracker.failed(token, new ProposalFailure.ChangeRejected(reason));
+    proposalTracker.failWithoutRetry(token, new ProposalFailure.ChangeRejected(reason));
   }
 
   private void forward(MemberId peer, long token, ByteString command) {
@@ -89,7 +89,7 @@ public final class ChangeRouter {
             switch (failure) {
               case CallFailure.NotSent notSent ->
                   proposalTracker.onRejected(token, ProposalRejection.NOT_LEADER);
-              case CallFailure.Rejected reject ->
+              case CallFailure.Rejected rejected ->
                   proposalTracker.onRejected(token, ProposalRejection.NOT_LEADER);
               case CallFailure.NoResponse noResponse -> {} // the change may still be committed
             }

@@ -70,21 +70,21 @@ public final class ClusterVersionMonitor {
     if (members.stream().anyMatch(Optional::isEmpty)) {
       return Optional.empty();
     }
-    List<PeerResponse.Version> reported = members.stream().flatMap(Optional::stream).toList();
+    List<PeerResponse.Version> memberVersions = members.stream().flatMap(Optional::stream).toList();
     int level =
-        reported.stream()
+        memberVersions.stream()
             .mapToInt(PeerResponse.Version::featureLevel)
             .min()
             .orElse(FeatureLevel.INITIAL);
     List<Optional<ApiVersion>> versions =
-        reported.stream().map(member -> ApiVersion.of(member.version())).toList();
+        memberVersions.stream().map(member -> ApiVersion.parse(member.version())).toList();
     if (versions.stream().anyMatch(Optional::isEmpty)) {
       return Optional.empty();
     }
     ApiVersion lowest =
         versions.stream().flatMap(Optional::stream).min(ApiVersion::compareTo).orElseThrow();
     ClusterVersion.Builder next = current.toBuilder();
-    if (ApiVersion.of(current.getClusterVersion())
+    if (ApiVersion.parse(current.getClusterVersion())
         .filter(existing -> existing.compareTo(lowest) >= 0)
         .isEmpty()) {
       next.setClusterVersion(lowest.toString());
@@ -112,12 +112,12 @@ public final class ClusterVersionMonitor {
             .whenComplete((result, failure) -> isPolling.set(false));
   }
 
-  private void maybeUpgrade(NavigableMap<MemberId, Optional<PeerResponse.Version>> reported) {
-    reported.put(status.get().self(), Optional.of(localVersion));
+  private void maybeUpgrade(NavigableMap<MemberId, Optional<PeerResponse.Version>> memberVersions) {
+    memberVersions.put(status.get().self(), Optional.of(localVersion));
     cluster
         .get()
         .version()
-        .flatMap(current -> upgradeTarget(current, reported.values()))
+        .flatMap(current -> upgradeTarget(current, memberVersions.values()))
         .ifPresent(this::propose);
   }
 

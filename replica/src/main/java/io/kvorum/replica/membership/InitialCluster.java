@@ -41,8 +41,8 @@ public record InitialCluster(
   }
 
   /// Returns a copy with the given members.
-  public InitialCluster withMembers(NavigableMap<String, List<ListenUrl>> others) {
-    return new InitialCluster(others, state, token);
+  public InitialCluster withMembers(NavigableMap<String, List<ListenUrl>> other) {
+    return new InitialCluster(other, state, token);
   }
 
   /// Parses a list of members, such as `n1=url,n1=url2,n2=url3`.
@@ -56,7 +56,7 @@ public record InitialCluster(
       if (url.isEmpty()) {
         throw new ListenUrl.InvalidUrlException("empty URL given for \"" + name + "\"");
       }
-      members.computeIfAbsent(name, key -> new ArrayList<>()).add(ListenUrl.of(url));
+      members.computeIfAbsent(name, key -> new ArrayList<>()).add(ListenUrl.parse(url));
     }
     members.replaceAll((member, urls) -> List.copyOf(new TreeSet<>(urls)));
     return members;
@@ -71,27 +71,27 @@ public record InitialCluster(
       return Optional.of(
           "couldn't find local name \"" + name + "\" in the initial cluster configuration");
     }
-    Optional<String> duplicate = duplicateUrl();
+    Optional<String> duplicate = checkDuplicateUrls();
     if (duplicate.isPresent()) {
       return duplicate;
     }
     Optional<String> difference =
-        difference(name, new TreeSet<>(configured), new TreeSet<>(advertisedPeerUrls));
+        describeDifference(name, new TreeSet<>(configured), new TreeSet<>(advertisedPeerUrls));
     return difference.isPresent() && haveSameAddresses(configured, advertisedPeerUrls)
         ? Optional.empty()
         : difference;
   }
 
   /// Returns whether the URLs resolve to the same addresses, as `localhost` and `127.0.0.1` do.
-  private static boolean haveSameAddresses(List<ListenUrl> left, List<ListenUrl> others) {
+  private static boolean haveSameAddresses(List<ListenUrl> left, List<ListenUrl> other) {
     try {
-      return addresses(left).equals(addresses(others));
+      return resolveAddresses(left).equals(resolveAddresses(other));
     } catch (UnknownHostException e) {
       return false;
     }
   }
 
-  private static Set<String> addresses(List<ListenUrl> urls) throws UnknownHostException {
+  private static Set<String> resolveAddresses(List<ListenUrl> urls) throws UnknownHostException {
     Set<String> addresses = new TreeSet<>();
     for (ListenUrl url : urls) {
       String host =
@@ -103,7 +103,7 @@ public record InitialCluster(
     return addresses;
   }
 
-  private static Optional<String> difference(
+  private static Optional<String> describeDifference(
       String name, SortedSet<ListenUrl> configured, SortedSet<ListenUrl> advertised) {
     List<ListenUrl> notAdvertised =
         configured.stream().filter(url -> !advertised.contains(url)).toList();
@@ -126,7 +126,7 @@ public record InitialCluster(
   }
 
   /// Returns an error message if two members share a URL.
-  private Optional<String> duplicateUrl() {
+  private Optional<String> checkDuplicateUrls() {
     TreeSet<ListenUrl> seen = new TreeSet<>();
     boolean unique = members.values().stream().flatMap(List::stream).allMatch(seen::add);
     return unique

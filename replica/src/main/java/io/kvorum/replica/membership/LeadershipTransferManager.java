@@ -148,6 +148,6 @@ public final class LeadershipTransferManager {
 
   private List<MemberId> voters() {
     return List.copyOf(
-        ClusterState.configurationOf(cluster.get().membership().getMembersList()).voters());
+        ClusterState.toConfiguration(cluster.get().membership().getMembersList()).voters());
   }
 }

@@ -46,7 +46,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
   /// Returns whether `value` is a single valid URL.
   public static boolean isValid(String value) {
     try {
-      of(value);
+      parse(value);
       return true;
     } catch (InvalidUrlException e) {
       return false;
@@ -68,14 +68,14 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
     TreeSet<ListenUrl> urls = new TreeSet<>();
     if (!value.isEmpty()) {
       for (String part : value.split(",", -1)) {
-        urls.add(of(part.strip()));
+        urls.add(parse(part.strip()));
       }
     }
     return List.copyOf(urls);
   }
 
   /// Parses one URL, which must not have a path.
-  public static ListenUrl of(String value) throws InvalidUrlException {
+  public static ListenUrl parse(String value) throws InvalidUrlException {
     int colon = value.indexOf("://");
     if (colon < 0) {
       throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + value);
@@ -116,9 +116,10 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
       throw new InvalidUrlException("URL must not contain a path: " + value);
     }
     String host = authority.substring(start, colon);
-    String bareHost =
+    String unbracketedHost =
         host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
-    return new ListenUrl(scheme, bareHost, port(authority.substring(colon + 1), value), value);
+    return new ListenUrl(
+        scheme, unbracketedHost, port(authority.substring(colon + 1), value), value);
   }
 
   private static int port(String digits, String value) throws InvalidUrlException {

@@ -15,20 +15,20 @@ public final class MemberIds {
 
   /// Returns the ID of an initial member: the first 8 bytes, big-endian, of the SHA-1 of its sorted
   /// peer URLs and the cluster token.
-  public static MemberId ofInitialMember(Collection<String> peerUrls, String clusterToken) {
+  public static MemberId computeMemberId(Collection<String> peerUrls, String clusterToken) {
     String input = String.join("", peerUrls.stream().sorted().toList()) + clusterToken;
     return new MemberId(sha1Prefix(input.getBytes(StandardCharsets.UTF_8)));
   }
 
   /// Returns the ID of a member added at runtime, using the Unix time in seconds in place of the
   /// token.
-  static MemberId ofAddedMember(Collection<String> peerUrls, long unixSeconds) {
-    return ofInitialMember(peerUrls, Long.toString(unixSeconds));
+  static MemberId computeAddedMemberId(Collection<String> peerUrls, long unixSeconds) {
+    return computeMemberId(peerUrls, Long.toString(unixSeconds));
   }
 
   /// Returns the cluster ID: the first 8 bytes of the SHA-1 of the initial member IDs, in ascending
   /// order and encoded as 8 big-endian bytes each.
-  public static long ofCluster(Collection<MemberId> initialMembers) {
+  public static long computeClusterId(Collection<MemberId> initialMembers) {
     List<Long> ids =
         initialMembers.stream().map(MemberId::value).sorted(Long::compareUnsigned).toList();
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * ids.size());

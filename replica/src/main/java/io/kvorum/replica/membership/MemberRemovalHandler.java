@@ -72,11 +72,11 @@ public final class MemberRemovalHandler {
   /// expired. Called a few times per second.
   public void maybeShutDown(long nowNanos) {
     synchronized (lock) {
-      boolean isDue =
+      boolean shouldShutDown =
           removalTracker.canExit()
               || (removalTracker.isRemoved()
                   && nowNanos - startNanos >= MAX_GRACE_PERIOD.toNanos());
-      if (!isDue || isShutDown) {
+      if (!shouldShutDown || isShutDown) {
         return;
       }
       isShutDown = true;

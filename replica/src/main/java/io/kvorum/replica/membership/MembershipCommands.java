@@ -87,7 +87,7 @@ public final class MembershipCommands {
     }
     store(
         switch (change.getChangeCase()) {
-          case ADDED -> with(memberOf(change.getAdded()));
+          case ADDED -> with(toMember(change.getAdded()));
           case REMOVED -> withoutMember(change.getRemoved());
           case PROMOTED ->
               with(find(change.getPromoted()).orElseThrow().toBuilder().setLearner(false).build());
@@ -118,8 +118,8 @@ public final class MembershipCommands {
 
   private static ClusterVersion maxVersion(
       io.kvorum.replica.proto.storage.ClusterVersion previous, ClusterVersion request) {
-    Optional<ApiVersion> requested = ApiVersion.of(request.getVersion());
-    Optional<ApiVersion> current = ApiVersion.of(previous.getClusterVersion());
+    Optional<ApiVersion> requested = ApiVersion.parse(request.getVersion());
+    Optional<ApiVersion> current = ApiVersion.parse(previous.getClusterVersion());
     boolean isHigher =
         requested.isPresent()
             && (current.isEmpty() || requested.get().compareTo(current.get()) > 0);
@@ -180,7 +180,7 @@ public final class MembershipCommands {
         .anyMatch(member -> !Collections.disjoint(member.getPeerUrlsList(), peerUrls));
   }
 
-  private static Member memberOf(MemberChange.Added added) {
+  private static Member toMember(MemberChange.Added added) {
     return Member.newBuilder()
         .setId(added.getId())
         .addAllPeerUrls(added.getPeerUrlsList())
@@ -211,7 +211,7 @@ public final class MembershipCommands {
   /// If the member itself had been removed, it is reinstated, because its log is now the cluster's
   /// log.
   private Membership with(MemberChange.Alone request) {
-    Member survivor =
+    Member soleMember =
         find(request.getId())
             .orElseGet(
                 () ->
@@ -224,9 +224,9 @@ public final class MembershipCommands {
             .build();
     List<Long> removed = new ArrayList<>(membership.getRemovedList());
     membership.getMembersList().forEach(member -> removed.add(member.getId()));
-    removed.removeIf(id -> id == survivor.getId());
+    removed.removeIf(id -> id == soleMember.getId());
     removed.sort(Long::compareUnsigned);
-    return ClusterState.withMembers(membership, List.of(survivor)).toBuilder()
+    return ClusterState.withMembers(membership, List.of(soleMember)).toBuilder()
         .clearRemoved()
         .addAllRemoved(removed)
         .build();

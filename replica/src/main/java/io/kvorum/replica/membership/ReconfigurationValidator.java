@@ -62,7 +62,7 @@ public final class ReconfigurationValidator {
     return MemberChange.newBuilder()
         .setAdded(
             MemberChange.Added.newBuilder()
-                .setId(MemberIds.ofAddedMember(sorted, unixSeconds).value())
+                .setId(MemberIds.computeAddedMemberId(sorted, unixSeconds).value())
                 .addAllPeerUrls(sorted)
                 .setLearner(isLearner)
                 .setMaxLearners(maxLearners + countInactiveLearners()))
@@ -148,11 +148,11 @@ public final class ReconfigurationValidator {
     if (!change.hasPromoted()) {
       return Optional.empty();
     }
-    MemberId promoted = new MemberId(change.getPromoted());
+    MemberId learnerId = new MemberId(change.getPromoted());
     long matchIndex =
-        promoted.equals(leader.self())
+        learnerId.equals(leader.self())
             ? leader.lastIndex()
-            : matchIndexes.getOrDefault(promoted, 0L);
+            : matchIndexes.getOrDefault(learnerId, 0L);
     return matchIndex * 100 < leader.lastIndex() * READY_PERCENT
         ? Optional.of(MembershipError.LEARNER_NOT_READY)
         : Optional.empty();

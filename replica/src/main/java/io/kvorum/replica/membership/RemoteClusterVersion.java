@@ -30,7 +30,7 @@ public record RemoteClusterVersion(Optional<ApiVersion> version, int featureLeve
         String field = json.currentName();
         json.nextToken();
         switch (field) {
-          case "etcdcluster" -> version = ApiVersion.of(json.getText());
+          case "etcdcluster" -> version = ApiVersion.parse(json.getText());
           case "featureLevel" -> level = json.getIntValue();
           default -> json.skipChildren();
         }

@@ -14,13 +14,13 @@ import java.util.function.Supplier;
 /// Broadcasts a request to all other members and collects the responses. Thread-safe.
 public final class PeerBroadcaster {
   private final MemberId self;
-  private final PeerRpc calls;
+  private final PeerRpc rpc;
   private final Supplier<ClusterState> cluster;
 
   /// @param cluster supplies the cluster state as of the last applied batch
-  public PeerBroadcaster(MemberId self, PeerRpc calls, Supplier<ClusterState> cluster) {
+  public PeerBroadcaster(MemberId self, PeerRpc rpc, Supplier<ClusterState> cluster) {
     this.self = self;
-    this.calls = calls;
+    this.rpc = rpc;
     this.cluster = cluster;
   }
 
@@ -34,7 +34,7 @@ public final class PeerBroadcaster {
     for (MemberId peer : otherMembers()) {
       CompletableFuture<Optional<RespT>> response = new CompletableFuture<>();
       futures.put(peer, response);
-      calls.call(peer, request, timeout, Runnable::run, callbackFor(response));
+      rpc.call(peer, request, timeout, Runnable::run, newCallback(response));
     }
     return CompletableFuture.allOf(futures.values().toArray(CompletableFuture[]::new))
         .thenApply(
@@ -55,7 +55,7 @@ public final class PeerBroadcaster {
         .toList();
   }
 
-  private static <RespT extends PeerResponse> PeerRpc.Callback<RespT> callbackFor(
+  private static <RespT extends PeerResponse> PeerRpc.Callback<RespT> newCallback(
       CompletableFuture<Optional<RespT>> response) {
     return new PeerRpc.Callback<>() {
       @Override

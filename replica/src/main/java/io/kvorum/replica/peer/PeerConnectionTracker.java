@@ -33,8 +33,8 @@ public final class PeerConnectionTracker {
     connectedSince.merge(
         peer,
         Map.of(direction, nanoClock.getAsLong()),
-        (before, added) -> {
-          Map<Direction, Long> merged = new EnumMap<>(before);
+        (existing, added) -> {
+          Map<Direction, Long> merged = new EnumMap<>(existing);
           merged.putAll(added);
           return Map.copyOf(merged);
         });
@@ -46,8 +46,8 @@ public final class PeerConnectionTracker {
     }
     connectedSince.computeIfPresent(
         peer,
-        (key, before) -> {
-          Map<Direction, Long> remaining = new EnumMap<>(before);
+        (key, existing) -> {
+          Map<Direction, Long> remaining = new EnumMap<>(existing);
           remaining.remove(direction);
           return remaining.isEmpty() ? null : Map.copyOf(remaining);
         });
@@ -55,15 +55,15 @@ public final class PeerConnectionTracker {
 
   /// Returns whether the peer has been continuously connected for at least `duration`.
   public boolean isConnectedFor(MemberId peer, Duration duration) {
-    return uptime(peer).filter(up -> up.compareTo(duration) >= 0).isPresent();
+    return uptime(peer).filter(elapsed -> elapsed.compareTo(duration) >= 0).isPresent();
   }
 
   /// Returns whether an expected peer has been disconnected for at least `duration`.
   public boolean isDisconnectedFor(MemberId peer, Duration duration) {
-    Long from = disconnectedSince.get(peer);
-    return from != null
+    Long sinceNanos = disconnectedSince.get(peer);
+    return sinceNanos != null
         && uptime(peer).isEmpty()
-        && nanoClock.getAsLong() - from >= duration.toNanos();
+        && nanoClock.getAsLong() - sinceNanos >= duration.toNanos();
   }
 
   /// Returns how long the peer has been connected, or empty if it is not connected.

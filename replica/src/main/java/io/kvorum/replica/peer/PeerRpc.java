@@ -91,22 +91,22 @@ public final class PeerRpc implements AutoCloseable {
       MemberId peer,
       PeerRequest<RespT> request,
       Duration timeout,
-      Executor loop,
+      Executor eventLoop,
       Callback<RespT> callback) {
     long deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
-    PendingCall<RespT> call = new PendingCall<>(peer, request, deadlineNanos, loop, callback);
+    PendingCall<RespT> call = new PendingCall<>(peer, request, deadlineNanos, eventLoop, callback);
     if (isClosed || pending.size() >= limits.maxOutbound()) {
-      loop.execute(() -> callback.onFailure(new CallFailure.NotSent()));
+      eventLoop.execute(() -> callback.onFailure(new CallFailure.NotSent()));
       return;
     }
     long token = nextToken.getAndIncrement();
     pending.put(token, call);
     outgoing.add(peer, CallCodec.encodeRequest(token, request));
     if (isFlushScheduled.compareAndSet(false, true)) {
-      loop.execute(this::flush);
+      eventLoop.execute(this::flush);
     }
     if (isClosed) {
-      failAll(any -> true);
+      failAll(ignored -> true);
     }
   }
 
@@ -150,7 +150,7 @@ public final class PeerRpc implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    failAll(any -> true);
+    failAll(ignored -> true);
   }
 
   private void onResponseReceived(MemberId from, Answer response, CallbackBatch tasks) {
@@ -242,7 +242,7 @@ public final class PeerRpc implements AutoCloseable {
     final MemberId peer;
     private final PeerRequest<RespT> request;
     private final long deadlineNanos;
-    private final Executor loop;
+    private final Executor eventLoop;
     private final Callback<RespT> callback;
     private volatile boolean isSent;
 
@@ -250,12 +250,12 @@ public final class PeerRpc implements AutoCloseable {
         MemberId peer,
         PeerRequest<RespT> request,
         long deadlineNanos,
-        Executor loop,
+        Executor eventLoop,
         Callback<RespT> callback) {
       this.peer = peer;
       this.request = request;
       this.deadlineNanos = deadlineNanos;
-      this.loop = loop;
+      this.eventLoop = eventLoop;
       this.callback = callback;
     }
 
@@ -266,14 +266,14 @@ public final class PeerRpc implements AutoCloseable {
     void complete(PeerResponse response, CallbackBatch tasks) {
       if (request.responseType().isInstance(response)) {
         RespT typed = request.responseType().cast(response);
-        tasks.add(loop, () -> callback.onResponse(typed));
+        tasks.add(eventLoop, () -> callback.onResponse(typed));
       } else {
         fail(new CallFailure.NoResponse(), tasks);
       }
     }
 
     void fail(CallFailure failure, CallbackBatch tasks) {
-      tasks.add(loop, () -> callback.onFailure(failure));
+      tasks.add(eventLoop, () -> callback.onFailure(failure));
     }
   }
 

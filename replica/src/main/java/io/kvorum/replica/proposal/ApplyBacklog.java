@@ -17,9 +17,9 @@ public final class ApplyBacklog {
     bytes.addAndGet(entryBytes);
   }
 
-  /// Records that the applier has started a batch whose oldest entry arrived at `arrivedNanos`.
-  public void onBatchStarted(long arrivedNanos) {
-    oldestNanos = arrivedNanos;
+  /// Records that the applier has started a batch whose oldest entry arrived at `arrivalNanos`.
+  public void onBatchStarted(long arrivalNanos) {
+    oldestNanos = arrivalNanos;
   }
 
   /// Removes applied entries from the backlog.

@@ -12,36 +12,36 @@ import java.util.concurrent.Executor;
 /// Not thread-safe: one thread adds the callbacks and then calls [#dispatch].
 public final class CallbackBatch {
   /// One task per event loop. There are few loops, so a linear search is fast.
-  private final List<LoopTask> loops = new ArrayList<>();
+  private final List<EventLoopTask> eventLoopTasks = new ArrayList<>();
 
-  /// Adds a callback to run on `loop`, after those already added for it.
+  /// Adds a callback to run on `eventLoop`, after those already added for it.
   @SuppressWarnings("ReferenceEquality") // event loops are compared by identity
-  public void add(Executor loop, Runnable callback) {
-    for (LoopTask task : loops) {
-      if (task.loop == loop) {
+  public void add(Executor eventLoop, Runnable callback) {
+    for (EventLoopTask task : eventLoopTasks) {
+      if (task.eventLoop == eventLoop) {
         task.callbacks.add(callback);
         return;
       }
     }
-    LoopTask task = new LoopTask(loop);
+    EventLoopTask task = new EventLoopTask(eventLoop);
     task.callbacks.add(callback);
-    loops.add(task);
+    eventLoopTasks.add(task);
   }
 
   /// Submits the batched callbacks to their event loops.
   public void dispatch() {
-    for (LoopTask task : loops) {
-      task.loop.execute(task);
+    for (EventLoopTask task : eventLoopTasks) {
+      task.eventLoop.execute(task);
     }
-    loops.clear();
+    eventLoopTasks.clear();
   }
 
-  private static final class LoopTask implements Runnable {
-    private final Executor loop;
+  private static final class EventLoopTask implements Runnable {
+    private final Executor eventLoop;
     private final Queue<Runnable> callbacks = new ArrayDeque<>();
 
-    LoopTask(Executor loop) {
-      this.loop = loop;
+    EventLoopTask(Executor eventLoop) {
+      this.eventLoop = eventLoop;
     }
 
     /// Runs all callbacks. If one throws, for example on out-of-memory, the rest are resubmitted:
@@ -53,7 +53,7 @@ public final class CallbackBatch {
           callbacks.remove().run();
         } catch (Throwable failure) {
           if (!callbacks.isEmpty()) {
-            loop.execute(this);
+            eventLoop.execute(this);
           }
           throw failure;
         }

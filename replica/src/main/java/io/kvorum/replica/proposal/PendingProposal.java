@@ -30,7 +30,7 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
   final CommandTraits traits;
   final ByteString payload;
   final long submittedNanos;
-  private final Executor loop;
+  private final Executor eventLoop;
   private final ProposalTracker.Callback callback;
   private final AtomicReference<State> state = new AtomicReference<>(State.PROPOSED);
 
@@ -39,13 +39,13 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
       CommandTraits traits,
       ByteString payload,
       long submittedNanos,
-      Executor loop,
+      Executor eventLoop,
       ProposalTracker.Callback callback) {
     this.kind = kind;
     this.traits = traits;
     this.payload = payload;
     this.submittedNanos = submittedNanos;
-    this.loop = loop;
+    this.eventLoop = eventLoop;
     this.callback = callback;
   }
 
@@ -73,10 +73,10 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
 
   @Override
   public void complete(ApplyResult result, CallbackBatch tasks) {
-    tasks.add(loop, () -> callback.onApplied(result));
+    tasks.add(eventLoop, () -> callback.onApplied(result));
   }
 
   void fail(ProposalFailure failure, CallbackBatch tasks) {
-    tasks.add(loop, () -> callback.onFailed(failure));
+    tasks.add(eventLoop, () -> callback.onFailed(failure));
   }
 }

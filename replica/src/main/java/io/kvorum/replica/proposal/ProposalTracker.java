@@ -116,33 +116,35 @@ public final class ProposalTracker implements AutoCloseable {
 
   /// Proposes a validated command on behalf of `principal`. Thread-safe and non-blocking.
   public void submit(
-      Principal principal, LogCommand.Builder command, Executor loop, Callback callback) {
+      Principal principal, LogCommand.Builder command, Executor eventLoop, Callback callback) {
     long nowNanos = nanoClock.getAsLong();
     CommandTraits traits = CommandTraits.of(command.getCommandCase());
     Priority priority = traits.priority();
     if (closed) {
-      reject(loop, callback, new ProposalFailure.StoppedBeforePropose());
+      reject(eventLoop, callback, new ProposalFailure.StoppedBeforePropose());
       return;
     }
     if (isOverloaded(priority, nowNanos)) {
-      reject(loop, callback, new ProposalFailure.TooManyRequests());
+      reject(eventLoop, callback, new ProposalFailure.TooManyRequests());
       return;
     }
     long sequence = lastSequence.incrementAndGet();
     ProposalId id = new ProposalId(self, sequence);
     ByteString payload = CommandCodec.encode(principal, command, id);
     if (isTooLarge(priority, payload, id)) {
-      reject(loop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
+      reject(eventLoop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
       return;
     }
     if (pendingBytes.get() + payload.size()
         > ProposalLimits.effectiveLimit(limits.maxPendingBytes(), priority)) {
-      reject(loop, callback, new ProposalFailure.TooManyRequests());
+      reject(eventLoop, callback, new ProposalFailure.TooManyRequests());
       return;
     }
     EntryKind kind = command.hasMemberChange() ? EntryKind.CONFIGURATION : EntryKind.NORMAL;
-    add(tokenOf(sequence), new PendingProposal(kind, traits, payload, nowNanos, loop, callback));
-    coalescers.computeIfAbsent(loop, each -> new WakeupCoalescer(each, log::wake)).add();
+    add(
+        toToken(sequence),
+        new PendingProposal(kind, traits, payload, nowNanos, eventLoop, callback));
+    coalescers.computeIfAbsent(eventLoop, key -> new WakeupCoalescer(key, log::wake)).add();
   }
 
   /// Returns whether [#submit] would reject the command as too large.
@@ -159,21 +161,21 @@ public final class ProposalTracker implements AutoCloseable {
 
   /// Returns a token that is unique across restarts. Otherwise a delayed rejection from a previous
   /// boot could fail a new command.
-  private long tokenOf(long sequence) {
+  private long toToken(long sequence) {
     return (self.bootEpoch() << BOOT_EPOCH_SHIFT) + sequence;
   }
 
   /// Returns whether this member is still waiting for the command's result. If not, no response
   /// needs to be built.
   public boolean isPending(ProposalId id) {
-    return id.proposer().equals(self) && pending.containsKey(tokenOf(id.sequence()));
+    return id.proposer().equals(self) && pending.containsKey(toToken(id.sequence()));
   }
 
   /// Removes a pending command and returns a handle to complete it. Returns empty if the command
   /// has already completed, or was not proposed by this member since it last started.
   public Optional<CompletionHandle> take(ProposalId id) {
     return id.proposer().equals(self)
-        ? Optional.ofNullable(remove(tokenOf(id.sequence())))
+        ? Optional.ofNullable(remove(toToken(id.sequence())))
         : Optional.empty();
   }
 
@@ -220,7 +222,7 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   /// Fails a proposal that is not in any log and is not worth retrying.
-  public void failed(long token, ProposalFailure.NotApplied failure) {
+  public void failWithoutRetry(long token, ProposalFailure.NotApplied failure) {
     fail(token, failure);
   }
 
@@ -248,9 +250,9 @@ public final class ProposalTracker implements AutoCloseable {
     CallbackBatch tasks = new CallbackBatch();
     pending.forEach(
         (token, command) -> {
-          long waitedNanos = nowNanos - command.submittedNanos;
-          if (waitedNanos >= timeoutNanos
-              || (waitedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
+          long elapsedNanos = nowNanos - command.submittedNanos;
+          if (elapsedNanos >= timeoutNanos
+              || (elapsedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
             PendingProposal expired = remove(token);
             if (expired != null) {
               expired.fail(timeoutFailure(expired), tasks);
@@ -283,7 +285,7 @@ public final class ProposalTracker implements AutoCloseable {
   public void close() {
     closed = true;
     CallbackBatch tasks = new CallbackBatch();
-    pending.forEach((token, proposal) -> stop(token, tasks));
+    pending.forEach((token, proposal) -> failOnShutdown(token, tasks));
     tasks.dispatch();
   }
 
@@ -304,7 +306,7 @@ public final class ProposalTracker implements AutoCloseable {
     }
     if (closed) {
       CallbackBatch tasks = new CallbackBatch();
-      stop(token, tasks);
+      failOnShutdown(token, tasks);
       tasks.dispatch();
     }
   }
@@ -321,7 +323,7 @@ public final class ProposalTracker implements AutoCloseable {
     log.wake();
   }
 
-  private void stop(long token, CallbackBatch tasks) {
+  private void failOnShutdown(long token, CallbackBatch tasks) {
     PendingProposal stopped = remove(token);
     if (stopped != null) {
       stopped.fail(
@@ -357,7 +359,7 @@ public final class ProposalTracker implements AutoCloseable {
     return removed;
   }
 
-  private static void reject(Executor loop, Callback callback, ProposalFailure failure) {
-    loop.execute(() -> callback.onFailed(failure));
+  private static void reject(Executor eventLoop, Callback callback, ProposalFailure failure) {
+    eventLoop.execute(() -> callback.onFailed(failure));
   }
 }

@@ -11,27 +11,27 @@ final class WakeupCoalescer {
   /// The maximum number of proposals per wakeup.
   private static final int MAX_BATCH_SIZE = 32;
 
-  private final Executor loop;
-  private final Runnable wake;
-  private final AtomicInteger proposed = new AtomicInteger(); // since the last flush
+  private final Executor eventLoop;
+  private final Runnable wakeup;
+  private final AtomicInteger proposalCount = new AtomicInteger(); // since the last flush
 
-  WakeupCoalescer(Executor loop, Runnable wake) {
-    this.loop = loop;
-    this.wake = wake;
+  WakeupCoalescer(Executor eventLoop, Runnable wakeup) {
+    this.eventLoop = eventLoop;
+    this.wakeup = wakeup;
   }
 
   /// Records a proposal that was submitted to the log.
   void add() {
-    int count = proposed.incrementAndGet();
+    int count = proposalCount.incrementAndGet();
     if (count == 1) {
-      loop.execute(this::flush); // runs after the tasks already queued
+      eventLoop.execute(this::flush); // runs after the tasks already queued
     } else if (count % MAX_BATCH_SIZE == 0) {
-      wake.run();
+      wakeup.run();
     }
   }
 
   private void flush() {
-    proposed.set(0);
-    wake.run();
+    proposalCount.set(0);
+    wakeup.run();
   }
 }

@@ -38,27 +38,28 @@ public final class AppliedIndex {
     }
   }
 
-  /// Publishes `applied` as the new index and adds the callbacks of the unblocked reads to `tasks`.
-  public void advanceTo(long applied, CallbackBatch tasks) {
-    Invariant.check(applied >= index, "applied index regressed from %d to %d", index, applied);
+  /// Publishes `newIndex` as the new index and adds the callbacks of the unblocked reads to
+  /// `tasks`.
+  public void advanceTo(long newIndex, CallbackBatch tasks) {
+    Invariant.check(newIndex >= index, "applied index regressed from %d to %d", index, newIndex);
     synchronized (lock) {
-      index = applied;
-      while (!queue.isEmpty() && queue.element().index() <= applied) {
+      index = newIndex;
+      while (!queue.isEmpty() && queue.element().index() <= newIndex) {
         queue.remove().read().complete(tasks);
       }
     }
   }
 
-  /// Publishes that the entries up to `scanned` have been scanned for lease revocations. Adds the
-  /// callbacks of the lease requests that were waiting for this to `tasks`.
-  public void advanceLookaheadTo(long scanned, CallbackBatch tasks) {
-    if (scanned == lookaheadIndex) {
+  /// Publishes that the entries up to `scannedIndex` have been scanned for lease revocations. Adds
+  /// the callbacks of the lease requests that were waiting for this to `tasks`.
+  public void advanceLookaheadTo(long scannedIndex, CallbackBatch tasks) {
+    if (scannedIndex == lookaheadIndex) {
       return;
     }
     synchronized (lock) {
-      lookaheadIndex = scanned;
+      lookaheadIndex = scannedIndex;
       queue.removeIf(
-          waiting -> waiting.index() <= scanned && waiting.read().completeIfLeaseRequest(tasks));
+          waiter -> waiter.index() <= scannedIndex && waiter.read().completeIfLeaseRequest(tasks));
     }
   }
 
@@ -79,14 +80,14 @@ public final class AppliedIndex {
   /// Fails reads that have waited for `timeoutNanos` and adds their callbacks to `tasks`.
   void failTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
     synchronized (lock) {
-      queue.removeIf(waiting -> waiting.read().failIfTimedOut(timeoutNanos, nowNanos, tasks));
+      queue.removeIf(waiter -> waiter.read().failIfTimedOut(timeoutNanos, nowNanos, tasks));
     }
   }
 
   /// Fails all waiting reads and adds their callbacks to `tasks`.
   void failAll(ReadFailure failure, CallbackBatch tasks) {
     synchronized (lock) {
-      queue.forEach(waiting -> waiting.read().fail(failure, tasks));
+      queue.forEach(waiter -> waiter.read().fail(failure, tasks));
       queue.clear();
     }
   }

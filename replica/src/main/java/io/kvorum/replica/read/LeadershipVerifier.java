@@ -40,9 +40,9 @@ public final class LeadershipVerifier {
   /// Verifies that this member is still the leader of `term`, and fails `callback` with
   /// [ReadFailure#LEADER_CHANGED] if it is not. On success, every entry committed before this call
   /// has been applied or scanned for its effect on leases.
-  public void verify(long term, Executor loop, LinearizableReads.Callback callback) {
+  public void verify(long term, Executor eventLoop, LinearizableReads.Callback callback) {
     reads.whenReady(
-        loop,
+        eventLoop,
         Requirement.LEASES,
         new LinearizableReads.Callback() {
           @Override

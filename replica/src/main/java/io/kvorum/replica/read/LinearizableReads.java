@@ -27,14 +27,14 @@ import java.util.function.LongSupplier;
 /// Thread-safe. The lock guards the rounds, and is never held during a callback.
 public final class LinearizableReads implements AutoCloseable {
   private final ReadIndexSource source;
-  private final AppliedIndex applied;
+  private final AppliedIndex appliedIndex;
   private final ReadLimits limits;
   private final LongSupplier nanoClock;
-  private final AtomicInteger pending = new AtomicInteger();
+  private final AtomicInteger pendingCount = new AtomicInteger();
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final ReadIndexBatcher rounds;
+  private final ReadIndexBatcher batcher;
 
   private volatile ClusterMode clusterMode = ClusterMode.UNKNOWN;
   private volatile boolean hasCaughtUp;
@@ -51,15 +51,15 @@ public final class LinearizableReads implements AutoCloseable {
   ///   because responses to those can still arrive
   public LinearizableReads(
       ReadIndexSource source,
-      AppliedIndex applied,
+      AppliedIndex appliedIndex,
       ReadLimits limits,
       LongSupplier nanoClock,
       long firstToken) {
     this.source = source;
-    this.applied = applied;
+    this.appliedIndex = appliedIndex;
     this.limits = limits;
     this.nanoClock = nanoClock;
-    this.rounds = new ReadIndexBatcher(firstToken);
+    this.batcher = new ReadIndexBatcher(firstToken);
   }
 
   /// The guarantee that a read requires for the entries committed before it arrived.
@@ -74,8 +74,8 @@ public final class LinearizableReads implements AutoCloseable {
   /// Callback)] in production and by a fake in tests.
   @FunctionalInterface
   public interface Barrier {
-    /// Invokes `callback` on `loop` once the read can proceed.
-    void whenReady(Executor loop, Requirement requirement, Callback callback);
+    /// Invokes `callback` on `eventLoop` once the read can proceed.
+    void whenReady(Executor eventLoop, Requirement requirement, Callback callback);
   }
 
   /// Receives the outcome exactly once, on the event loop specified by the caller.
@@ -87,33 +87,33 @@ public final class LinearizableReads implements AutoCloseable {
     void onFailure(ReadFailure failure);
   }
 
-  /// Invokes `callback` on `loop` once everything committed before this call is visible on this
-  /// member. Thread-safe and non-blocking.
-  public void whenReady(Executor loop, Callback callback) {
-    whenReady(loop, Requirement.APPLIED, callback);
+  /// Invokes `callback` on `eventLoop` once everything committed before this call is visible on
+  /// this member. Thread-safe and non-blocking.
+  public void whenReady(Executor eventLoop, Callback callback) {
+    whenReady(eventLoop, Requirement.APPLIED, callback);
   }
 
   /// Like [#whenReady(Executor, Callback)], but allows a weaker requirement.
-  public void whenReady(Executor loop, Requirement requirement, Callback callback) {
+  public void whenReady(Executor eventLoop, Requirement requirement, Callback callback) {
     if (closed) {
-      loop.execute(() -> callback.onFailure(ReadFailure.STOPPED));
+      eventLoop.execute(() -> callback.onFailure(ReadFailure.STOPPED));
       return;
     }
     if (clusterMode == ClusterMode.SINGLE_MEMBER && hasCaughtUp) {
-      loop.execute(callback::onReadReady);
+      eventLoop.execute(callback::onReadReady);
       return;
     }
     // Lease requests are limited separately and must not fail because of a flood of reads.
-    if (pending.incrementAndGet() > limits.maxPending() && requirement != Requirement.LEASES) {
-      pending.decrementAndGet();
-      loop.execute(() -> callback.onFailure(ReadFailure.TOO_MANY_REQUESTS));
+    if (pendingCount.incrementAndGet() > limits.maxPending() && requirement != Requirement.LEASES) {
+      pendingCount.decrementAndGet();
+      eventLoop.execute(() -> callback.onFailure(ReadFailure.TOO_MANY_REQUESTS));
       return;
     }
     long nowNanos = nanoClock.getAsLong();
-    PendingRead read = new PendingRead(loop, requirement, callback, nowNanos, pending);
+    PendingRead read = new PendingRead(eventLoop, requirement, callback, nowNanos, pendingCount);
     OptionalLong token;
     synchronized (lock) {
-      token = rounds.add(read, nowNanos);
+      token = batcher.add(read, nowNanos);
     }
     requestReadIndex(token);
     if (closed) {
@@ -137,16 +137,16 @@ public final class LinearizableReads implements AutoCloseable {
     List<PendingRead> confirmed;
     OptionalLong next;
     synchronized (lock) {
-      confirmed = rounds.take(token);
-      next = rounds.startRoundIfIdle(nanoClock.getAsLong());
+      confirmed = batcher.take(token);
+      next = batcher.startRoundIfIdle(nanoClock.getAsLong());
     }
     requestReadIndex(next);
-    if (!confirmed.isEmpty() && applied.get() >= index) {
+    if (!confirmed.isEmpty() && appliedIndex.get() >= index) {
       hasCaughtUp = true;
     }
     CallbackBatch tasks = new CallbackBatch();
     for (PendingRead read : confirmed) {
-      applied.completeOrEnqueue(index, read, tasks);
+      appliedIndex.completeOrEnqueue(index, read, tasks);
     }
     tasks.dispatch();
   }
@@ -155,7 +155,7 @@ public final class LinearizableReads implements AutoCloseable {
   public void onReadIndexAborted(long token) {
     CallbackBatch tasks = new CallbackBatch();
     synchronized (lock) {
-      rounds.abort(token, tasks);
+      batcher.abort(token, tasks);
     }
     tasks.dispatch();
   }
@@ -165,7 +165,7 @@ public final class LinearizableReads implements AutoCloseable {
     CallbackBatch tasks = new CallbackBatch();
     OptionalLong token;
     synchronized (lock) {
-      token = rounds.onLeaderChanged(leader, nanoClock.getAsLong(), tasks);
+      token = batcher.onLeaderChanged(leader, nanoClock.getAsLong(), tasks);
     }
     tasks.dispatch();
     requestReadIndex(token);
@@ -178,10 +178,10 @@ public final class LinearizableReads implements AutoCloseable {
     CallbackBatch tasks = new CallbackBatch();
     OptionalLong token;
     synchronized (lock) {
-      rounds.failTimedOut(timeoutNanos, nowNanos, tasks);
-      token = rounds.retry(limits.retryInterval().toNanos(), nowNanos);
+      batcher.failTimedOut(timeoutNanos, nowNanos, tasks);
+      token = batcher.retry(limits.retryInterval().toNanos(), nowNanos);
     }
-    applied.failTimedOut(timeoutNanos, nowNanos, tasks);
+    appliedIndex.failTimedOut(timeoutNanos, nowNanos, tasks);
     tasks.dispatch();
     requestReadIndex(token);
   }
@@ -197,7 +197,7 @@ public final class LinearizableReads implements AutoCloseable {
     if (token.isPresent() && !source.readIndex(token.getAsLong())) {
       CallbackBatch tasks = new CallbackBatch();
       synchronized (lock) {
-        rounds
+        batcher
             .take(token.getAsLong())
             .forEach(read -> read.fail(ReadFailure.TOO_MANY_REQUESTS, tasks));
       }
@@ -208,9 +208,9 @@ public final class LinearizableReads implements AutoCloseable {
   private void failAll() {
     CallbackBatch tasks = new CallbackBatch();
     synchronized (lock) {
-      rounds.failAll(ReadFailure.STOPPED, tasks);
+      batcher.failAll(ReadFailure.STOPPED, tasks);
     }
-    applied.failAll(ReadFailure.STOPPED, tasks);
+    appliedIndex.failAll(ReadFailure.STOPPED, tasks);
     tasks.dispatch();
   }
 }

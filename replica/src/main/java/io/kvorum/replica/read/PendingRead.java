@@ -11,29 +11,29 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// queue. The thread that removes it, under that list's lock, completes it, so it completes exactly
 /// once.
 final class PendingRead {
-  private final Executor loop;
+  private final Executor eventLoop;
   private final Requirement requirement;
   private final LinearizableReads.Callback callback;
-  private final long arrivedNanos;
-  private final AtomicInteger pending;
+  private final long arrivalNanos;
+  private final AtomicInteger pendingCount;
 
-  /// @param pending the number of pending reads, which already includes this one
+  /// @param pendingCount the number of pending reads, which already includes this one
   PendingRead(
-      Executor loop,
+      Executor eventLoop,
       Requirement requirement,
       LinearizableReads.Callback callback,
-      long arrivedNanos,
-      AtomicInteger pending) {
-    this.loop = loop;
+      long arrivalNanos,
+      AtomicInteger pendingCount) {
+    this.eventLoop = eventLoop;
     this.requirement = requirement;
     this.callback = callback;
-    this.arrivedNanos = arrivedNanos;
-    this.pending = pending;
+    this.arrivalNanos = arrivalNanos;
+    this.pendingCount = pendingCount;
   }
 
   void complete(CallbackBatch tasks) {
-    pending.decrementAndGet();
-    tasks.add(loop, callback::onReadReady);
+    pendingCount.decrementAndGet();
+    tasks.add(eventLoop, callback::onReadReady);
   }
 
   /// Completes this read if it belongs to a lease request. If this returns true, the caller must
@@ -47,14 +47,14 @@ final class PendingRead {
   }
 
   void fail(ReadFailure failure, CallbackBatch tasks) {
-    pending.decrementAndGet();
-    tasks.add(loop, () -> callback.onFailure(failure));
+    pendingCount.decrementAndGet();
+    tasks.add(eventLoop, () -> callback.onFailure(failure));
   }
 
   /// Fails this read if it has waited for `timeoutNanos`. If this returns true, the caller must
   /// remove the read from its list.
   boolean failIfTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
-    boolean timedOut = nowNanos - arrivedNanos >= timeoutNanos;
+    boolean timedOut = nowNanos - arrivalNanos >= timeoutNanos;
     if (timedOut) {
       fail(ReadFailure.TIMED_OUT, tasks);
     }

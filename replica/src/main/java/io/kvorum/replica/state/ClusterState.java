@@ -43,9 +43,9 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
         meta.apply(ClusterMetaKey.CLUSTER_VERSION.key())
             .map(bytes -> ClusterMetaKey.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
     version.ifPresent(
-        load -> {
-          ClusterMetaKey.CLUSTER_VERSION.checkFormat(load.getVersion(), FORMAT_VERSION);
-          FeatureLevel.checkSupported(load.getFeatureLevel());
+        stored -> {
+          ClusterMetaKey.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT_VERSION);
+          FeatureLevel.checkSupported(stored.getFeatureLevel());
         });
     Alarms alarms = meta.apply(ClusterMetaKey.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
     return new ClusterState(alarms, membership, version);
@@ -62,11 +62,11 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
   /// Returns the Raft configuration derived from the membership. It is empty at index 0: a joining
   /// member knows its peers' addresses, but not yet which of them are voters.
   public Configuration configurationAt(long appliedIndex) {
-    return appliedIndex == 0 ? Configuration.EMPTY : configurationOf(membership.getMembersList());
+    return appliedIndex == 0 ? Configuration.EMPTY : toConfiguration(membership.getMembersList());
   }
 
   /// Returns the configuration in which every member that is not a learner is a voter.
-  public static Configuration configurationOf(List<Member> members) {
+  public static Configuration toConfiguration(List<Member> members) {
     return Configuration.of(ids(members, false), ids(members, true));
   }
 

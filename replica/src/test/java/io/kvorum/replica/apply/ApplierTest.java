@@ -16,7 +16,7 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
@@ -154,7 +154,7 @@ class ApplierTest {
   void snapshot_queuedBehindEntries_isInstalledAfterThem() {
     try (MvccStore other = ApplyFixture.openBootstrapped(directory.resolve("other"))) {
       var batch = other.newBatch();
-      var txn = batch.write();
+      var txn = batch.beginWrite();
       var _ = txn.put(ByteString.copyFromUtf8("theirs"), ByteString.EMPTY, 0);
       assertThat(txn.end()).isEqualTo(2);
       var _ = batch.commit(40, 6);
@@ -164,7 +164,7 @@ class ApplierTest {
     commit(ByteString.EMPTY);
 
     applier.install(
-        new SnapshotMarker(new EntryId(6, 40), Configuration.ofVoters(List.of(MEMBER_5))));
+        new SnapshotMetadata(new EntryId(6, 40), Configuration.ofVoters(List.of(MEMBER_5))));
     while (!applyListener.all.contains(new RecordingApplyListener.Notification.Applied(40))) {
       Thread.onSpinWait(); // Raft also waits here
     }
@@ -275,7 +275,7 @@ class ApplierTest {
     CompletableFuture<Void> isBlocked = new CompletableFuture<>();
     onCommit =
         () -> {
-          if (store.liveKeys() > 0 && isBlocked.complete(null)) {
+          if (store.liveKeyCount() > 0 && isBlocked.complete(null)) {
             submitted.join();
             nanosPerClockRead = 1_000_000_000;
             sendRequest.accept(observed);

@@ -22,7 +22,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
@@ -156,7 +156,7 @@ public final class ApplyFixture implements AutoCloseable {
     try (ReadTxn txn = store.read()) {
       for (ApplyResult.DeferredRead read : applied.deferredReads()) {
         RangeResult range = txn.before(read.end()).range(read.query());
-        found.put(read.operation(), RangeConverter.toResponse(range).build());
+        found.put(read.operationIndex(), RangeConverter.toResponse(range).build());
       }
     }
     DeferredReadMerger filling = new DeferredReadMerger(found);
@@ -212,7 +212,7 @@ public final class ApplyFixture implements AutoCloseable {
       applied = to;
       batchApplier.apply(batch, clock, onYield);
     }
-    leases.maybePromote(batchApplier.applied().term(), clock.getAsLong());
+    leases.maybePromote(batchApplier.lastApplied().term(), clock.getAsLong());
     drainLoops();
   }
 
@@ -226,7 +226,7 @@ public final class ApplyFixture implements AutoCloseable {
   public void becomeLeader(long newTerm) {
     term = newTerm;
     leases.onStatusChanged(
-        status(RoleKind.LEADER, MEMBER_5), batchApplier.applied().term(), clock.getAsLong());
+        status(RoleKind.LEADER, MEMBER_5), batchApplier.lastApplied().term(), clock.getAsLong());
     append(ByteString.EMPTY);
     applyAll();
   }
@@ -236,7 +236,7 @@ public final class ApplyFixture implements AutoCloseable {
     term = newTerm;
     leases.onStatusChanged(
         status(RoleKind.FOLLOWER, new MemberId(9)),
-        batchApplier.applied().term(),
+        batchApplier.lastApplied().term(),
         clock.getAsLong());
     drainLoops();
   }
@@ -277,8 +277,8 @@ public final class ApplyFixture implements AutoCloseable {
   public void install(ApplyFixture other, Path directory) {
     other.store.checkpoint(directory);
     installed.add(directory);
-    EntryId last = other.batchApplier.applied();
-    batchApplier.install(new SnapshotMarker(last, Configuration.ofVoters(List.of(MEMBER_5))));
+    EntryId last = other.batchApplier.lastApplied();
+    batchApplier.install(new SnapshotMetadata(last, Configuration.ofVoters(List.of(MEMBER_5))));
     leases.onSnapshotInstalled(batchApplier.leases());
     applied = log.size();
     lastIndex = last.index();

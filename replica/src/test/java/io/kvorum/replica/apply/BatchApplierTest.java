@@ -54,7 +54,7 @@ class BatchApplierTest {
     fixture.batchApplier.apply(List.copyOf(fixture.log), fixture.clock, () -> {});
 
     assertThat(fixture.store.currentRevision()).isEqualTo(3);
-    assertThat(fixture.batchApplier.applied()).isEqualTo(new EntryId(3, 2));
+    assertThat(fixture.batchApplier.lastApplied()).isEqualTo(new EntryId(3, 2));
   }
 
   @Test
@@ -78,7 +78,7 @@ class BatchApplierTest {
 
     assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(third), fixture.clock, () -> {}))
         .isInstanceOf(InvariantViolationException.class)
-        .hasMessageContaining("follows");
+        .hasMessageContaining("does not directly follow");
   }
 
   @Test
@@ -169,7 +169,7 @@ class BatchApplierTest {
   void manyKeysOnLease_permissionScan_yieldsAndReachesLastKey() {
     grant(7);
     ApplyBatch filling = fixture.store.newBatch();
-    WriteTxn txn = filling.write();
+    WriteTxn txn = filling.beginWrite();
     for (int key = 1_000; key < 2_000; key++) {
       var _ = txn.put(bytes("k" + key), ByteString.EMPTY, 7);
     }

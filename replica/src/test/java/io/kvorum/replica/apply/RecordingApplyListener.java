@@ -1,7 +1,7 @@
 package io.kvorum.replica.apply;
 
 import io.kvorum.mvcc.ChangeSet;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.replica.state.ClusterState;
 import java.util.ArrayList;
@@ -24,9 +24,9 @@ public final class RecordingApplyListener implements ApplyListener {
   public final List<Notification> all = new CopyOnWriteArrayList<>();
   final List<ChangeSet> changes = Collections.synchronizedList(new ArrayList<>());
   final CompletableFuture<Throwable> failure = new CompletableFuture<>();
-  private final Consumer<SnapshotMarker> installer;
+  private final Consumer<SnapshotMetadata> installer;
 
-  RecordingApplyListener(Consumer<SnapshotMarker> installer) {
+  RecordingApplyListener(Consumer<SnapshotMetadata> installer) {
     this.installer = installer;
   }
 
@@ -51,7 +51,7 @@ public final class RecordingApplyListener implements ApplyListener {
   }
 
   @Override
-  public void install(SnapshotMarker snapshot) {
+  public void install(SnapshotMetadata snapshot) {
     installer.accept(snapshot);
   }
 

@@ -105,6 +105,6 @@ public final class AuthChanges {
             Login.newBuilder()
                 .setName(user)
                 .setAuthRevision(authRevision)
-                .setSecretHash(SimpleTokenProvider.hashOf(secret)));
+                .setSecretHash(SimpleTokenProvider.hashSecret(secret)));
   }
 }

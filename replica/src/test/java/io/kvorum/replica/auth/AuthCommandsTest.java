@@ -273,7 +273,7 @@ class AuthCommandsTest {
   void snapshotInstalled_replacesUsersAndPermissions() {
     enableAuth();
     try (ApplyFixture behind = new ApplyFixture(directory.resolve("behind"))) {
-      behind.tokens.register("alice", SimpleTokenProvider.hashOf("secret"), 1);
+      behind.tokens.register("alice", SimpleTokenProvider.hashSecret("secret"), 1);
 
       behind.install(fixture, directory.resolve("checkpoint"));
 

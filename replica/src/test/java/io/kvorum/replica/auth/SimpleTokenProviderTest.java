@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class SimpleTokenProviderTest {
   private static final Duration TTL = Duration.ofMinutes(5);
   private static final String SECRET = "abcdefghijklmnop";
-  private static final ByteString HASH = SimpleTokenProvider.hashOf(SECRET);
+  private static final ByteString HASH = SimpleTokenProvider.hashSecret(SECRET);
 
   private final ManualClock clock = new ManualClock();
   private final SimpleTokenProvider tokens = new SimpleTokenProvider(TTL, clock);
@@ -61,8 +61,8 @@ class SimpleTokenProviderTest {
   @Test
   void tokensOfOneUser_invalidated_othersStayValid() {
     tokens.register("alice", HASH, 42);
-    tokens.register("alice", SimpleTokenProvider.hashOf("second"), 43);
-    tokens.register("bob", SimpleTokenProvider.hashOf("other"), 44);
+    tokens.register("alice", SimpleTokenProvider.hashSecret("second"), 43);
+    tokens.register("bob", SimpleTokenProvider.hashSecret("other"), 44);
 
     tokens.invalidateUser("alice");
 
@@ -85,7 +85,7 @@ class SimpleTokenProviderTest {
   @Test
   void userWithManyTokens_authenticatesAgain_losesOldest() {
     for (int i = 0; i <= SimpleTokenProvider.MAX_TOKENS_PER_USER; i++) {
-      tokens.register("alice", SimpleTokenProvider.hashOf("secret" + i), 100 + i);
+      tokens.register("alice", SimpleTokenProvider.hashSecret("secret" + i), 100 + i);
     }
 
     assertThat(tokens.resolve("secret0.100", 7)).isEmpty();
@@ -95,7 +95,7 @@ class SimpleTokenProviderTest {
   @Test
   void userAtTheLimit_authenticatesAgain_losesTheLeastRecentlyUsedToken() {
     for (int i = 0; i < SimpleTokenProvider.MAX_TOKENS_PER_USER; i++) {
-      tokens.register("alice", SimpleTokenProvider.hashOf("secret" + i), 100 + i);
+      tokens.register("alice", SimpleTokenProvider.hashSecret("secret" + i), 100 + i);
     }
     clock.advance(Duration.ofSeconds(1));
     assertThat(tokens.resolve("secret0.100", 7)).isPresent();
@@ -114,7 +114,7 @@ class SimpleTokenProviderTest {
 
     for (int i = 0; i < 3 * SimpleTokenProvider.MAX_TOKENS_PER_USER; i++) {
       clock.advance(TTL.dividedBy(10));
-      tokens.register("alice", SimpleTokenProvider.hashOf("secret" + i), 100 + i);
+      tokens.register("alice", SimpleTokenProvider.hashSecret("secret" + i), 100 + i);
 
       assertThat(tokens.resolve(SECRET + ".42", 7)).isPresent();
     }

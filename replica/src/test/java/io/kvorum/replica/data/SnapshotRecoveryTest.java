@@ -13,7 +13,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
-import io.kvorum.raft.SnapshotMarker;
+import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.snapshot.SnapshotDirectory;
@@ -69,7 +69,7 @@ class SnapshotRecoveryTest {
         MemberStorage.open(
             DataDirectory.open(directory.resolve("data"), Optional.empty(), () -> bootstrap),
             new MemberStorage.Options(
-                ApiVersion.of("3.7.0").orElseThrow(),
+                ApiVersion.parse("3.7.0").orElseThrow(),
                 32L << 20,
                 LogOptions.defaults(System::nanoTime),
                 Optional.empty()));
@@ -87,7 +87,7 @@ class SnapshotRecoveryTest {
     try (MvccStore store = MvccStore.open(other, StoreOptions.defaults())) {
       ApplyBatch batch = store.newBatch();
       ClusterState.bootstrap(batch, members);
-      WriteTxn txn = batch.write();
+      WriteTxn txn = batch.beginWrite();
       var _ = txn.put(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("v"), 0);
       assertThat(txn.end()).isEqualTo(2);
       var _ = batch.commit(last.index(), last.term());
@@ -114,13 +114,13 @@ class SnapshotRecoveryTest {
                                     new TermAndVote(last.term(), Optional.empty()), last.index())),
                             entries,
                             Optional.of(
-                                new SnapshotMarker(
-                                    last, ClusterState.configurationOf(members)))))));
+                                new SnapshotMetadata(
+                                    last, ClusterState.toConfiguration(members)))))));
   }
 
   private void assertStartsAt(EntryId applied, String... databases) throws Exception {
     for (int i = 0; i < 2; i++) {
-      start(files -> assertThat(files.applied().applied()).isEqualTo(applied));
+      start(files -> assertThat(files.appliedState().applied()).isEqualTo(applied));
       assertThat(names(snapshots)).isEmpty();
       assertThat(names(member).stream().filter(name -> name.startsWith("db")))
           .containsExactly(databases);
@@ -226,9 +226,10 @@ class SnapshotRecoveryTest {
     start(
         files -> {
           putSnapshot(later, snapshots.resolve("received-0000000000000006-0000000000000032"));
-          SnapshotMarker marker = new SnapshotMarker(later, ClusterState.configurationOf(members));
+          SnapshotMetadata marker =
+              new SnapshotMetadata(later, ClusterState.toConfiguration(members));
           files.snapshots().install(marker);
-          assertThat(files.applied().applied()).isEqualTo(later);
+          assertThat(files.appliedState().applied()).isEqualTo(later);
           while (Files.exists(member.resolve(INSTALLED))) {
             Thread.onSpinWait();
           }
@@ -243,14 +244,14 @@ class SnapshotRecoveryTest {
           StoreSnapshots state = files.snapshots();
           Path dir = snapshots.resolve("outgoing-1");
 
-          SnapshotMarker marker = state.checkpoint(dir);
+          SnapshotMetadata marker = state.checkpoint(dir);
 
           assertThat(marker)
               .isEqualTo(
-                  new SnapshotMarker(new EntryId(1, 1), ClusterState.configurationOf(members)));
+                  new SnapshotMetadata(new EntryId(1, 1), ClusterState.toConfiguration(members)));
           state.verify(dir, marker);
           assertThatThrownBy(
-                  () -> state.verify(dir, new SnapshotMarker(LAST, marker.configuration())))
+                  () -> state.verify(dir, new SnapshotMetadata(LAST, marker.configuration())))
               .isInstanceOf(IOException.class);
           SnapshotDirectory.deleteTree(dir);
         });

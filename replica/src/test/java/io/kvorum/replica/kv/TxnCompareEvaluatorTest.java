@@ -37,7 +37,7 @@ class TxnCompareEvaluatorTest {
     store = MvccStore.open(directory, StoreOptions.defaults());
     batch = store.newBatch();
     for (int round = 0; round < 4; round++) {
-      WriteTxn txn = batch.write();
+      WriteTxn txn = batch.beginWrite();
       for (int i = 0; i < KEYS; i++) {
         if (round == 0 || i / 7 % 4 == round) {
           var _ = txn.put(key(2 * i), ByteString.copyFromUtf8("v" + i / 11 % 4), i / 13 % 4);
@@ -45,7 +45,7 @@ class TxnCompareEvaluatorTest {
       }
       var _ = txn.end();
     }
-    state = batch.write();
+    state = batch.beginWrite();
   }
 
   @AfterEach

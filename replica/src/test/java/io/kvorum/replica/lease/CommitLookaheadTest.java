@@ -25,8 +25,8 @@ class CommitLookaheadTest {
   private final CommitLookahead lookahead = new CommitLookahead(leaseRegistry);
 
   CommitLookaheadTest() {
-    leaseRegistry.grant(Lease.granted(LEASE_7, 60, new LeaseGeneration(1)));
-    leaseRegistry.grant(Lease.granted(LEASE_8, 60, new LeaseGeneration(2)));
+    leaseRegistry.grant(Lease.create(LEASE_7, 60, new LeaseGeneration(1)));
+    leaseRegistry.grant(Lease.create(LEASE_8, 60, new LeaseGeneration(2)));
   }
 
   @Test

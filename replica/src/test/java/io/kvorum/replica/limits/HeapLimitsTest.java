@@ -34,9 +34,9 @@ class HeapLimitsTest {
             + core.retention().bytes()
             + core.replication().windowBytes()
             + small.scaleCacheSize(StoreOptions.defaults().recordCacheBytes())
-            + watches.ring().bytes()
+            + watches.ring().maxBytes()
             + watches.maxPendingBytes()
-            + 2 * watches.slice().bytes()
+            + 2 * watches.slice().maxBytes()
             + watches.largeRevision().bufferBytes()
             + watches.largeRevision().maxDeliveries() * watches.largeRevision().chunkBytes();
 

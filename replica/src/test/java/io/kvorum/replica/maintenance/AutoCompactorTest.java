@@ -60,7 +60,7 @@ class AutoCompactorTest {
 
   @Test
   void revision_everyFiveMinutes_retainsLatestRevisions() {
-    AutoCompactor compactor = newCompactor(new CompactionPolicy.ByRevision(3, now()));
+    AutoCompactor compactor = newCompactor(new CompactionPolicy.RevisionBased(3, now()));
 
     assertThat(compactedDuring(compactor, 4)).isEmpty();
     assertThat(compactedDuring(compactor, 2)).containsExactly(3L);
@@ -81,7 +81,7 @@ class AutoCompactorTest {
 
   @Test
   void alreadyCompacted_countsAsSuccess() {
-    AutoCompactor compactor = newCompactor(new CompactionPolicy.ByRevision(3, now()));
+    AutoCompactor compactor = newCompactor(new CompactionPolicy.RevisionBased(3, now()));
     for (int i = 0; i < 9; i++) {
       fixture.put("a", "1");
     }

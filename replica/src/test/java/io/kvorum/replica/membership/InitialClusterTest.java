@@ -19,7 +19,7 @@ class InitialClusterTest {
   void onlyLocalEntry_newCluster_isAccepted() throws Exception {
     InitialCluster cluster = cluster("n1=" + LOCAL_URL, InitialCluster.State.NEW);
 
-    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.of(LOCAL_URL)))).isEmpty();
+    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.parse(LOCAL_URL)))).isEmpty();
   }
 
   @ParameterizedTest
@@ -37,7 +37,7 @@ class InitialClusterTest {
       throws Exception {
     InitialCluster cluster = cluster(text, InitialCluster.State.NEW);
 
-    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.of(LOCAL_URL)))).contains(reason);
+    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.parse(LOCAL_URL)))).contains(reason);
   }
 
   @Test
@@ -66,7 +66,7 @@ class InitialClusterTest {
     InitialCluster cluster =
         cluster("n1=" + LOCAL_URL + ",n2=http://10.0.0.2:2380", InitialCluster.State.NEW);
 
-    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.of(LOCAL_URL)))).isEmpty();
+    assertThat(cluster.verifyBootstrap("n1", List.of(ListenUrl.parse(LOCAL_URL)))).isEmpty();
   }
 
   @Test

@@ -23,18 +23,19 @@ class ListenUrlTest {
 
   @Test
   void ipv6Url_parsed_hasItsHostWithoutBrackets() throws Exception {
-    assertThat(ListenUrl.of("http://[::1]:2379").host()).isEqualTo("::1");
+    assertThat(ListenUrl.parse("http://[::1]:2379").host()).isEqualTo("::1");
   }
 
   @Test
   void unixSocketUrl_parsed_usesHostAndPathAsFile() throws Exception {
-    assertThat(ListenUrl.of("unix://localhost:20000").host()).isEqualTo("localhost:20000");
+    assertThat(ListenUrl.parse("unix://localhost:20000").host()).isEqualTo("localhost:20000");
   }
 
   @Test
   void userInfoAndEscapedZone_parsed_areNotPartOfTheHost() throws Exception {
-    assertThat(ListenUrl.of("http://user:secret@app_etcd_1:2379").host()).isEqualTo("app_etcd_1");
-    assertThat(ListenUrl.of("http://[fe80::1%25eth0]:2379").host()).isEqualTo("fe80::1%eth0");
+    assertThat(ListenUrl.parse("http://user:secret@app_etcd_1:2379").host())
+        .isEqualTo("app_etcd_1");
+    assertThat(ListenUrl.parse("http://[fe80::1%25eth0]:2379").host()).isEqualTo("fe80::1%eth0");
   }
 
   @ParameterizedTest
@@ -44,7 +45,7 @@ class ListenUrlTest {
     "unix://localhost:20000, localhost:20000",
   })
   void url_parsed_hasTheAddressThatClientsDial(String text, String address) throws Exception {
-    assertThat(ListenUrl.of(text).address()).isEqualTo(address);
+    assertThat(ListenUrl.parse(text).address()).isEqualTo(address);
   }
 
   @ParameterizedTest

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 class MemberIdsTest {
   @Test
   void peerUrlAndToken_hashed_matchEtcdIds() {
-    MemberId member = MemberIds.ofInitialMember(List.of("http://127.0.0.1:32380"), "etcd-cluster");
-    long cluster = MemberIds.ofCluster(List.of(member));
+    MemberId member = MemberIds.computeMemberId(List.of("http://127.0.0.1:32380"), "etcd-cluster");
+    long cluster = MemberIds.computeClusterId(List.of(member));
 
     assertThat(member).hasToString("628170c800dbcee");
     assertThat(Long.toHexString(cluster)).isEqualTo("babc9795b64f03e3");
@@ -21,7 +21,7 @@ class MemberIdsTest {
   void severalUrls_inAnyOrder_yieldSameId() {
     List<String> urls = List.of("http://10.0.0.2:2380", "http://10.0.0.1:2380");
 
-    assertThat(MemberIds.ofInitialMember(urls, "t"))
-        .isEqualTo(MemberIds.ofInitialMember(urls.reversed(), "t"));
+    assertThat(MemberIds.computeMemberId(urls, "t"))
+        .isEqualTo(MemberIds.computeMemberId(urls.reversed(), "t"));
   }
 }

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 ///
 /// @param key the owner key, read after acquisition
 /// @param interrupted completes on SIGINT or SIGTERM
-record HeldLock(
+record LockHolder(
     CommandContext context,
     LockHandle handle,
     RangeResponse key,
@@ -34,7 +34,7 @@ record HeldLock(
       ByteString name,
       ByteString value,
       Duration ttl,
-      Consumer<HeldLock> action) {
+      Consumer<LockHolder> action) {
     Client client = context.clientWithoutTimeout();
     try (Session session = await(Session.open(client, ttl))) {
       CompletableFuture<Void> interrupted = context.host().trapSignals().get();
@@ -45,14 +45,14 @@ record HeldLock(
       }
       LockHandle handle = await(acquired);
       RangeResponse key = await(client.kv().get(Get.of(KeyRange.key(handle.key()))));
-      action.accept(new HeldLock(context, handle, key, interrupted));
+      action.accept(new LockHolder(context, handle, key, interrupted));
     } catch (LockLostException _) {
       throw sessionExpired();
     }
   }
 
   /// Prints the key and holds the lock until the process is interrupted.
-  void hold() {
+  void holdUntilInterrupted() {
     if (key.getKvsCount() == 0) {
       throw sessionExpired();
     }

@@ -6,29 +6,30 @@ import org.slf4j.LoggerFactory;
 
 /// Logs what a startup step is waiting for once it has taken two seconds, and periodically after
 /// that. Wrap the step in a try-with-resources statement.
-public final class StartupWait implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(StartupWait.class);
+public final class StartupProgressLogger implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StartupProgressLogger.class);
   private static final Duration INITIAL_DELAY = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   private final Thread reporter;
 
-  private StartupWait(Thread reporter) {
+  private StartupProgressLogger(Thread reporter) {
     this.reporter = reporter;
   }
 
   /// Starts timing a startup step.
   ///
-  /// @param subject what the step is waiting for, as it should appear in the log
-  public static StartupWait begin(String subject) {
-    return new StartupWait(Thread.ofVirtual().name("startup-wait").start(() -> report(subject)));
+  /// @param description what the step is waiting for, as it should appear in the log
+  public static StartupProgressLogger begin(String description) {
+    return new StartupProgressLogger(
+        Thread.ofVirtual().name("startup-wait").start(() -> report(description)));
   }
 
-  private static void report(String subject) {
+  private static void report(String description) {
     try {
       Thread.sleep(INITIAL_DELAY);
       while (true) {
-        log.atInfo().addKeyValue("waiting-for", subject).log("startup is waiting");
+        log.atInfo().addKeyValue("waiting-for", description).log("startup is waiting");
         Thread.sleep(INTERVAL);
       }
     } catch (InterruptedException e) {

@@ -1,7 +1,7 @@
 package io.kvorum.raft.quorum;
 
 /// The result of an election: won, lost, or still awaiting votes.
-public enum VoteOutcome {
+public enum VoteResult {
   WON,
   LOST,
   PENDING

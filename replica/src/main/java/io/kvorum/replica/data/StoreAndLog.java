@@ -19,15 +19,15 @@ import org.slf4j.LoggerFactory;
 
 /// A member's open store and log, with no gap between the store's applied index and the first entry
 /// in the log.
-public record StateAndLog(MvccStore store, OpenedLog openedLog) implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(StateAndLog.class);
+public record StoreAndLog(MvccStore store, OpenedLog openedLog) implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StoreAndLog.class);
   private static final Executor DEDICATED_THREAD =
       task -> Thread.ofPlatform().name("open-state").start(task);
 
   /// Opens the store and the log concurrently. A gap between them means that an earlier process
   /// recorded a received snapshot in the log but exited before installing it, so that snapshot is
   /// installed first.
-  public static StateAndLog open(
+  public static StoreAndLog open(
       DataDirectory directory,
       SnapshotFiles snapshots,
       StoreOptions storeOptions,
@@ -39,32 +39,33 @@ public record StateAndLog(MvccStore store, OpenedLog openedLog) implements AutoC
     try {
       OpenedLog openedLog =
           openLog(directory, logOptions, () -> awaitStore(storeFuture).appliedIndex());
-      return new StateAndLog(awaitStore(storeFuture), openedLog);
-    } catch (UnusableLogException gap) {
+      return new StoreAndLog(awaitStore(storeFuture), openedLog);
+    } catch (UnusableLogException logException) {
       MvccStore store = awaitStore(storeFuture);
       long appliedIndex = store.appliedIndex();
       store.close();
-      if (gap.reason() != UnusableLogException.Reason.GAP) {
-        throw gap;
+      if (logException.reason() != UnusableLogException.Reason.GAP) {
+        throw logException;
       }
-      for (EntryId last : snapshots.receivedAfter(appliedIndex)) {
-        Optional<OpenedLog> recovery = openLogAfter(directory, logOptions, last);
-        if (recovery.isPresent()) {
-          return installSnapshot(snapshots, last, storeOptions, recovery.get());
+      for (EntryId lastEntry : snapshots.receivedAfter(appliedIndex)) {
+        Optional<OpenedLog> recoveredLog = openLogAfter(directory, logOptions, lastEntry);
+        if (recoveredLog.isPresent()) {
+          return installSnapshot(snapshots, lastEntry, storeOptions, recoveredLog.get());
         }
       }
-      throw gap;
+      throw logException;
     } catch (Throwable failure) {
       storeFuture.thenAccept(MvccStore::close).exceptionally(e -> null).join();
       throw failure;
     }
   }
 
-  private static StateAndLog installSnapshot(
-      SnapshotFiles snapshots, EntryId last, StoreOptions options, OpenedLog openedLog)
+  private static StoreAndLog installSnapshot(
+      SnapshotFiles snapshots, EntryId lastEntry, StoreOptions options, OpenedLog openedLog)
       throws IOException {
     try {
-      return new StateAndLog(MvccStore.open(snapshots.moveIntoPlace(last), options), openedLog);
+      return new StoreAndLog(
+          MvccStore.open(snapshots.moveIntoPlace(lastEntry), options), openedLog);
     } catch (Throwable failure) {
       openedLog.log().close();
       throw failure;
@@ -83,18 +84,21 @@ public record StateAndLog(MvccStore store, OpenedLog openedLog) implements AutoC
     }
   }
 
-  /// Opens the log if it starts immediately after `last`; otherwise returns empty.
+  /// Opens the log if it starts immediately after `lastEntry`; otherwise returns empty.
   private static Optional<OpenedLog> openLogAfter(
-      DataDirectory directory, LogOptions logOptions, EntryId last) throws IOException {
+      DataDirectory directory, LogOptions logOptions, EntryId lastEntry) throws IOException {
     try {
-      OpenedLog openedLog = openLog(directory, logOptions, last::index);
-      if (openedLog.recovered().previous().equals(last)) {
+      OpenedLog openedLog = openLog(directory, logOptions, lastEntry::index);
+      if (openedLog.recoveredLog().previous().equals(lastEntry)) {
         return Optional.of(openedLog);
       }
       openedLog.log().close();
       return Optional.empty();
     } catch (UnusableLogException e) {
-      log.atWarn().addKeyValue("entry", last).setCause(e).log("snapshot does not match the log");
+      log.atWarn()
+          .addKeyValue("entry", lastEntry)
+          .setCause(e)
+          .log("snapshot does not match the log");
       return Optional.empty();
     }
   }
@@ -103,7 +107,7 @@ public record StateAndLog(MvccStore store, OpenedLog openedLog) implements AutoC
       DataDirectory directory, LogOptions logOptions, LongSupplier appliedIndex)
       throws IOException {
     return SegmentedLog.open(
-        DirectoryFiles.at(directory.wal()),
+        DirectoryFiles.openDirectory(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
         appliedIndex);
