@@ -33,7 +33,7 @@
     <module>benchmarks</module>
   </modules>
 
-  <!-- Every version in one place. What each library is for: docs/decisions/0005-libraries.md -->
+  <!-- All dependency versions. docs/decisions/0005-libraries.md explains what each library is for. -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The default suits applications that embed the server. Programs and tests use the current JDK. -->
@@ -41,9 +41,9 @@
     <program.java.release>25</program.java.release>
     <test.java.release>${program.java.release}</test.java.release>
     <maven.test.skip>false</maven.test.skip>
-    <!-- Without the tests, what only they use would count as unused. -->
+    <!-- When tests are skipped, test-only dependencies would be reported as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
-    <!-- What applications that embed the client need: client-java and proto. -->
+    <!-- The release level of client-java and proto, which applications embed. -->
     <client.java.release>17</client.java.release>
 
     <assertj.version>3.27.7</assertj.version>
@@ -91,7 +91,7 @@
     <deploy-plugin.version>3.1.4</deploy-plugin.version>
     <enforcer-plugin.version>3.5.0</enforcer-plugin.version>
 
-    <!-- Tests end before the code that C2 makes pays off: without it, they need two thirds of the CPU time. -->
+    <!-- Tests finish before C2 pays off, so disabling it saves CPU time. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- JaCoCo puts its agent here. -->
     <argLine/>
@@ -192,7 +192,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- As netty-pkitesting has it. -->
+      <!-- Matches netty-pkitesting. -->
       <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bc-jdk18on-bom</artifactId>
@@ -282,7 +282,7 @@
         <artifactId>jjwt-gson</artifactId>
         <version>${jjwt.version}</version>
         <exclusions>
-          <!-- gRPC brings a newer one. -->
+          <!-- gRPC pulls in a newer version. -->
           <exclusion>
             <groupId>com.google.code.gson</groupId>
             <artifactId>gson</artifactId>
@@ -309,7 +309,7 @@
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
       </dependency>
-      <!-- As Testcontainers has it. -->
+      <!-- Matches Testcontainers. -->
       <dependency>
         <groupId>com.github.docker-java</groupId>
         <artifactId>docker-java-api</artifactId>
@@ -562,7 +562,7 @@
                 <fork>true</fork>
                 <showWarnings>true</showWarnings>
                 <compilerArgs combine.children="append">
-                  <!-- javac ends before the code that C2 makes pays off: without it, a build needs half the CPU time. -->
+                  <!-- javac exits before C2 pays off, so disabling it saves CPU time. -->
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
                   <arg>-Xlint:all,-serial,-processing</arg>
@@ -584,7 +584,8 @@
                 </goals>
                 <configuration>
                   <version>[25,26)</version>
-                  <!-- Else nothing is selected when Maven runs on such a JDK itself, and `java` comes from the path. -->
+                  <!-- Otherwise no toolchain is selected when Maven itself runs on such a JDK, and `java` comes from
+                       the PATH. -->
                   <useJdk>Never</useJdk>
                 </configuration>
               </execution>
@@ -664,19 +665,19 @@
                     <ignoredNonTestScopedDependency>*</ignoredNonTestScopedDependency>
                   </ignoredNonTestScopedDependencies>
                   <ignoredUnusedDeclaredDependencies>
-                    <!-- Found through JUnit's and SLF4J's service files, or needed in test class paths only. -->
+                    <!-- Loaded through ServiceLoader by JUnit and SLF4J, or needed only on test class paths. -->
                     <ignored>org.junit.jupiter:junit-jupiter-engine</ignored>
                     <ignored>ch.qos.logback:logback-classic</ignored>
                     <!-- The native library, loaded by netty-transport-classes-epoll. -->
                     <ignored>io.netty:netty-transport-native-epoll</ignored>
                     <!-- The same for netty-handler. -->
                     <ignored>io.netty:netty-tcnative-boringssl-static</ignored>
-                    <!-- Found through jjwt-api. -->
+                    <!-- Loaded at run time by jjwt-api. -->
                     <ignored>io.jsonwebtoken:jjwt-impl</ignored>
                     <ignored>io.jsonwebtoken:jjwt-gson</ignored>
-                    <!-- Found by the exporter of traces. -->
+                    <!-- Loaded at run time by the trace exporter. -->
                     <ignored>io.opentelemetry:opentelemetry-exporter-sender-grpc-managed-channel</ignored>
-                    <!-- Makes the certificates of benchmarks, through the e2e. -->
+                    <!-- Generates the benchmarks' certificates, through e2e. -->
                     <ignored>io.netty:netty-pkitesting</ignored>
                   </ignoredUnusedDeclaredDependencies>
                 </configuration>

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Functions of ./kvorum, raft/sim and e2e/nemesis: they find the JDK, and make sure that only one of these scripts builds at a
-# time. The scripts set $program and $root before they read this file. Environment: KVORUM_JAVA_HOME, the JDK to use.
+# Helpers shared by ./kvorum, raft/sim and e2e/nemesis: JDK discovery and a lock that serializes builds. Set $program and $root
+# before sourcing this file. Environment: KVORUM_JAVA_HOME, the JDK to use.
 
 JAVA_FEATURE=25
 
@@ -20,7 +20,7 @@ read_release() {
   done <"$1/release"
 }
 
-# Sets $jdk and $java_build. If there is no suitable JDK, lists those that were found, and ends.
+# Sets $jdk and $java_build. If no JDK is suitable, lists the candidates and exits.
 find_jdk() {
   found=
   on_path=$(readlink -f "$(command -v java)" 2>/dev/null) || on_path=
@@ -42,8 +42,8 @@ needs_build() {
   [ -n "$(cd "$root" && stamp=$1 && shift && find pom.xml "$@" -newer "$stamp" -type f 2>/dev/null)" ]
 }
 
-# Waits until no other process builds in this checkout. Maven inherits the locked file, so the kernel keeps the lock until the
-# last process of the build has ended, even if this script is killed.
+# Acquires the build lock of this checkout. Maven inherits the file descriptor, so the lock is held until the last build process
+# exits, even if this script is killed.
 lock() {
   [ ! -w "$root" ] || mkdir -p "$root/target"
   [ -w "$root/target" ] || fail "something must be built first, and $root cannot be written to"
@@ -54,7 +54,7 @@ lock() {
   take_lock || fail "cannot lock $root/target/build.lock"
 }
 
-# Locks file descriptor 9. With -n, fails if another process has the lock. macOS has no flock, but Perl.
+# Locks file descriptor 9. With -n, fails if another process holds the lock. Falls back to Perl because macOS lacks flock.
 take_lock() {
   if command -v flock >/dev/null 2>&1; then
     flock "$@" 9
@@ -65,8 +65,7 @@ take_lock() {
 
 unlock() { exec 9>&-; }
 
-# Builds the module $1 and the modules it depends on, unless the stamp file $2 is newer than the sources $3. Passes further
-# arguments to Maven.
+# Builds module $1 and its dependencies, unless stamp file $2 is newer than the sources $3. Remaining arguments go to Maven.
 ensure_built() {
   # shellcheck disable=SC2086
   needs_build "$2" $3 || return 0
@@ -76,9 +75,8 @@ ensure_built() {
   unlock
 }
 
-# Runs Maven. If an earlier build was killed, deletes its output first, because it may contain incomplete files that look up to
-# date. Also deletes the directory from which running members were started, instead of overwriting its files: the members keep
-# the deleted files open, and would fail if they changed.
+# Runs Maven. If an earlier build was killed, deletes its output first, because truncated files can look up to date. Also deletes
+# the dist directory rather than overwriting it: running members keep the unlinked files open, and would crash if they changed.
 build() {
   command -v mvn >/dev/null 2>&1 || fail "needs Maven for the first build: install it (Debian/Ubuntu: maven)"
   module=$1
@@ -90,7 +88,7 @@ build() {
   rm -rf "$root/$module/target/dist"
   touch "$unfinished"
   log="$root/target/build.log"
-  # Maven ends too soon to profit from the JVM's second compiler, so it runs without it.
+  # Maven exits too soon to benefit from C2, so it is disabled.
   { (cd "$root" && JAVA_HOME=$jdk MAVEN_OPTS="${MAVEN_OPTS-} -XX:TieredStopAtLevel=1" mvn -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
     tee "$log" |
     awk '/Building Kvorum/ { sub(/^\[INFO\] /, ""); sub(/ 0\..*/, ""); print "  " $0; downloads = 0; fflush() }
@@ -99,6 +97,6 @@ build() {
     grep -E '^\[ERROR\]' "$log" | head -n 20 >&2
     fail "the build failed; its output is in $log"
   fi
-  # The stamp gets the time at which the build began, because it may have missed later changes.
+  # The stamp records the build's start time, because the build may have missed later changes.
   mv "$unfinished" "$stamp"
 }

@@ -67,7 +67,7 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
-    <!-- For the authority in e2e, which does not bring it. -->
+    <!-- Required by the test CA in e2e, which does not export this dependency. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>

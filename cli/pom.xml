@@ -146,8 +146,8 @@
 
   <build>
     <plugins>
-      <!-- By default the JVM links each concatenation of strings when it first runs. That would take longer than everything else
-           that a command does, so the compiler generates ordinary code for it. -->
+      <!-- By default the JVM links each string concatenation on first use, which would dominate the run time of a short
+           command. Compile concatenations inline instead. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -157,7 +157,7 @@
           </compilerArgs>
         </configuration>
       </plugin>
-      <!-- The JVM does not notice that the jar has changed, and would load stale classes from the start-up caches. -->
+      <!-- The JVM does not detect that the jar has changed, and would load stale classes from the AOT caches. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
@@ -183,8 +183,8 @@
           </execution>
         </executions>
       </plugin>
-      <!-- What a server process is started with: one jar, because each further one costs a start its directory and its
-           manifest, and the native code of RocksDB and Netty, which a start would otherwise unpack. -->
+      <!-- The server's runtime layout, optimized for startup: a single jar, because each jar's directory and manifest
+           must be read, and the native libraries of RocksDB and Netty, already extracted. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -221,7 +221,7 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
                 <filter>
-                  <!-- gRPC only needs the types of errors. The others are for Google's own services. -->
+                  <!-- gRPC needs only the error types. The rest is specific to Google's services. -->
                   <artifact>com.google.api.grpc:proto-google-common-protos</artifact>
                   <includes>
                     <include>com/google/rpc/*</include>

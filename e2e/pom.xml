@@ -19,7 +19,8 @@
   </properties>
 
   <dependencies>
-    <!-- The tests start the server as a process of its own, so it is not on their class path. This entry makes Maven package it first. -->
+    <!-- The tests run the server as a separate process, so it is not on their class path. This entry makes Maven
+         package it first. -->
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-cli</artifactId>

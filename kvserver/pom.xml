@@ -52,7 +52,7 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
-    <!-- Only tests use it. With the scope `test` it would be missing for grpc-services. -->
+    <!-- Used directly only by tests, but test scope would hide it from grpc-services. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java-util</artifactId>
@@ -142,7 +142,7 @@
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-trace</artifactId>
     </dependency>
-    <!-- Only sends traces. Sends them with gRPC, which is here anyway, instead of OkHttp and Kotlin (decision 31). -->
+    <!-- Exports traces only, and over gRPC, which avoids depending on OkHttp and Kotlin (decision 31). -->
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
@@ -254,7 +254,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Many of these tests wait, and no other module is built meanwhile. -->
+          <!-- These tests mostly wait, and no other module builds concurrently. -->
           <forkCount>2</forkCount>
         </configuration>
       </plugin>

@@ -8,14 +8,14 @@ x-member: &member
   image: kvorum:0.1.0
   restart: unless-stopped
   read_only: true
-  entrypoint: # the flags that all members have; `command` adds the flags of each member
+  entrypoint: # flags shared by all members; `command` adds per-member flags
     - kvorum
     - server
     - --listen-client-urls=http://0.0.0.0:2379
     - --listen-peer-urls=http://0.0.0.0:2380
     - --listen-metrics-urls=http://0.0.0.0:2381
     - --initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
-    # For a backup per hour, add '/mnt/backups:/var/backups/kvorum' to the volumes of each member. User 2379 must be able to write there.
+    # For hourly backups, add '/mnt/backups:/var/backups/kvorum' to each member's volumes. It must be writable by UID 2379.
     # - --snapshot-dir=/var/backups/kvorum
 
 services:

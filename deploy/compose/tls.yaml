@@ -1,5 +1,5 @@
-# Adds TLS to compose.yaml, for clients and between the members. docs/operate/tls.md shows how to make the certificates. The members must
-# be new: 'docker compose down --volumes' removes those without TLS and their data.
+# Adds client and peer TLS to compose.yaml. docs/operate/tls.md shows how to create the certificates. Requires a new cluster:
+# 'docker compose down --volumes' removes the plaintext members and their data.
 #
 #   docker compose -f compose.yaml -f tls.yaml up -d
 x-member: &member

@@ -1,7 +1,6 @@
-# Prometheus alerts for Kvorum. Some metrics are also exported by other programs. These alerts read them only from jobs whose
-# names contain etcd or kvorum.
+# Prometheus alerts for Kvorum. Metrics that other programs also export are matched only in jobs whose names contain etcd or kvorum.
 #
-# critical: the cluster refuses requests or will do so soon, or data is in danger. warning: somebody should look at it today.
+# critical: the cluster is rejecting requests or soon will, or data is at risk. warning: investigate within a day.
 groups:
   - name: kvorum-cluster
     rules:
@@ -10,16 +9,16 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} does not answer.'
-          description: 'Start the member again; it catches up by itself. If its disk is lost, see "Replace a failed member" in docs/operate/clusters.md.'
+          summary: '{{ $labels.instance }} is unreachable.'
+          description: 'Restart the member; it catches up automatically. If its disk is lost, see "Replace a failed member" in docs/operate/clusters.md.'
 
       - alert: KvorumQuorumLost
         expr: avg without (instance, pod) (up{job=~".*(etcd|kvorum).*"}) <= 0.5
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }} has only {{ $value | humanizePercentage }} of its members, which is no quorum.'
-          description: 'The cluster refuses writes. Start members until a majority is up. If that is impossible, see "Recover from quorum loss" in docs/operate/clusters.md.'
+          summary: '{{ $labels.job }} has only {{ $value | humanizePercentage }} of its members up and has lost quorum.'
+          description: 'The cluster rejects writes. Start members until a majority is up. If that is impossible, see "Recover from quorum loss" in docs/operate/clusters.md.'
 
       - alert: KvorumNoLeader
         expr: etcd_server_has_leader == 0
@@ -27,15 +26,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has no leader.'
-          description: 'Writes and linearizable reads at this member time out. Check that a majority of the members is up, and that this member can reach them on their peer ports.'
+          description: 'Writes and linearizable reads on this member time out. Check that a majority of the members is up, and that this member can reach them on their peer ports.'
 
       - alert: KvorumLeaderChanges
         expr: max without (instance, pod) (increase(etcd_server_leader_changes_seen_total[15m])) >= 4
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }} has changed its leader {{ $value | humanize }} times in 15 minutes.'
-          description: 'Heartbeats arrive too late. Look for slow syncs of the log, a slow network between members, and a lack of CPU. Members that are far apart need a higher --heartbeat-interval and --election-timeout.'
+          summary: '{{ $labels.job }} has had {{ $value | humanize }} leader changes in 15 minutes.'
+          description: 'Heartbeats are delayed. Check for slow log fsyncs, peer network latency and CPU starvation. Members that are far apart need a higher --heartbeat-interval and --election-timeout.'
 
       - alert: KvorumPeerUnreachable
         expr: etcd_network_active_peers == 0 and etcd_network_known_peers == 1
@@ -46,20 +45,20 @@ groups:
           description: 'If that member is up, check that both can reach each other on the peer URLs that "kvorum ctl member list" shows.'
 
       - alert: KvorumMemberBehind
-        # Compares with an earlier value, because Prometheus does not read all members at the same moment.
+        # Compares with an earlier value, because Prometheus does not scrape all members simultaneously.
         expr: etcd_server_proposals_applied_total < ignoring (instance, pod) group_left max without (instance, pod) (etcd_server_proposals_committed_total offset 5m)
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is more than 5 minutes behind the other members.'
-          description: 'Its serializable reads return old data, and its watches are late. Look at its CPU, disk and network. A new member is behind until it has received the data.'
+          description: 'Its serializable reads return stale data, and its watches lag. Check its CPU, disk and network. A new member is behind until it has received the data.'
 
       - alert: KvorumDataDiffers
         expr: max without (instance, pod) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has different data than the other members.'
-          description: 'The cluster refuses writes. Confirm the difference with "kvorum ctl endpoint hashkv --cluster", replace the member (see "Replace a failed member" in docs/operate/clusters.md), then run "kvorum ctl alarm disarm".'
+          summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has diverged from the other members.'
+          description: 'The cluster rejects writes. Confirm the difference with "kvorum ctl endpoint hashkv --cluster", replace the member (see "Replace a failed member" in docs/operate/clusters.md), then run "kvorum ctl alarm disarm".'
 
   - name: kvorum-requests
     rules:
@@ -72,7 +71,7 @@ groups:
         labels: {severity: warning}
         annotations: &failure
           summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls to {{ $labels.instance }} fail.'
-          description: 'The panel "Errors" of the dashboard shows the error codes. Unavailable: check that there is a leader. ResourceExhausted: see "Database space exceeded" in docs/operate/troubleshooting.md. DeadlineExceeded: look for slow syncs and a busy CPU.'
+          description: 'The Errors panel of the dashboard shows the error codes. Unavailable: check that there is a leader. ResourceExhausted: see "Database space exceeded" in docs/operate/troubleshooting.md. DeadlineExceeded: check for slow fsyncs and CPU saturation.'
 
       - alert: KvorumRequestsFail
         expr: >-
@@ -88,24 +87,24 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'One in a hundred requests of type {{ $labels.type }} takes more than {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
-          description: 'The row "Latency" of the dashboard shows which step is slow: syncing the log, reaching the other members, or applying commands.'
+          summary: 'The p99 latency of {{ $labels.type }} requests is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
+          description: 'The Latency row of the dashboard shows which step is slow: syncing the log, reaching the other members, or applying commands.'
 
       - alert: KvorumReadsSlow
         expr: histogram_quantile(0.99, sum without (success) (rate(etcd_server_range_duration_seconds_bucket[5m]))) > 0.15
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'One in a hundred reads takes more than {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
-          description: 'Large answers take long, so clients should read page by page with a limit. Otherwise, look at the CPU, and at the connection to the leader, which must confirm linearizable reads.'
+          summary: 'The p99 read latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
+          description: 'Large responses are slow, so clients should paginate with a limit. Otherwise, check the CPU and the connection to the leader, which must confirm linearizable reads.'
 
       - alert: KvorumReadsUnconfirmed
         expr: rate(etcd_server_slow_read_indexes_total[5m]) + rate(etcd_server_read_indexes_failed_total[5m]) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Linearizable reads at {{ $labels.instance }} are confirmed late or not at all.'
-          description: 'The leader confirms them after a majority of the members has answered it. Look at the CPU of the leader, and at the round trips between members.'
+          summary: 'Read index requests on {{ $labels.instance }} are slow or failing.'
+          description: 'The leader must hear from a quorum to confirm a linearizable read. Check CPU usage on the leader and peer round-trip times.'
 
       - alert: KvorumWatchersLate
         expr: etcd_debugging_mvcc_slow_watcher_total / etcd_debugging_mvcc_watcher_total > 0.1
@@ -113,7 +112,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanizePercentage }} of the watchers on {{ $labels.instance }} are behind.'
-          description: 'Their clients read events too slowly, or the member lacks CPU. If the events that a watcher still needs are compacted, it is cancelled.'
+          description: 'Their clients read events too slowly, or the member is short of CPU. If the events that a watcher still needs are compacted, it is canceled.'
 
   - name: kvorum-log
     rules:
@@ -122,8 +121,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: &sync
-          summary: 'One in a hundred syncs of the log takes more than {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
-          description: 'Every write waits for a sync. Give the member a faster disk, or one that no other program uses.'
+          summary: 'The p99 log fsync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
+          description: 'Every write waits for an fsync. Give the member a faster or dedicated disk.'
 
       - alert: KvorumSyncSlow
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
@@ -136,16 +135,16 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'One in a hundred commits to the store takes more than {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
-          description: 'The disk is too slow for the writes. Give the member a faster disk, or one that no other program uses.'
+          summary: 'The p99 store commit latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
+          description: 'The disk is too slow for the write load. Give the member a faster or dedicated disk.'
 
       - alert: KvorumApplySlow
         expr: rate(etcd_server_slow_apply_total[5m]) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} applies some commands slowly, and all later commands wait.'
-          description: 'The log of the member names these commands ("apply request took too long"). Split large transactions and deletions of large ranges. If the commands are small, look at the CPU.'
+          summary: '{{ $labels.instance }} applies some commands slowly, which delays all later commands.'
+          description: 'The member logs these commands ("apply request took too long"). Split large transactions and deletions of large ranges. If the commands are small, check the CPU.'
 
       - alert: KvorumProposalsFail
         expr: rate(etcd_server_proposals_failed_total[15m]) > 5
@@ -153,14 +152,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanize }} proposals fail per second on {{ $labels.instance }}.'
-          description: 'Check whether the leader is missing or changes often. If not, the member is overloaded: look at its disk and CPU.'
+          description: 'Check whether the leader is missing or changes often. If not, the member is overloaded: check its disk and CPU.'
 
       - alert: KvorumPeerSlow
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'One in a hundred round trips from {{ $labels.instance }} to member {{ $labels.To }} takes more than {{ $value | humanizeDuration }}.'
+          summary: 'The p99 round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value | humanizeDuration }}.'
           description: 'Check the network between them, and the CPU of both.'
 
   - name: kvorum-store
@@ -169,7 +168,7 @@ groups:
         expr: max without (instance, pod) (etcd_debugging_server_alarms{alarm_type="NOSPACE"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: 'Member {{ $labels.server_id }} has used up its quota, and {{ $labels.job }} refuses writes.'
+          summary: 'Member {{ $labels.server_id }} has exceeded its quota, and {{ $labels.job }} rejects writes.'
           description: 'See "Database space exceeded" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumQuotaNear
@@ -178,7 +177,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota.'
-          description: 'When the quota is used up, the cluster refuses writes. Compact now (see "Database space exceeded" in docs/operate/troubleshooting.md), or start the members with a higher --quota-backend-bytes.'
+          description: 'Once the quota is exceeded, the cluster rejects writes. Compact now (see "Database space exceeded" in docs/operate/troubleshooting.md), or start the members with a higher --quota-backend-bytes.'
 
       - alert: KvorumQuotaSoonUsedUp
         # This is a ratio, because a member without a quota exports a negative number.
@@ -186,15 +185,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} will use up its quota within four hours.'
-          description: 'Find the client that writes so much, and compact regularly with --auto-compaction-retention. See "Database space exceeded" in docs/operate/troubleshooting.md.'
+          summary: '{{ $labels.instance }} will exceed its quota within four hours.'
+          description: 'Identify the client causing the growth, and compact regularly with --auto-compaction-retention. See "Database space exceeded" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumFilesLarge
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / kvorum_store_file_bytes < 0.5 and etcd_mvcc_db_total_size_in_use_in_bytes > 100 * 2^20
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Only {{ $value | humanizePercentage }} of the data in the files of {{ $labels.instance }} is still needed.'
+          summary: 'Only {{ $value | humanizePercentage }} of the database size on {{ $labels.instance }} is in use.'
           description: 'Run "kvorum ctl defrag" to free disk space. The member continues to serve clients.'
 
   - name: kvorum-backups
@@ -204,8 +203,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has written no backup for {{ $value | humanizeDuration }}.'
-          description: 'Its log says why ("failed to write backup"). Often the disk of --snapshot-dir is full: enlarge it, or lower --snapshot-keep and delete old backups.'
+          summary: '{{ $labels.instance }} has not written a backup for {{ $value | humanizeDuration }}.'
+          description: 'Its log gives the reason ("failed to write backup"). Often the --snapshot-dir volume is full: enlarge it, or lower --snapshot-keep and delete old backups.'
 
   - name: kvorum-certificates
     rules:
@@ -222,7 +221,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} cannot use its certificate files for {{ $labels.endpoint }} connections.'
-          description: 'It continues with the earlier ones, but cannot start again with these. Its log says what is wrong ("failed to reload certificates").'
+          description: 'It keeps using the previous certificates, but would fail to restart. Its log gives the reason ("failed to reload certificates").'
 
   - name: kvorum-process
     rules:
@@ -231,20 +230,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has started {{ $value }} times in an hour.'
-          description: 'The end of its log shows why it stopped. If there is no reason, the system has probably killed it because of its memory: see "Memory" in docs/operate/maintenance.md.'
+          description: 'The end of its log shows why it stopped. If there is no reason, it was probably OOM-killed: see "Memory" in docs/operate/maintenance.md.'
 
       - alert: KvorumNativeMemory
         expr: process_resident_memory_bytes - jvm_memory_heap_used_bytes{job=~".*(etcd|kvorum).*"} > 2 * 2^30
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory outside its heap.'
-          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operate/maintenance.md). If they do not explain it, restart the member before the system kills it, and report the problem.'
+          summary: '{{ $labels.instance }} uses {{ $value | humanize1024 }}B of off-heap memory.'
+          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operate/maintenance.md). If they do not explain it, restart the member before it is OOM-killed, and report the problem.'
 
       - alert: KvorumFilesRunOut
         expr: process_open_fds{job=~".*(etcd|kvorum).*"} / process_max_fds > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the files that it may open.'
-          description: 'Connections count as files. At the limit, the member cannot accept new ones. Look for clients that do not close their connections, or raise the limit (ulimit -n).'
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptor limit.'
+          description: 'Each connection uses a file descriptor. At the limit, the member cannot accept new ones. Look for clients that leak connections, or raise the limit (ulimit -n).'

@@ -1,7 +1,7 @@
 # Run with: promtool test rules alerts_test.yml
 #
-# The names of instances and jobs describe their state. For each one that must raise an alert, there is another one just below the
-# threshold that must not. The expected samples list all alerts that may fire.
+# Instances and jobs are named after their state. Each one that must trigger an alert has a counterpart just below the threshold
+# that must not. The expected samples list all alerts that may fire.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:

@@ -1,4 +1,4 @@
-# Configures the data source and the dashboard of Grafana. Grafana reads them from two directories, and this file is mounted into both.
+# Provisions Grafana's data source and dashboard. Grafana reads them from two directories, so this file is mounted into both.
 apiVersion: 1
 datasources:
   - name: Prometheus

@@ -1,5 +1,5 @@
-# The targets are the members in deploy/compose. Replace them by your own. A member shows its metrics on its client port, and on the
-# ports of --listen-metrics-urls.
+# The targets are the members in deploy/compose; replace them with your own. A member serves metrics on its client port and on
+# --listen-metrics-urls.
 global: {scrape_interval: 15s, evaluation_interval: 15s}
 rule_files: [alerts.yml]
 scrape_configs:

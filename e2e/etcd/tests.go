@@ -1,5 +1,5 @@
-// Package etcd contains no code. Its go.mod names the release of etcd with which Kvorum is compared. The imports
-// below make Go keep the modules that etcd's own tests need.
+// Package etcd contains no code. Its go.mod pins the reference etcd release. The imports below make Go retain the modules that
+// etcd's own tests need.
 package etcd
 
 import (

@@ -1,5 +1,5 @@
-// Package chart renders the chart with Helm's engine, and checks that Kubernetes understands the result. It runs the scripts in the
-// chart with a fake kvorum that only prints its arguments.
+// Package chart renders the chart with Helm's engine and validates the result against the Kubernetes API types. It runs the chart's
+// scripts with a fake kvorum that prints its arguments.
 package chart
 
 import (
@@ -34,7 +34,7 @@ type values = map[string]any
 // backups are the flags that turn on backups.
 const backups = " --snapshot-dir=/var/backups/kvorum --snapshot-interval=4h --snapshot-keep=6 "
 
-// serviceMonitor contains the fields that the test needs. The original type would need all dependencies of the operator.
+// serviceMonitor declares only the fields under test. The upstream type would pull in all of the operator's dependencies.
 type serviceMonitor struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata"`
@@ -54,7 +54,7 @@ type objects struct {
 	monitor  *serviceMonitor
 }
 
-// installed answers the template function lookup like a Kubernetes that contains a single object.
+// installed fakes the lookup template function for a cluster that contains a single object.
 type installed struct {
 	dynamic.NamespaceableResourceInterface
 	set *appsv1.StatefulSet
@@ -244,7 +244,7 @@ func TestStart(t *testing.T) {
 	container := mustRender(t, values{"extraFlags": []any{"--max-txn-ops=7"}}).set.Spec.Template.Spec.Containers[0]
 	for name, example := range map[string]struct {
 		ordinal int
-		members string // the list that the cluster returns; empty if it does not answer
+		members string // the cluster's member list; empty if it is unreachable
 		data    string
 		want    string
 	}{
@@ -293,7 +293,7 @@ func TestStartWithTLS(t *testing.T) {
 	}
 }
 
-// Follows the variables to the files of the secrets.
+// Resolves the variables to files in the secrets.
 func TestCertificates(t *testing.T) {
 	found := mustRender(t, values{"clientTlsSecret": "clients", "peerTlsSecret": "peers"})
 	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
@@ -327,7 +327,7 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-// Members join the cluster, and are removed from it, as the user in the secret.
+// Members are added and removed with the credentials in the secret.
 func TestRootSecret(t *testing.T) {
 	found := mustRender(t, values{"rootSecret": "admin"})
 	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
@@ -372,7 +372,7 @@ func list(ordinals ...int) string {
 	return strings.Join(lines, "\n")
 }
 
-// programs replace the real ones, and print how they were called. A pod answers when it is first asked, and not after that.
+// programs are stubs that print their arguments. A pod responds to the first probe only.
 var programs = map[string]string{
 	"kvorum": `case "$*" in
   *"member list") [ -n "$MEMBERS" ] && echo "$MEMBERS" ;;

@@ -1,12 +1,12 @@
-# The number of members. A majority must remain when the cluster shrinks: of five members, no more than two may be removed at once.
+# The number of members. A quorum must survive a scale-down: remove at most two of five members at a time.
 replicas: 3
 
-# The number of members with which the cluster starts. It must never change afterwards.
+# The number of members that bootstrap the cluster. Never change it after installation.
 founders: 3
 
 image: kvorum:0.1.0
 
-# The resources of each member. A quarter of the memory is used for the JVM's heap.
+# Resources per member. The JVM heap gets a quarter of the memory.
 resources:
   requests:
     cpu: 250m
@@ -14,35 +14,35 @@ resources:
   limits:
     memory: 1Gi
 
-# The disk of each member. An empty storageClass means the default one.
+# Each member's data volume. An empty storageClass selects the default.
 storage:
   size: 8Gi
   storageClass: ""
 
-# Each member writes backups by itself, to a disk of its own. A backup is about as large as the store. These sizes are enough for stores
-# of up to 2 GiB, which is the default quota. An empty size means no backups and no disk.
+# Each member writes periodic backups to a dedicated volume. A backup is about as large as the store. These sizes suffice for stores
+# of up to 2 GiB, the default quota. An empty size disables backups and the volume.
 #
-# Kubernetes cannot add this disk to a running cluster: see "Backups on Kubernetes" in docs/operate/backup.md.
+# Kubernetes cannot add this volume to a running cluster: see "Backups on Kubernetes" in docs/operate/backup.md.
 backups:
   size: 16Gi
   interval: 4h
   keep: 6
 
-# Secrets that turn on TLS for clients and between members. They contain tls.crt, tls.key and ca.crt, as cert-manager writes them.
-# docs/operate/tls.md says for which names the certificates must be valid. TLS between members cannot be turned on later.
+# Secrets that enable client and peer TLS. They contain tls.crt, tls.key and ca.crt, as written by cert-manager. docs/operate/tls.md
+# lists the names that the certificates must cover. Peer TLS cannot be enabled later.
 clientTlsSecret: ""
 peerTlsSecret: ""
 
-# A secret with the username and the password of a user who has the role root. Members cannot join without it once the cluster has users.
-# docs/operate/auth.md shows how to add them.
+# A secret with the username and password of a user with the root role. Members need it to join once authentication is enabled. See
+# docs/operate/auth.md.
 rootSecret: ""
 
-# Makes the Prometheus operator read the metrics. Depending on its configuration, it may need certain labels.
+# Creates a ServiceMonitor for the Prometheus Operator, which may require specific labels.
 serviceMonitor:
   enabled: false
   labels: {}
 
-# Further flags of `kvorum server`, such as --auto-compaction-retention=8h
+# Additional flags for `kvorum server`, such as --auto-compaction-retention=8h
 extraFlags: []
 
 # Environment variables, such as KVORUM_JAVA_OPTS. A setting must not be given both here (ETCD_…) and as a flag.

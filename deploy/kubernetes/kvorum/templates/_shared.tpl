@@ -2,7 +2,7 @@
 {{ contains "kvorum" .Release.Name | ternary .Release.Name (printf "%s-kvorum" .Release.Name) }}
 {{- end }}
 
-{{- /* The members have DNS names below this one. */}}
+{{- /* The parent domain of the members' DNS names. */}}
 {{- define "kvorum.domain" -}}
 {{ include "kvorum.name" . }}-peers.{{ .Release.Namespace }}.svc
 {{- end }}
@@ -22,7 +22,7 @@ app.kubernetes.io/name: kvorum
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{- /* Volumes with the certificates, and variables that tell `kvorum server` and `kvorum ctl` where they are, and as which user to log in.
+{{- /* Certificate volumes, and the variables that pass their paths and the user credentials to `kvorum server` and `kvorum ctl`.
 
 All members have the same certificate, which is valid for the names of all members. So the name of the first member distinguishes it
 from certificates of clients. It cannot contain the addresses of the pods, because they change. */}}
@@ -65,7 +65,7 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{- /* With service links, Kubernetes would set variables ETCD_… for a release called etcd, and Kvorum would read them as settings. */}}
+{{- /* With service links, Kubernetes would set ETCD_… variables for a release called etcd, and Kvorum would read them as settings. */}}
 {{- define "kvorum.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false

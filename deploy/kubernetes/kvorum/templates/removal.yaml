@@ -1,7 +1,7 @@
 {{- $name := include "kvorum.name" . }}
 {{- $endpoint := include "kvorum.url" . }}
 {{- $credentials := include "kvorum.credentials" . | fromYaml }}
-# Removes the members whose pods were deleted when the cluster was shrunk. Otherwise they would still count for the majority.
+# Removes the members whose pods were deleted by a scale-down. Otherwise they would still count toward the quorum.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -14,7 +14,7 @@ spec:
       port: 2381
       targetPort: metrics
 ---
-# Gives each member a DNS name even before it is ready, because members need each other's names to become ready.
+# Publishes each member's DNS name before it is ready, because members must resolve each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:

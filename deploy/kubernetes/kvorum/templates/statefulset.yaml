@@ -38,14 +38,14 @@ spec:
   replicas: {{ $replicas }}
   serviceName: {{ $name }}-peers
   podManagementPolicy: Parallel
-  # Deletes the disk of a removed member, because the member could not join again with its old data.
+  # Deletes a removed member's volume, whose stale data would prevent it from rejoining.
   persistentVolumeClaimRetentionPolicy:
     whenScaled: Delete
     whenDeleted: Retain
   selector:
     matchLabels: {{- include "kvorum.labels" . | nindent 6 }}
   template:
-    # Nothing in this template may depend on the number of replicas. Otherwise growing the cluster would restart all members.
+    # Nothing in this template may depend on the replica count. Otherwise scaling would restart all members.
     metadata:
       labels: {{- include "kvorum.labels" . | nindent 8 }}
     spec:
@@ -68,8 +68,8 @@ spec:
             - |
               host=$HOSTNAME.{{ $domain }}
 
-              # The founders start the cluster, and later members join it. A founder that has lost its disk joins, too. The list
-              # of members shows that case: the founder is not in it, or has already started once.
+              # The initial members bootstrap the cluster; later members join it. An initial member that has lost its disk also
+              # joins. The member list reveals that case: the member is either absent or has started before.
               joins() {
                 ((${HOSTNAME##*-} >= {{ $founders }})) || [[ -e joins ]] && return
                 [[ ! -e data/member/wal ]] && members=$(kvorum ctl --endpoints={{ include "kvorum.url" . }} member list 2>/dev/null) &&
@@ -98,10 +98,10 @@ spec:
               containerPort: 2379
             - name: peer
               containerPort: 2380
-            # Health and metrics, always without TLS, because probes have no certificate for the client port.
+            # Health and metrics. Always plaintext, because probes have no client certificate.
             - name: metrics
               containerPort: 2381
-          # A member answers as soon as it has read its log and found a leader.
+          # A member responds once it has replayed its log and found a leader.
           startupProbe:
             httpGet:
               path: /livez

@@ -1,6 +1,5 @@
-// Package clients drives a server with stubs generated from our proto files, as a Go user would.
-// KVORUM_ENDPOINT names the server; the stubs lie in ./proto. If it begins with https://, the certificates of the client lie
-// in KVORUM_CERTIFICATES.
+// Package clients drives a server with stubs generated from our proto files, as a Go user would. The stubs are in ./proto.
+// KVORUM_ENDPOINT is the server's address; if it starts with https://, the client certificates are in KVORUM_CERTIFICATES.
 package clients
 
 import (

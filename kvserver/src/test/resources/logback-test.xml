@@ -1,4 +1,4 @@
-<!-- Tests show what an operator would have to look at, nothing else. -->
+<!-- Tests log only what would need an operator's attention. -->
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>

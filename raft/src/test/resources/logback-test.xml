@@ -1,4 +1,4 @@
-<!-- Tests that look at log lines attach themselves; nothing is printed. -->
+<!-- Tests that inspect log events attach their own appender; nothing is printed. -->
 <configuration>
   <logger name="io.kvorum.raft.peer" level="INFO"/>
   <root level="OFF"/>
