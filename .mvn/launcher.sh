@@ -46,10 +46,10 @@ needs_build() {
 # exits, even if this script is killed.
 lock() {
   [ ! -w "$root" ] || mkdir -p "$root/target"
-  [ -w "$root/target" ] || fail "something must be built first, and $root cannot be written to"
+  [ -w "$root/target" ] || fail "a build is required, but $root is not writable"
   exec 9>>"$root/target/build.lock"
   take_lock -n && return
-  [ -n "${has_waited:-}" ] || say "somebody else is building here; waiting ..."
+  [ -n "${has_waited:-}" ] || say "another process is building; waiting ..."
   has_waited=yes
   take_lock || fail "cannot lock $root/target/build.lock"
 }

@@ -182,8 +182,8 @@ class LauncherIT {
     assertThat(first)
         .containsExactlyInAnyOrder(
             "kvorum: building (once; later starts skip this) ...",
-            "kvorum: somebody else is building here; waiting ...",
-            "kvorum: somebody else is building here; waiting ...");
+            "kvorum: another process is building; waiting ...",
+            "kvorum: another process is building; waiting ...");
     for (BufferedReader output : outputs) {
       assertThat(readRemaining(output)).contains("served");
     }
