@@ -48,10 +48,10 @@ class UpgradeIT {
             .resolve("replica/src/main/java/io/kvorum/replica/command/FeatureLevel.java");
     Path patch = Files.createDirectory(directory.resolve("patch"));
     Path source = patch.resolve(original.getFileName());
-    Files.writeString(
-        source,
-        Files.readString(original)
-            .replaceFirst("int NEWEST = \\w+;", "int NEWEST = " + NEXT_LEVEL + ";"));
+    String current = Files.readString(original);
+    String next = current.replaceFirst("int LATEST = \\w+;", "int LATEST = " + NEXT_LEVEL + ";");
+    assertThat(next).as("the patched source").isNotEqualTo(current);
+    Files.writeString(source, next);
     nextVersion = ServerKind.patchedKvorum(patch);
     String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);
     String[] arguments = {

@@ -202,7 +202,7 @@ class LargeRangeIT {
     Calls.await(() -> fixture.kv.buffers.inUseCount() == 0);
     StalledCall waiting = new StalledCall(fixture.newChannel());
     awaitWaiting(1);
-    assertThat(fixture.kv.buffers.inUseCount()).isEqualTo(1 + KEYS);
+    Calls.await(() -> fixture.kv.buffers.inUseCount() == 1 + KEYS);
 
     waiting.call.cancel("no longer wanted", null);
 
