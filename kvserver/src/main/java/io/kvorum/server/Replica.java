@@ -395,12 +395,12 @@ final class Replica implements ServingState {
   /// Stops this member when peers report its removal or the peer transport fails.
   private final class ShutdownHandler implements PeerService.ShutdownListener {
     @Override
-    public void removed(MemberId reporter, Set<MemberId> voters) {
+    public void onRemoved(MemberId reporter, Set<MemberId> voters) {
       removalHandler.onRejectedBy(reporter, voters);
     }
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailure(Throwable cause) {
       lifecycle.fail(cause);
     }
   }

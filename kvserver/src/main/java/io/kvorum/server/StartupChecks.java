@@ -57,13 +57,13 @@ final class StartupChecks {
     }
   }
 
-  /// Runs the initial corruption check against the peers. Skipped on first boot, when there is
+  /// Runs the initial corruption check against the peers. Skipped on the first start, when there is
   /// nothing to compare.
   ///
   /// @throws StartupException if a peer has different data at the same revision
   void checkInitialHash() throws StartupException {
     if (config.checks().initialCheck() == MemberConfig.CorruptionCheckConfig.InitialCheck.DISABLED
-        || replica.storage().isFirstBoot()) {
+        || replica.storage().isFirstStart()) {
       return;
     }
     StartupProgressLogger wait =

@@ -7,7 +7,7 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.List;
 
 /// An event processed by [RaftCore]. Tokens are chosen by the caller to correlate a proposal or
-/// read with its result, and must be unique within a boot.
+/// read with its result, and must be unique within an incarnation.
 public sealed interface Input {
   /// Advances the logical clock by one tick.
   record Tick() implements Input {}

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// with its replacement (raft-A2). The entries are contiguous and replace any stored entries at or
 /// after the first entry's index (raft-W5).
 ///
-/// @param sequence starts at 1 on each boot
+/// @param sequence starts at 1 on each process start
 public record Persist(
     long sequence,
     Optional<HardState> hardState,

@@ -20,8 +20,8 @@ import java.util.OptionalLong;
 ///   responds with `Input.SnapshotReady` once a snapshot is available; otherwise the core repeats
 ///   the request later (raft-S1)
 /// @param logReads reads of durable entries, which must not run on the `raft` thread
-/// @param committed entries to apply, in index order. Each is delivered once per boot, and only
-///   after it is durable locally (raft-R12)
+/// @param committed entries to apply, in index order. Each is delivered once per incarnation, and
+///   only after it is durable locally (raft-R12)
 /// @param compactLogTo the index, inclusive, up to which the log can be compacted
 /// @param roleChange the current role, term and leader, if any of them changed
 public record Ready(

@@ -24,7 +24,7 @@ final class SimulatedMember {
   private Optional<SnapshotMetadata> durableMarker = Optional.empty();
   private final Deque<Persist> unsynced = new ArrayDeque<>();
   private EntryId flushed;
-  private int boot;
+  private int incarnation;
   private RaftCore core;
 
   /// Effects not yet consumed by the test.
@@ -67,12 +67,14 @@ final class SimulatedMember {
   }
 
   private void start() {
-    boot++;
+    incarnation++;
     unsynced.clear();
     unapplied.clear();
     logReads.clear();
     applied = flushed;
-    core = new RaftCore(id, options, initialState(), new SplittableRandom(31 * id.value() + boot));
+    core =
+        new RaftCore(
+            id, options, initialState(), new SplittableRandom(31 * id.value() + incarnation));
     drain();
   }
 
@@ -203,8 +205,8 @@ final class SimulatedMember {
     return taken;
   }
 
-  int boot() {
-    return boot;
+  int incarnation() {
+    return incarnation;
   }
 
   Ready.RoleChange role() {

@@ -31,7 +31,7 @@ class SingleVoterPropertyTest {
         run.step();
       }
       run.settle();
-      crashes += run.member.boot() - 1;
+      crashes += run.member.incarnation() - 1;
       drops += run.member.base().index() > 1 ? 1 : 0;
     }
 

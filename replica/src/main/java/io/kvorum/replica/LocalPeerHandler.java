@@ -86,7 +86,7 @@ public final class LocalPeerHandler implements PeerHandler {
       }
 
       @Override
-      public void failed(LeaseFailure failure) {
+      public void onFailure(LeaseFailure failure) {
         reply.reject(
             switch (failure) {
               case NOT_PRIMARY, NO_LEADER, LEADER_CHANGED -> RejectionReason.NOT_LEADER;

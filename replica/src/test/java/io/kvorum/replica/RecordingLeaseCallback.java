@@ -16,7 +16,7 @@ public final class RecordingLeaseCallback<T> implements Lessor.Callback<T> {
   }
 
   @Override
-  public void failed(LeaseFailure failure) {
+  public void onFailure(LeaseFailure failure) {
     all.add(failure);
   }
 }

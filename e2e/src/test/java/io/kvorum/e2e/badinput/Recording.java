@@ -15,16 +15,16 @@ import io.kvorum.raft.proto.Configuration;
 import io.kvorum.raft.proto.Entry;
 import io.kvorum.raft.proto.EntryId;
 import io.kvorum.raft.proto.Envelope;
+import io.kvorum.raft.proto.Fragment;
 import io.kvorum.raft.proto.Handshake;
-import io.kvorum.raft.proto.Part;
 import io.kvorum.raft.proto.Ping;
 import io.kvorum.raft.proto.SnapshotBegin;
 import io.kvorum.raft.proto.SnapshotFrame;
 import io.kvorum.raft.proto.SnapshotOffer;
-import io.kvorum.replica.proto.peer.HashQuestion;
-import io.kvorum.replica.proto.peer.KeepAliveQuestion;
-import io.kvorum.replica.proto.peer.Note;
-import io.kvorum.replica.proto.peer.Question;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.PeerHashRequest;
+import io.kvorum.replica.proto.peer.PeerKeepAliveRequest;
+import io.kvorum.replica.proto.peer.PeerMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -195,27 +195,31 @@ record Recording(ByteString preamble, ByteString rest) {
   /// Raft trusts any well-formed message, so this one is addressed to another member. It is parsed
   /// but has no effect.
   private static ByteString messages(long receiver) {
-    ByteString note =
-        Note.newBuilder()
-            .addQuestions(
-                Question.newBuilder().setToken(1).setHash(HashQuestion.newBuilder().setRevision(1)))
-            .addQuestions(
-                Question.newBuilder()
-                    .setToken(2)
-                    .setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(7)))
+    ByteString serverMessage =
+        PeerMessage.newBuilder()
+            .addRequests(
+                CallRequest.newBuilder()
+                    .setRequestId(1)
+                    .setHash(PeerHashRequest.newBuilder().setRevision(1)))
+            .addRequests(
+                CallRequest.newBuilder()
+                    .setRequestId(2)
+                    .setKeepAlive(PeerKeepAliveRequest.newBuilder().setLeaseId(7)))
             .build()
             .toByteString();
     Envelope.Builder envelope = Envelope.newBuilder().setFrom(UNKNOWN_MEMBER_ID).setTo(receiver);
     return frames(
         envelope.setPing(Ping.newBuilder().setNumber(1)).build(),
-        envelope.setNote(note).build(),
-        envelope.setPart(Part.newBuilder().setTotalBytes(1 << 20).setContent(note)).build(),
+        envelope.setServerMessage(serverMessage).build(),
+        envelope
+            .setFragment(Fragment.newBuilder().setTotalBytes(1 << 20).setContent(serverMessage))
+            .build(),
         envelope
             .setTo(UNKNOWN_MEMBER_ID)
             .setTerm(3)
             .setAppendRequest(
                 AppendRequest.newBuilder()
-                    .addEntries(Entry.newBuilder().setTerm(3).setPayload(note)))
+                    .addEntries(Entry.newBuilder().setTerm(3).setPayload(serverMessage)))
             .build());
   }
 
@@ -270,7 +274,7 @@ record Recording(ByteString preamble, ByteString rest) {
       socket.setEnabledProtocols(new String[] {version});
       socket.getOutputStream().write(("GET /version" + HOST + "\r\n").getBytes(US_ASCII));
       if (socket.getInputStream().read() < 0) {
-        throw new IOException("no answer over " + version);
+        throw new IOException("no response over " + version);
       }
     }
     return of(ByteString.copyFrom(sent.toByteArray()));

@@ -104,7 +104,7 @@ class BadPeersIT {
     try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
       HandshakeReply reply = peer.greet(handshake().setProtocolVersion(0).build());
 
-      assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.UNSUPPORTED_VERSION);
+      assertThat(reply.getResult()).isEqualTo(HandshakeReply.Result.UNSUPPORTED_VERSION);
       peer.awaitClosed();
     }
     logTail.await("rejected peer connection", "unsupported version");
@@ -117,7 +117,7 @@ class BadPeersIT {
     try (RawPeer peer = RawPeer.dial(cluster.member(0))) {
       HandshakeReply reply = peer.greet(handshake().setMemberId(known).build());
 
-      assertThat(reply.getVerdict()).isEqualTo(HandshakeReply.Verdict.STORE_REPLACED);
+      assertThat(reply.getResult()).isEqualTo(HandshakeReply.Result.STORE_REPLACED);
       peer.awaitClosed();
     }
     logTail.await("rejected peer connection", "store replaced");
@@ -144,8 +144,8 @@ class BadPeersIT {
     assertRejected(
         tooLong,
         peer -> {
-          assertThat(peer.greet(handshake().build()).getVerdict())
-              .isEqualTo(HandshakeReply.Verdict.ACCEPTED);
+          assertThat(peer.greet(handshake().build()).getResult())
+              .isEqualTo(HandshakeReply.Result.ACCEPTED);
           peer.length(HUGE_BYTES);
         });
   }

@@ -131,7 +131,7 @@ final class LeaseHolder implements AutoCloseable {
       return true;
     }
     lease.recordAbsent(returnedNanos);
-    recorder.count("keep-alive", "not done");
+    recorder.count("keep-alive", "not applied");
     return false;
   }
 

@@ -93,7 +93,7 @@ final class Recorder {
 
   private static String name(ClientException.Outcome outcome) {
     return switch (outcome) {
-      case NOT_APPLIED -> "not done";
+      case NOT_APPLIED -> "not applied";
       case APPLIED -> "done, no answer";
       case UNKNOWN -> "unknown";
     };

@@ -13,8 +13,8 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.proto.command.Authenticate;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.replica.proto.command.Login;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
@@ -140,8 +140,8 @@ final class Authenticator {
     Context callContext = Context.current();
     writeExecutor.submitInternal(
         LogCommand.newBuilder()
-            .setLogin(
-                Login.newBuilder()
+            .setAuthenticate(
+                Authenticate.newBuilder()
                     .setName(request.getName())
                     .setAuthRevision(authRevision)
                     .setSecretHash(SimpleTokenProvider.hashSecret(secret))),

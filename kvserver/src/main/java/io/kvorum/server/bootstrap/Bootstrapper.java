@@ -213,7 +213,7 @@ public final class Bootstrapper {
   }
 
   /// Returns the error for a member that is bootstrapped twice. A member that lost its data has
-  /// also lost its votes (raft-M12).
+  /// also lost its persisted vote (raft-M12).
   private static DataDirectoryException alreadyBootstrappedError(MemberId self) {
     return new DataDirectoryException(
         "member "

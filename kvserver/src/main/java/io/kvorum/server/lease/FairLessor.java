@@ -109,7 +109,7 @@ final class FairLessor implements Lessor {
 
     @Override
     public void reject() {
-      loop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
+      loop.execute(() -> callback.onFailure(LeaseFailure.TOO_MANY_REQUESTS));
     }
 
     @Override
@@ -119,9 +119,9 @@ final class FairLessor implements Lessor {
     }
 
     @Override
-    public void failed(LeaseFailure failure) {
+    public void onFailure(LeaseFailure failure) {
       release();
-      callback.failed(failure);
+      callback.onFailure(failure);
     }
 
     void release() {

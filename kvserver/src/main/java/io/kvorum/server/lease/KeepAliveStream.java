@@ -148,7 +148,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     @Override
-    public void failed(LeaseFailure failure) {
+    public void onFailure(LeaseFailure failure) {
       fail(GrpcErrors.toStatus(failure));
     }
   }

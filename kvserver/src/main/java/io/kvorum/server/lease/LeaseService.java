@@ -155,7 +155,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
           }
 
           @Override
-          public void failed(LeaseFailure failure) {
+          public void onFailure(LeaseFailure failure) {
             reply.fail(GrpcErrors.toStatus(failure));
           }
         });
@@ -197,7 +197,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
           }
 
           @Override
-          public void failed(LeaseFailure failure) {
+          public void onFailure(LeaseFailure failure) {
             reply.fail(GrpcErrors.toStatus(failure));
           }
         });

@@ -142,8 +142,8 @@ final class RequestMetrics {
               }
 
               @Override
-              public void failed(LeaseFailure failure) {
-                callback.failed(failure);
+              public void onFailure(LeaseFailure failure) {
+                callback.onFailure(failure);
               }
             });
       }

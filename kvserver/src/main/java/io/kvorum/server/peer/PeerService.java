@@ -63,10 +63,10 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   public interface ShutdownListener {
     /// Called when member `peer` rejects the connection because this member was removed from the
     /// cluster. `voters` is the current set of voters.
-    void removed(MemberId peer, Set<MemberId> voters);
+    void onRemoved(MemberId peer, Set<MemberId> voters);
 
     /// Called when the peer transport fails.
-    void failed(Throwable cause);
+    void onFailure(Throwable cause);
   }
 
   /// Starts the transport. It does not accept connections until [#listen] or dial peers until
@@ -224,7 +224,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
     @Override
     public void onRemoved(MemberId peer, Set<MemberId> voters) {
-      shutdownListener.removed(peer, voters);
+      shutdownListener.onRemoved(peer, voters);
     }
 
     @Override
@@ -234,7 +234,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
     @Override
     public void onFailure(Throwable cause) {
-      shutdownListener.failed(cause);
+      shutdownListener.onFailure(cause);
     }
 
     @Override

@@ -27,7 +27,7 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.AuthChange;
-import io.kvorum.replica.proto.command.Login;
+import io.kvorum.replica.proto.command.Authenticate;
 import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
 import java.nio.charset.StandardCharsets;
@@ -161,11 +161,11 @@ class AuthServiceIT {
 
     String token = auth.authenticate(authenticateRequest("alice", "letmein")).getToken();
 
-    Login logged = fixture.commands.proposed().getFirst().getLogin();
+    Authenticate logged = fixture.commands.proposed().getFirst().getAuthenticate();
     assertThat(token).matches("[a-zA-Z]{16}\\.42");
     assertThat(logged)
         .isEqualTo(
-            Login.newBuilder()
+            Authenticate.newBuilder()
                 .setName("alice")
                 .setAuthRevision(REVISION)
                 .setSecretHash(SimpleTokenProvider.hashSecret(token.substring(0, 16)))

@@ -23,7 +23,7 @@ public final class ScriptedLessor implements Lessor {
     }
 
     void fail(LeaseFailure failure) {
-      loop.execute(() -> callback.failed(failure));
+      loop.execute(() -> callback.onFailure(failure));
     }
   }
 

@@ -200,7 +200,7 @@ class ServerMetricsTest {
     public void onSuccess(T response) {}
 
     @Override
-    public void failed(LeaseFailure failure) {}
+    public void onFailure(LeaseFailure failure) {}
   }
 
   @Test

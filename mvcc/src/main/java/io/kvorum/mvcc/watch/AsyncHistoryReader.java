@@ -54,7 +54,7 @@ final class AsyncHistoryReader {
     record Read(List<RevisionBlock> blocks) implements ReadResult {}
 
     /// The requested revision has been compacted.
-    record Overtaken(long compactedRevision) implements ReadResult {}
+    record Compacted(long compactedRevision) implements ReadResult {}
 
     private int revisions() {
       return this instanceof Read(List<RevisionBlock> blocks) ? blocks.size() : 0;
@@ -122,7 +122,7 @@ final class AsyncHistoryReader {
         yield new ReadResult.Read(changes.stream().map(RevisionBlock::of).toList());
       }
       case HistorySource.ReadResult.Compacted(long compactedRevision) ->
-          new ReadResult.Overtaken(compactedRevision);
+          new ReadResult.Compacted(compactedRevision);
     };
   }
 

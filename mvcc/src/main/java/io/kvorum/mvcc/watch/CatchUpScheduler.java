@@ -179,7 +179,7 @@ final class CatchUpScheduler {
     inFlightReads.remove(from);
     switch (readResult) {
       case AsyncHistoryReader.ReadResult.Read(List<RevisionBlock> blocks) -> cachedSlice = blocks;
-      case AsyncHistoryReader.ReadResult.Overtaken(long compactedRevision) -> {
+      case AsyncHistoryReader.ReadResult.Compacted(long compactedRevision) -> {
         if (group.state() == State.READING) {
           onCompacted(group, compactedRevision);
         }

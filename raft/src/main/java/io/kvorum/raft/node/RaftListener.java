@@ -12,8 +12,8 @@ import java.util.List;
 /// the next batch.
 public interface RaftListener {
   /// Delivers entries to apply, in index order, including each leader's initial no-op entry. Every
-  /// entry is delivered once per boot and is durable locally. `RaftOptions.Limits` bounds the
-  /// payload that has been delivered but not yet applied.
+  /// entry is delivered once per incarnation and is durable locally. `RaftOptions.Limits` bounds
+  /// the payload that has been delivered but not yet applied.
   void onCommitted(List<Entry> entries);
 
   /// Instructs the state machine to install the snapshot identified by `metadata`, after applying

@@ -49,7 +49,7 @@ final class HandshakeCodec {
                 switch (purpose) {
                   case MESSAGES -> Handshake.Purpose.MESSAGES;
                   case SNAPSHOT -> Handshake.Purpose.SNAPSHOT;
-                  case REVERSE_SNAPSHOT -> Handshake.Purpose.INVITED_SNAPSHOT;
+                  case REVERSE_SNAPSHOT -> Handshake.Purpose.REVERSE_SNAPSHOT;
                 })
             .build(),
         allocator);
@@ -63,7 +63,7 @@ final class HandshakeCodec {
           switch (proto.getPurpose()) {
             case MESSAGES -> Optional.of(Purpose.MESSAGES);
             case SNAPSHOT -> Optional.of(Purpose.SNAPSHOT);
-            case INVITED_SNAPSHOT -> Optional.of(Purpose.REVERSE_SNAPSHOT);
+            case REVERSE_SNAPSHOT -> Optional.of(Purpose.REVERSE_SNAPSHOT);
             case UNRECOGNIZED -> Optional.empty();
           };
       return toIdentity(
@@ -92,7 +92,7 @@ final class HandshakeCodec {
             .setMemberId(self.member().value())
             .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
-            .setVerdict(toProto(result))
+            .setResult(toProto(result))
             .addAllVoters(
                 result == HandshakeResult.REMOVED
                     ? voters.stream().map(MemberId::value).sorted().toList()
@@ -142,21 +142,21 @@ final class HandshakeCodec {
 
   /// Returns a description of the error if this reply prevents sending to `peer`, otherwise empty.
   static Optional<String> validateReply(HandshakeReply reply, PeerIdentity self, MemberId peer) {
-    if (reply.getVerdict() == HandshakeReply.Verdict.WRONG_CLUSTER
+    if (reply.getResult() == HandshakeReply.Result.WRONG_CLUSTER
         || reply.getClusterId() != self.clusterId()) {
       return Optional.of("the peer belongs to cluster " + Long.toHexString(reply.getClusterId()));
     }
-    if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED) {
+    if (reply.getResult() == HandshakeReply.Result.REMOVED) {
       return Optional.of("this member was removed from the cluster");
     }
     if (reply.getMemberId() != peer.value()) {
       return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " responded instead");
     }
-    if (reply.getVerdict() != HandshakeReply.Verdict.ACCEPTED) {
+    if (reply.getResult() != HandshakeReply.Result.ACCEPTED) {
       return Optional.of(
           "the peer rejected this member: "
-              + describe(reply.getVerdict())
-              + remediationHint(reply.getVerdict()).map(hint -> "; " + hint).orElse(""));
+              + describe(reply.getResult())
+              + remediationHint(reply.getResult()).map(hint -> "; " + hint).orElse(""));
     }
     return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
         ? Optional.of("unsupported protocol version " + reply.getProtocolVersion())
@@ -164,7 +164,7 @@ final class HandshakeCodec {
   }
 
   /// Returns the cause and remedy if the result is a rejection of this member's data directory.
-  static Optional<String> remediationHint(HandshakeReply.Verdict result) {
+  static Optional<String> remediationHint(HandshakeReply.Result result) {
     String remedy =
         "; remove this member from the cluster and add it again with empty data and log"
             + " directories";
@@ -176,7 +176,7 @@ final class HandshakeCodec {
                   + remedy);
       case DIFFERENT_BACKUP ->
           Optional.of("restore all members from the same file, with the same --bump-revision");
-      case OUTDATED_BOOT ->
+      case STALE_EPOCH ->
           Optional.of(
               "the peer has seen a higher boot epoch for this member, so the volume was rolled back"
                   + remedy);
@@ -196,16 +196,16 @@ final class HandshakeCodec {
     return result.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  private static HandshakeReply.Verdict toProto(HandshakeResult result) {
+  private static HandshakeReply.Result toProto(HandshakeResult result) {
     return switch (result) {
-      case UNSUPPORTED_VERSION -> HandshakeReply.Verdict.UNSUPPORTED_VERSION;
-      case WRONG_CLUSTER -> HandshakeReply.Verdict.WRONG_CLUSTER;
-      case REMOVED -> HandshakeReply.Verdict.REMOVED;
-      case DIFFERENT_BACKUP -> HandshakeReply.Verdict.DIFFERENT_BACKUP;
-      case STORE_REPLACED -> HandshakeReply.Verdict.STORE_REPLACED;
-      case OUTDATED_BOOT -> HandshakeReply.Verdict.OUTDATED_BOOT;
-      case WRONG_CERTIFICATE -> HandshakeReply.Verdict.WRONG_CERTIFICATE;
-      case ACCEPTED -> HandshakeReply.Verdict.ACCEPTED;
+      case UNSUPPORTED_VERSION -> HandshakeReply.Result.UNSUPPORTED_VERSION;
+      case WRONG_CLUSTER -> HandshakeReply.Result.WRONG_CLUSTER;
+      case REMOVED -> HandshakeReply.Result.REMOVED;
+      case DIFFERENT_BACKUP -> HandshakeReply.Result.DIFFERENT_BACKUP;
+      case STORE_REPLACED -> HandshakeReply.Result.STORE_REPLACED;
+      case STALE_EPOCH -> HandshakeReply.Result.STALE_EPOCH;
+      case WRONG_CERTIFICATE -> HandshakeReply.Result.WRONG_CERTIFICATE;
+      case ACCEPTED -> HandshakeReply.Result.ACCEPTED;
     };
   }
 

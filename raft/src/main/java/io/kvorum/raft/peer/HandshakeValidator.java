@@ -53,7 +53,7 @@ final class HandshakeValidator {
       return HandshakeResult.STORE_REPLACED;
     }
     if (knownPeer.isPresent() && sender.bootEpoch() < knownPeer.get().bootEpoch()) {
-      return HandshakeResult.OUTDATED_BOOT;
+      return HandshakeResult.STALE_EPOCH;
     }
     return HandshakeResult.ACCEPTED;
   }
@@ -75,7 +75,7 @@ final class HandshakeValidator {
     /// The member ID was previously seen with a different store.
     STORE_REPLACED,
     /// The member ID was previously seen with a higher boot epoch.
-    OUTDATED_BOOT,
+    STALE_EPOCH,
     /// The connection's certificate belongs to a different member. Checked by [PeerServer], since
     /// this class has no access to the certificate.
     WRONG_CERTIFICATE,

@@ -100,7 +100,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
           REMOVED,
           DIFFERENT_BACKUP,
           STORE_REPLACED,
-          OUTDATED_BOOT ->
+          STALE_EPOCH ->
           pendingConnection.reject(peerName + ": " + HandshakeCodec.describe(result));
     }
   }

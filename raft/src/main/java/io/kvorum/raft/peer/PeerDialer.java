@@ -253,12 +253,12 @@ final class PeerDialer {
             reply, isBidirectional -> onHandshakeAccepted(replyChannel, isBidirectional));
         return;
       }
-      if (HandshakeCodec.remediationHint(reply.getVerdict()).isPresent()) {
+      if (HandshakeCodec.remediationHint(reply.getResult()).isPresent()) {
         isRejected = true;
         links.listener().onRejected(peer, error.get());
       }
       fail(error.get());
-      if (reply.getVerdict() == HandshakeReply.Verdict.REMOVED
+      if (reply.getResult() == HandshakeReply.Result.REMOVED
           && reply.getClusterId() == links.self().clusterId()) {
         Set<MemberId> voters = new TreeSet<>();
         reply.getVotersList().forEach(voter -> voters.add(new MemberId(voter)));

@@ -8,7 +8,7 @@ import java.util.UUID;
 /// The identity that a member presents in its handshake.
 ///
 /// @param storeUuid generated when the data directory is created. A known member ID with a
-///   different UUID means that the member has lost its votes (raft-M12)
+///   different UUID means that the member has lost its persisted vote (raft-M12)
 /// @param bootEpoch the number of times the member has started from this data directory, starting
 ///   at 1
 /// @param backupFingerprint identifies the backup that the member's state was restored from, if any

@@ -20,8 +20,8 @@ final class RoundTripProber {
   private long sentNanos;
   private boolean isAwaitingPong;
 
-  /// @param firstPingId must not collide with ping IDs from earlier boots, whose replies may still
-  ///   arrive
+  /// @param firstPingId must not collide with ping IDs from earlier incarnations, whose replies may
+  ///   still arrive
   /// @param sender sends a ping with the given ID
   /// @param roundTripListener receives each round-trip time in nanoseconds
   RoundTripProber(

@@ -10,8 +10,8 @@ import io.kvorum.raft.proto.SnapshotBegin;
 import io.kvorum.raft.proto.SnapshotChunk;
 import io.kvorum.raft.proto.SnapshotFileEnd;
 import io.kvorum.raft.proto.SnapshotFrame;
+import io.kvorum.raft.proto.SnapshotResult;
 import io.kvorum.raft.proto.SnapshotResume;
-import io.kvorum.raft.proto.SnapshotVerdict;
 import io.kvorum.raft.snapshot.SnapshotFile;
 import io.kvorum.raft.snapshot.SnapshotId;
 import io.kvorum.raft.snapshot.SnapshotMessage;
@@ -64,8 +64,8 @@ final class SnapshotCodec {
       case SnapshotMessage.FileEnd(var file, var checksum) ->
           proto.setFileEnd(SnapshotFileEnd.newBuilder().setFile(file).setCrc32C(checksum));
       case SnapshotMessage.Result(var outcome, var reason) ->
-          proto.setVerdict(
-              SnapshotVerdict.newBuilder()
+          proto.setResult(
+              SnapshotResult.newBuilder()
                   .setDelivered(
                       switch (outcome) {
                         case DELIVERED -> true;
@@ -110,10 +110,10 @@ final class SnapshotCodec {
         case FILE_END ->
             new SnapshotMessage.FileEnd(
                 proto.getFileEnd().getFile(), proto.getFileEnd().getCrc32C());
-        case VERDICT ->
+        case RESULT ->
             new SnapshotMessage.Result(
-                proto.getVerdict().getDelivered() ? Outcome.DELIVERED : Outcome.REJECTED,
-                proto.getVerdict().getReason());
+                proto.getResult().getDelivered() ? Outcome.DELIVERED : Outcome.REJECTED,
+                proto.getResult().getReason());
         case MESSAGE_NOT_SET -> throw new IOException("unknown message type");
       };
     } catch (InvalidProtocolBufferException e) {

@@ -11,13 +11,13 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.proto.AppendReply.Conflict;
 import io.kvorum.raft.proto.AppendReply.Matched;
-import io.kvorum.raft.proto.AppendReply.Outdated;
+import io.kvorum.raft.proto.AppendReply.StaleTerm;
 import io.kvorum.raft.proto.AppendRequest;
 import io.kvorum.raft.proto.EntryKind;
 import io.kvorum.raft.proto.ForwardedProposal;
+import io.kvorum.raft.proto.Fragment;
 import io.kvorum.raft.proto.HeartbeatReply;
 import io.kvorum.raft.proto.HeartbeatRequest;
-import io.kvorum.raft.proto.Part;
 import io.kvorum.raft.proto.Ping;
 import io.kvorum.raft.proto.Pong;
 import io.kvorum.raft.proto.PreVoteReply;
@@ -26,8 +26,8 @@ import io.kvorum.raft.proto.ProposalForward;
 import io.kvorum.raft.proto.ProposalForwardReply;
 import io.kvorum.raft.proto.ReadIndexReply;
 import io.kvorum.raft.proto.ReadIndexRequest;
-import io.kvorum.raft.proto.RefusedProposal;
-import io.kvorum.raft.proto.SnapshotInvitation;
+import io.kvorum.raft.proto.RejectedProposal;
+import io.kvorum.raft.proto.SnapshotConnectionRequest;
 import io.kvorum.raft.proto.SnapshotOffer;
 import io.kvorum.raft.proto.TimeoutNow;
 import io.kvorum.raft.proto.TransferForward;
@@ -93,7 +93,8 @@ public final class WireCodec {
                   .setLastIncluded(encodeId(metadata.id()))
                   .setConfiguration(encodeConfiguration(metadata.configuration())));
       case RaftMessage.TimeoutNow(var leaderLastEntry) ->
-          builder.setTimeoutNow(TimeoutNow.newBuilder().setLeaderLast(encodeId(leaderLastEntry)));
+          builder.setTimeoutNow(
+              TimeoutNow.newBuilder().setLeaderLastEntry(encodeId(leaderLastEntry)));
       case RaftMessage.ReadIndexRequest(var token) ->
           builder.setReadIndexRequest(ReadIndexRequest.newBuilder().setToken(token));
       case RaftMessage.ReadIndexReply(var token, var index) ->
@@ -111,8 +112,8 @@ public final class WireCodec {
       case RaftMessage.ForwardedProposalRejected(var token, var rejection) ->
           builder.setProposalForwardReply(
               ProposalForwardReply.newBuilder()
-                  .addRefused(
-                      RefusedProposal.newBuilder().setToken(token).setReason(reason(rejection))));
+                  .addRejected(
+                      RejectedProposal.newBuilder().setToken(token).setReason(reason(rejection))));
       case RaftMessage.ForwardedTransfer(var target) ->
           builder.setTransferForward(TransferForward.newBuilder().setTarget(target.value()));
     }
@@ -126,7 +127,7 @@ public final class WireCodec {
         payload.size() <= MAX_SERVER_MESSAGE_BYTES,
         "server message of %d bytes is too large",
         payload.size());
-    return newEnvelope(from, to).setNote(payload).build();
+    return newEnvelope(from, to).setServerMessage(payload).build();
   }
 
   static io.kvorum.raft.proto.Envelope encodePing(MemberId from, MemberId to, long pingId) {
@@ -140,7 +141,7 @@ public final class WireCodec {
   /// Encodes a request for the peer to open a snapshot connection.
   static io.kvorum.raft.proto.Envelope encodeSnapshotConnectionRequest(MemberId from, MemberId to) {
     return newEnvelope(from, to)
-        .setSnapshotInvitation(SnapshotInvitation.getDefaultInstance())
+        .setSnapshotConnectionRequest(SnapshotConnectionRequest.getDefaultInstance())
         .build();
   }
 
@@ -158,8 +159,8 @@ public final class WireCodec {
                 io.kvorum.raft.proto.Envelope.newBuilder()
                     .setFrom(message.getFrom())
                     .setTo(message.getTo())
-                    .setPart(
-                        Part.newBuilder()
+                    .setFragment(
+                        Fragment.newBuilder()
                             .setTotalBytes(encoded.size())
                             .setContent(
                                 encoded.substring(
@@ -236,9 +237,9 @@ public final class WireCodec {
           builder.setMatched(Matched.newBuilder().setMatchIndex(matchIndex));
       case RaftMessage.AppendReply.Conflict(var rejectedIndex, var hint) ->
           builder.setConflict(
-              Conflict.newBuilder().setRefusedIndex(rejectedIndex).setProbeAt(encodeId(hint)));
+              Conflict.newBuilder().setRejectedIndex(rejectedIndex).setHint(encodeId(hint)));
       case RaftMessage.AppendReply.StaleTerm() ->
-          builder.setOutdated(Outdated.getDefaultInstance());
+          builder.setStaleTerm(StaleTerm.getDefaultInstance());
     }
     return builder.build();
   }
@@ -270,14 +271,14 @@ public final class WireCodec {
 
   /// The wire format has fewer reasons: `NO_LEADER` implies `NOT_LEADER`, and a leader never
   /// rejects a forwarded proposal for the last two.
-  private static RefusedProposal.Reason reason(ProposalRejection rejection) {
+  private static RejectedProposal.Reason reason(ProposalRejection rejection) {
     return switch (rejection) {
-      case NO_LEADER, NOT_LEADER -> RefusedProposal.Reason.NOT_LEADER;
-      case UNCOMMITTED_LIMIT -> RefusedProposal.Reason.UNCOMMITTED_LIMIT;
-      case CONF_CHANGE_PENDING -> RefusedProposal.Reason.CONFIGURATION_PENDING;
-      case INVALID_CONF_CHANGE -> RefusedProposal.Reason.CONFIGURATION_ILLEGAL;
-      case TRANSFERRING -> RefusedProposal.Reason.TRANSFERRING;
-      case INVALID_TRANSFER_TARGET, STOPPED -> RefusedProposal.Reason.UNSPECIFIED;
+      case NO_LEADER, NOT_LEADER -> RejectedProposal.Reason.NOT_LEADER;
+      case UNCOMMITTED_LIMIT -> RejectedProposal.Reason.UNCOMMITTED_LIMIT;
+      case CONF_CHANGE_PENDING -> RejectedProposal.Reason.CONF_CHANGE_PENDING;
+      case INVALID_CONF_CHANGE -> RejectedProposal.Reason.INVALID_CONF_CHANGE;
+      case TRANSFERRING -> RejectedProposal.Reason.TRANSFERRING;
+      case INVALID_TRANSFER_TARGET, STOPPED -> RejectedProposal.Reason.UNSPECIFIED;
     };
   }
 

@@ -17,7 +17,7 @@ import io.kvorum.raft.peer.WireCodec.Decoded;
 import io.kvorum.raft.proto.AppendRequest;
 import io.kvorum.raft.proto.ProposalForward;
 import io.kvorum.raft.proto.ProposalForwardReply;
-import io.kvorum.raft.proto.RefusedProposal;
+import io.kvorum.raft.proto.RejectedProposal;
 import io.kvorum.raft.quorum.VoteTally.Response;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,8 +40,8 @@ final class WireReader {
       var proto = io.kvorum.raft.proto.Envelope.parseFrom(in);
       MemberId from = new MemberId(proto.getFrom());
       MemberId to = new MemberId(proto.getTo());
-      if (proto.hasNote()) {
-        return new Decoded.ServerMessage(from, to, parseServerMessage(proto.getNote()));
+      if (proto.hasServerMessage()) {
+        return new Decoded.ServerMessage(from, to, parseServerMessage(proto.getServerMessage()));
       }
       if (proto.hasPing()) {
         return new Decoded.PingMessage(from, to, proto.getPing().getNumber());
@@ -49,11 +49,12 @@ final class WireReader {
       if (proto.hasPong()) {
         return new Decoded.PongMessage(from, to, proto.getPong().getNumber());
       }
-      if (proto.hasSnapshotInvitation()) {
+      if (proto.hasSnapshotConnectionRequest()) {
         return new Decoded.SnapshotConnectionRequest(from, to);
       }
-      if (proto.hasPart()) {
-        return new Decoded.Fragment(proto.getPart().getTotalBytes(), proto.getPart().getContent());
+      if (proto.hasFragment()) {
+        return new Decoded.Fragment(
+            proto.getFragment().getTotalBytes(), proto.getFragment().getContent());
       }
       long term = requireNonNegative(proto.getTerm());
       List<Envelope> envelopes = new ArrayList<>(1);
@@ -127,7 +128,7 @@ final class WireReader {
                 parseId(offer.getLastIncluded()), parseConfiguration(offer.getConfiguration())));
       }
       case TIMEOUT_NOW ->
-          new RaftMessage.TimeoutNow(parseId(proto.getTimeoutNow().getLeaderLast()));
+          new RaftMessage.TimeoutNow(parseId(proto.getTimeoutNow().getLeaderLastEntry()));
       case READ_INDEX_REQUEST ->
           new RaftMessage.ReadIndexRequest(proto.getReadIndexRequest().getToken());
       case READ_INDEX_REPLY -> parseReadIndexReply(proto.getReadIndexReply());
@@ -135,11 +136,11 @@ final class WireReader {
           new RaftMessage.ForwardedTransfer(new MemberId(proto.getTransferForward().getTarget()));
       case PROPOSAL_FORWARD,
           PROPOSAL_FORWARD_REPLY,
-          NOTE,
+          SERVER_MESSAGE,
           PING,
           PONG,
-          SNAPSHOT_INVITATION,
-          PART,
+          SNAPSHOT_CONNECTION_REQUEST,
+          FRAGMENT,
           MESSAGE_NOT_SET ->
           throw new UnknownKindException();
     };
@@ -183,9 +184,9 @@ final class WireReader {
               requireNonNegative(proto.getMatched().getMatchIndex()));
       case CONFLICT ->
           new RaftMessage.AppendReply.Conflict(
-              requireNonNegative(proto.getConflict().getRefusedIndex()),
-              parseId(proto.getConflict().getProbeAt()));
-      case OUTDATED -> new RaftMessage.AppendReply.StaleTerm();
+              requireNonNegative(proto.getConflict().getRejectedIndex()),
+              parseId(proto.getConflict().getHint()));
+      case STALE_TERM -> new RaftMessage.AppendReply.StaleTerm();
       case OUTCOME_NOT_SET -> throw new UnknownKindException();
     };
   }
@@ -215,8 +216,8 @@ final class WireReader {
   }
 
   private static List<RaftMessage> parseRejections(ProposalForwardReply proto) {
-    List<RaftMessage> messages = new ArrayList<>(proto.getRefusedCount());
-    for (RefusedProposal rejected : proto.getRefusedList()) {
+    List<RaftMessage> messages = new ArrayList<>(proto.getRejectedCount());
+    for (RejectedProposal rejected : proto.getRejectedList()) {
       messages.add(
           new RaftMessage.ForwardedProposalRejected(
               rejected.getToken(), toRejection(rejected.getReason())));
@@ -225,13 +226,13 @@ final class WireReader {
   }
 
   /// Regardless of the reason, the proposal was not appended and is safe to retry.
-  private static ProposalRejection toRejection(RefusedProposal.Reason reason) {
+  private static ProposalRejection toRejection(RejectedProposal.Reason reason) {
     return switch (reason) {
       case NOT_LEADER, UNSPECIFIED, UNRECOGNIZED -> ProposalRejection.NOT_LEADER;
       case TRANSFERRING -> ProposalRejection.TRANSFERRING;
       case UNCOMMITTED_LIMIT -> ProposalRejection.UNCOMMITTED_LIMIT;
-      case CONFIGURATION_PENDING -> ProposalRejection.CONF_CHANGE_PENDING;
-      case CONFIGURATION_ILLEGAL -> ProposalRejection.INVALID_CONF_CHANGE;
+      case CONF_CHANGE_PENDING -> ProposalRejection.CONF_CHANGE_PENDING;
+      case INVALID_CONF_CHANGE -> ProposalRejection.INVALID_CONF_CHANGE;
     };
   }
 

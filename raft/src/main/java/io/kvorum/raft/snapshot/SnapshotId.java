@@ -6,7 +6,7 @@ import io.kvorum.raft.membership.MemberId;
 /// Identifies an immutable checkpoint.
 ///
 /// @param bootEpoch the boot epoch of the member that created it
-/// @param number a sequence number that restarts at 1 on each boot
+/// @param number a sequence number that restarts at 1 on each process start
 public record SnapshotId(MemberId sender, long bootEpoch, long number) {
   public SnapshotId {
     Invariant.check(

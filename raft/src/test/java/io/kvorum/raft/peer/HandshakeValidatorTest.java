@@ -20,7 +20,7 @@ class HandshakeValidatorTest {
 
   @ParameterizedTest
   @CsvSource({
-    // version, cluster, member, store, boot, verdict
+    // version, cluster, member, store, boot epoch, result
     "1, 100, 2, 20, 5, ACCEPTED",
     "1, 100, 2, 20, 6, ACCEPTED",
     "7, 100, 2, 20, 5, ACCEPTED",
@@ -33,7 +33,7 @@ class HandshakeValidatorTest {
     "1, 100, 2, 21, 5, STORE_REPLACED",
     "1, 100, 2, 21, 4, STORE_REPLACED",
     "1, 100, 2, 21, 6, STORE_REPLACED",
-    "1, 100, 2, 20, 4, OUTDATED_BOOT",
+    "1, 100, 2, 20, 4, STALE_EPOCH",
     "1, 100, 1, 10, 3, STORE_REPLACED",
     "1, 100, 1, 11, 9, STORE_REPLACED",
   })
@@ -42,9 +42,10 @@ class HandshakeValidatorTest {
       long cluster,
       long member,
       long store,
-      long boot,
+      long bootEpoch,
       HandshakeResult handshakeResult) {
-    PeerIdentity sender = new PeerIdentity(cluster, new MemberId(member), new UUID(0, store), boot);
+    PeerIdentity sender =
+        new PeerIdentity(cluster, new MemberId(member), new UUID(0, store), bootEpoch);
     Optional<KnownPeer> known =
         member == 2 ? Optional.of(new KnownPeer(new UUID(0, 20), 5)) : Optional.empty();
 

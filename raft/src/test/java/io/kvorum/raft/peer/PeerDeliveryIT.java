@@ -365,10 +365,10 @@ class PeerDeliveryIT {
   void secondConnectionFromPeer_replacesFirst() throws Exception {
     PeerServer server = fixture.server(directory);
     RawPeer first = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
-    assertThat(first.readReply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
+    assertThat(first.readReply().getResult()).isEqualTo(HandshakeReply.Result.ACCEPTED);
 
     RawPeer second = fixture.raw(server).sendHandshake(SECOND_IDENTITY);
-    assertThat(second.readReply().getVerdict()).isEqualTo(HandshakeReply.Verdict.ACCEPTED);
+    assertThat(second.readReply().getResult()).isEqualTo(HandshakeReply.Result.ACCEPTED);
 
     assertThat(first.readToEof()).isEmpty();
     second.writeFrame(WireCodec.encode(numberedMessage(SECOND, 17)).toByteArray());
@@ -432,7 +432,7 @@ class PeerDeliveryIT {
             .setProtocolVersion(1)
             .setClusterId(FIRST_IDENTITY.clusterId())
             .setMemberId(FIRST.value())
-            .setVerdict(HandshakeReply.Verdict.ACCEPTED)
+            .setResult(HandshakeReply.Result.ACCEPTED)
             .build()
             .toByteArray();
     socket.getOutputStream().write(new byte[] {0, 0, 0, (byte) reply.length});

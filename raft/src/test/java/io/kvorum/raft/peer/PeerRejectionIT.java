@@ -17,8 +17,8 @@ import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.proto.Envelope;
-import io.kvorum.raft.proto.HandshakeReply.Verdict;
-import io.kvorum.raft.proto.Part;
+import io.kvorum.raft.proto.Fragment;
+import io.kvorum.raft.proto.HandshakeReply.Result;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
@@ -139,8 +139,10 @@ class PeerRejectionIT {
 
   private static byte[] fragment(int totalBytes, byte[] content) {
     return Envelope.newBuilder()
-        .setPart(
-            Part.newBuilder().setTotalBytes(totalBytes).setContent(ByteString.copyFrom(content)))
+        .setFragment(
+            Fragment.newBuilder()
+                .setTotalBytes(totalBytes)
+                .setContent(ByteString.copyFrom(content)))
         .build()
         .toByteArray();
   }
@@ -201,7 +203,7 @@ class PeerRejectionIT {
   void versionMismatch_isRejected() throws Exception {
     RawPeer raw = fixture.raw(server).writeFrame(RawPeer.handshakeBytes(0, SECOND_IDENTITY));
 
-    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.UNSUPPORTED_VERSION);
+    assertThat(raw.readReply().getResult()).isEqualTo(Result.UNSUPPORTED_VERSION);
     assertRejected(raw, "member 2: unsupported version");
   }
 
@@ -212,7 +214,7 @@ class PeerRejectionIT {
             .raw(server)
             .sendHandshake(new PeerIdentity(0xc2, SECOND, SECOND_IDENTITY.storeUuid(), 5));
 
-    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.WRONG_CLUSTER);
+    assertThat(raw.readReply().getResult()).isEqualTo(Result.WRONG_CLUSTER);
     assertRejected(raw, "member 2: wrong cluster");
   }
 
@@ -222,13 +224,13 @@ class PeerRejectionIT {
     PeerIdentity wiped = new PeerIdentity(0xc1, SECOND, new UUID(9, 9), 9);
     RawPeer raw = fixture.raw(server).sendHandshake(wiped);
 
-    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.STORE_REPLACED);
+    assertThat(raw.readReply().getResult()).isEqualTo(Result.STORE_REPLACED);
     assertRejected(raw, "member 2: store replaced");
 
     server.close();
     PeerServer again = fixture.server(directory);
-    assertThat(fixture.raw(again).sendHandshake(wiped).readReply().getVerdict())
-        .isEqualTo(Verdict.STORE_REPLACED);
+    assertThat(fixture.raw(again).sendHandshake(wiped).readReply().getResult())
+        .isEqualTo(Result.STORE_REPLACED);
   }
 
   @Test
@@ -236,8 +238,8 @@ class PeerRejectionIT {
     connectAs(SECOND_IDENTITY);
     RawPeer raw = fixture.raw(server).sendHandshake(identity(SECOND, 4));
 
-    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.OUTDATED_BOOT);
-    assertRejected(raw, "member 2: outdated boot");
+    assertThat(raw.readReply().getResult()).isEqualTo(Result.STALE_EPOCH);
+    assertRejected(raw, "member 2: stale epoch");
   }
 
   @Test
@@ -285,7 +287,7 @@ class PeerRejectionIT {
 
     RawPeer peer = fixture.raw(small).sendHandshake(SECOND_IDENTITY);
 
-    assertThat(peer.readReply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertThat(peer.readReply().getResult()).isEqualTo(Result.ACCEPTED);
     assertRejected(oldest, "too many pending handshakes");
     for (int i = 0; i < 3; i++) {
       fixture.raw(small);
@@ -309,8 +311,8 @@ class PeerRejectionIT {
       first.setSoTimeout(15_000);
       assertThat(first.getInputStream().read()).isEqualTo(-1);
 
-      assertThat(slow.sendHandshake(SECOND_IDENTITY).readReply().getVerdict())
-          .isEqualTo(Verdict.ACCEPTED);
+      assertThat(slow.sendHandshake(SECOND_IDENTITY).readReply().getResult())
+          .isEqualTo(Result.ACCEPTED);
     }
   }
 
@@ -338,7 +340,7 @@ class PeerRejectionIT {
     release.countDown();
     raw.setReadTimeout(15_000);
 
-    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertThat(raw.readReply().getResult()).isEqualTo(Result.ACCEPTED);
   }
 
   @Test
@@ -376,7 +378,7 @@ class PeerRejectionIT {
 
   private RawPeer connectAs(PeerIdentity peerIdentity) throws Exception {
     RawPeer raw = fixture.raw(server).sendHandshake(peerIdentity);
-    assertThat(raw.readReply().getVerdict()).isEqualTo(Verdict.ACCEPTED);
+    assertThat(raw.readReply().getResult()).isEqualTo(Result.ACCEPTED);
     return raw;
   }
 

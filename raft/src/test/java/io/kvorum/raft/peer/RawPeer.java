@@ -63,7 +63,7 @@ final class RawPeer implements Closeable {
 
   static byte[] requestedSnapshotHandshake(PeerIdentity peerIdentity) {
     return handshake(2, peerIdentity)
-        .setPurpose(Handshake.Purpose.INVITED_SNAPSHOT)
+        .setPurpose(Handshake.Purpose.REVERSE_SNAPSHOT)
         .build()
         .toByteArray();
   }

@@ -105,8 +105,8 @@ class UnreachablePeerIT {
 
   @Test
   void unreachablePeer_restarts_isServedAgainAndLoggedOnce() throws Exception {
-    for (int boot = 5; boot < 8; boot++) {
-      TransportNode second = startSecond(PeerFixture.identity(SECOND, boot));
+    for (int bootEpoch = 5; bootEpoch < 8; bootEpoch++) {
+      TransportNode second = startSecond(PeerFixture.identity(SECOND, bootEpoch));
       first.events.await("round trip 2");
       opened.remove(second);
       second.close();
@@ -189,8 +189,8 @@ class UnreachablePeerIT {
     assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
   }
 
-  /// raft-M12: member 1 has lost its votes. Member 2 would reject its handshake, but its messages
-  /// could still get through.
+  /// raft-M12: member 1 has lost its persisted vote. Member 2 would reject its handshake, but its
+  /// messages could still get through.
   @Test
   void peerWithDifferentStoreId_responds_isIgnored() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));

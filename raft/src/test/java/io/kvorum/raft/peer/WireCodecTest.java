@@ -21,7 +21,7 @@ import io.kvorum.raft.proto.ForwardedProposal;
 import io.kvorum.raft.proto.HeartbeatRequest;
 import io.kvorum.raft.proto.ProposalForward;
 import io.kvorum.raft.proto.ProposalForwardReply;
-import io.kvorum.raft.proto.RefusedProposal;
+import io.kvorum.raft.proto.RejectedProposal;
 import io.kvorum.raft.proto.SnapshotOffer;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -104,7 +104,7 @@ class WireCodecTest {
     assertThatThrownBy(
             () -> WireCodec.encodeServerMessage(new MemberId(1), new MemberId(2), serverMessage))
         .isInstanceOf(InvariantViolationException.class);
-    assertMalformed(Envelope.newBuilder().setFrom(1).setTo(2).setNote(serverMessage));
+    assertMalformed(Envelope.newBuilder().setFrom(1).setTo(2).setServerMessage(serverMessage));
   }
 
   @Test
@@ -197,14 +197,14 @@ class WireCodecTest {
           .isInstanceOfSatisfying(
               Decoded.Messages.class, messages -> assertThat(messages.envelopes()).hasSize(1));
     }
-    var later = RefusedProposal.newBuilder().setToken(5).setReasonValue(77);
+    var later = RejectedProposal.newBuilder().setToken(5).setReasonValue(77);
     assertThat(
             WireCodec.decode(
                 Envelope.newBuilder()
                     .setFrom(1)
                     .setTo(2)
                     .setTerm(7)
-                    .setProposalForwardReply(ProposalForwardReply.newBuilder().addRefused(later))
+                    .setProposalForwardReply(ProposalForwardReply.newBuilder().addRejected(later))
                     .build()
                     .toByteArray()))
         .isEqualTo(

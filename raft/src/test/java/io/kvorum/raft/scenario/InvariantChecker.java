@@ -24,7 +24,7 @@ import java.util.TreeMap;
 
 /// A black-box checker for the externally observable invariants in spec/raft.md §2.
 final class InvariantChecker {
-  private record Incarnation(MemberId member, int boot) {}
+  private record Incarnation(MemberId member, int number) {}
 
   private final World world;
   private final Map<Long, Incarnation> leaders = new TreeMap<>();
@@ -40,7 +40,7 @@ final class InvariantChecker {
     this.world = world;
   }
 
-  /// Every entry that `member` has applied, over all its boots.
+  /// Every entry that `member` has applied, over all its incarnations.
   NavigableMap<Long, Entry> appliedBy(MemberId member) {
     return applied.computeIfAbsent(member, _ -> new TreeMap<>());
   }
@@ -98,7 +98,7 @@ final class InvariantChecker {
 
   /// raft-I1: at most one leader per term. A restarted member counts as a different leader.
   private void checkLeadership(ScriptedMember member) {
-    Incarnation now = new Incarnation(member.id, member.boot());
+    Incarnation now = new Incarnation(member.id, member.incarnation());
     Incarnation previous = leaders.putIfAbsent(member.role().term(), now);
     assertThat(previous == null || previous.equals(now))
         .as("term %d led by %s and %s", member.role().term(), previous, now)
@@ -135,10 +135,10 @@ final class InvariantChecker {
     }
   }
 
-  /// raft-I6, raft-I10: index and term are monotonic within a boot, and all members commit the same
-  /// entries.
+  /// raft-I6, raft-I10: index and term are monotonic within an incarnation, and all members commit
+  /// the same entries.
   private void checkMonotonic(ScriptedMember member) {
-    Incarnation incarnation = new Incarnation(member.id, member.boot());
+    Incarnation incarnation = new Incarnation(member.id, member.incarnation());
     long commit = member.core().commitIndex();
     Long commitBefore = commitSeen.put(incarnation, commit);
     Long termBefore = termSeen.put(incarnation, member.role().term());

@@ -51,7 +51,7 @@ final class ScriptedMember {
 
   private final Deque<Object> unapplied = new ArrayDeque<>();
   private final Deque<Ready.LogRead> logReads = new ArrayDeque<>();
-  private int boot;
+  private int incarnation;
   private @Nullable RaftCore core;
 
   /// The fatal error that stopped the member, if any.
@@ -110,7 +110,7 @@ final class ScriptedMember {
   }
 
   private void start() {
-    boot++;
+    incarnation++;
     fatalError = null;
     unsynced.clear();
     unapplied.clear();
@@ -120,7 +120,8 @@ final class ScriptedMember {
     configuration = flushedConfiguration;
     try {
       core =
-          new RaftCore(id, options, initialState(), new SplittableRandom(31 * id.value() + boot));
+          new RaftCore(
+              id, options, initialState(), new SplittableRandom(31 * id.value() + incarnation));
       drain();
     } catch (RaftRecoveryException refused) {
       core = null;
@@ -313,8 +314,8 @@ final class ScriptedMember {
     return core != null && role().role() == RoleKind.LEADER;
   }
 
-  int boot() {
-    return boot;
+  int incarnation() {
+    return incarnation;
   }
 
   EntryId applied() {

@@ -14,7 +14,7 @@ import java.util.Optional;
 /// Checks leaders and votes across all restarts (raft-I1, raft-I4, raft-I10, raft-I11, raft-I12,
 /// raft-I21).
 final class ElectionChecker {
-  private record Leadership(MemberId member, int boot) {}
+  private record Leadership(MemberId member, int incarnation) {}
 
   private final CommitChecker commits;
   private final Map<Long, Leadership> leaders = new HashMap<>();
@@ -50,7 +50,7 @@ final class ElectionChecker {
           process);
       return;
     }
-    Leadership leadership = new Leadership(process.id(), process.boot);
+    Leadership leadership = new Leadership(process.id(), process.incarnation);
     Leadership previous = leaders.putIfAbsent(now.term(), leadership);
     SimulationFailureException.check(
         previous == null || previous.equals(leadership),

@@ -65,7 +65,7 @@ final class Host {
   /// Storage commands of the last process that were not reported as durable.
   List<Persist> abandoned = List.of();
 
-  int boots;
+  int incarnations;
   // Null while the machine or the process is down.
   private @Nullable MemberProcess process;
 

@@ -50,7 +50,7 @@ final class MemberProcess {
   }
 
   final Host host;
-  final int boot;
+  final int incarnation;
   final RaftCore core;
 
   /// Everything submitted to storage, durable or not.
@@ -81,7 +81,7 @@ final class MemberProcess {
   MemberProcess(World world, Host host, RaftCore core, SegmentedLog log, KvState state) {
     this.world = world;
     this.host = host;
-    this.boot = host.boots;
+    this.incarnation = host.incarnations;
     this.core = core;
     this.log = log;
     this.removalTracker = new RemovalTracker();
@@ -388,6 +388,6 @@ final class MemberProcess {
 
   @Override
   public String toString() {
-    return id() + "#" + boot;
+    return id() + "#" + incarnation;
   }
 }

@@ -106,7 +106,7 @@ final class ProcessController {
     if (host.isLost || host.isRetired || host.process().isPresent()) {
       return;
     }
-    host.boots++;
+    host.incarnations++;
     host.files.setHook(this::onRecoveryOperation);
     if (world.shouldInject(Fault.RECOVERY_CRASH, random, 4)) {
       host.files.crashAtStep(random.nextInt(1, 30));

@@ -79,7 +79,7 @@ final class StateMachine {
       case MEMBER_ADDRESSES -> members.execute(command.getMemberAddresses(), applyContext);
       case CLUSTER_VERSION -> members.execute(command.getClusterVersion(), applyContext);
       case AUTH_CHANGE -> auth.execute(command.getAuthChange(), applyContext);
-      case LOGIN -> auth.execute(command.getLogin(), applyContext);
+      case AUTHENTICATE -> auth.execute(command.getAuthenticate(), applyContext);
       case COMMAND_NOT_SET ->
           throw new IncompatibleVersionException(
               "entry "

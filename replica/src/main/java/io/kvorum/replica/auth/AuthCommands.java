@@ -27,8 +27,8 @@ import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.AuthChange;
+import io.kvorum.replica.proto.command.Authenticate;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.replica.proto.command.Login;
 import io.kvorum.replica.proto.storage.AuthStatus;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -94,23 +94,23 @@ public final class AuthCommands {
 
   /// Issues a token to an authenticated user. The response contains only the replicated portion of
   /// the token; the proposer adds the secret.
-  public ApplyResult execute(Login login, ApplyContext applyContext) {
-    Optional<AuthError> rejection = checkAccess(login);
+  public ApplyResult execute(Authenticate request, ApplyContext applyContext) {
+    Optional<AuthError> rejection = checkAccess(request);
     if (rejection.isPresent()) {
       return new ApplyResult.Rejected(new Rejection.Auth(rejection.get()));
     }
     long index = applyContext.entry().index();
-    tokens.register(login.getName(), login.getSecretHash(), index);
+    tokens.register(request.getName(), request.getSecretHash(), index);
     return new ApplyResult.Applied(
         AuthenticateResponse.newBuilder().setToken(SimpleTokenProvider.token("", index)).build(),
         applyContext.batch().currentRevision());
   }
 
-  private Optional<AuthError> checkAccess(Login login) {
+  private Optional<AuthError> checkAccess(Authenticate request) {
     if (!state.isEnabled()) {
       return Optional.of(AuthError.NOT_ENABLED);
     }
-    return login.getAuthRevision() == state.revision()
+    return request.getAuthRevision() == state.revision()
         ? Optional.empty()
         : Optional.of(AuthError.OLD_REVISION);
   }

@@ -7,7 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.InvariantViolationException;
-import io.kvorum.replica.proto.command.CheckedUser;
+import io.kvorum.replica.proto.command.AuthenticatedUser;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.LogCommand.CommandCase;
 import java.io.IOException;
@@ -31,10 +31,11 @@ public final class CommandCodec {
   public static ByteString encode(Principal principal, LogCommand.Builder command, ProposalId id) {
     Invariant.check(command.getCommandCase() != CommandCase.COMMAND_NOT_SET, "command is not set");
     switch (principal) {
-      case Principal.Anonymous anonymous -> command.clearRequester();
+      case Principal.Anonymous anonymous -> command.clearPrincipal();
       case Principal.ProposingMember member -> command.setMember(true);
       case Principal.User(var name, var authRevision) ->
-          command.setUser(CheckedUser.newBuilder().setName(name).setAuthRevision(authRevision));
+          command.setUser(
+              AuthenticatedUser.newBuilder().setName(name).setAuthRevision(authRevision));
     }
     return command
         .setVersion(VERSION)

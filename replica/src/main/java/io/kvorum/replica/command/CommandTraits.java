@@ -107,7 +107,7 @@ public record CommandTraits(
       case CLUSTER_VERSION -> etcdCommand("ClusterVersionSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
       case MEMBER_CHANGE, MEMBER_ADDRESSES -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
       case AUTH_CHANGE -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case LOGIN -> etcdCommand("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case AUTHENTICATE -> etcdCommand("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
       // Written by a newer build. The state machine stops the member.
       case COMMAND_NOT_SET -> internalCommand(NORMAL, FAIL_FAST, NO_ALARM, BOUNDED);
     };

@@ -24,10 +24,10 @@ public sealed interface Principal {
 
   /// Returns the principal stored in a command.
   static Principal of(LogCommand command) {
-    return switch (command.getRequesterCase()) {
+    return switch (command.getPrincipalCase()) {
       case USER -> new User(command.getUser().getName(), command.getUser().getAuthRevision());
       case MEMBER -> MEMBER;
-      case REQUESTER_NOT_SET -> ANONYMOUS;
+      case PRINCIPAL_NOT_SET -> ANONYMOUS;
     };
   }
 }

@@ -70,8 +70,8 @@ final class ForceNewCluster {
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     MemberChange.Builder change =
         MemberChange.newBuilder()
-            .setAlone(
-                MemberChange.Alone.newBuilder()
+            .setSoleMember(
+                MemberChange.SoleMember.newBuilder()
                     .setId(identity.memberId().value())
                     .addAllPeerUrls(peerUrls));
     ProposalId proposal =

@@ -195,7 +195,7 @@ public record MemberStorage(
   }
 
   /// Returns whether this is the first start with this data directory.
-  public boolean isFirstBoot() {
+  public boolean isFirstStart() {
     return openedLog.recoveredLog().bootEpoch() == 1;
   }
 

@@ -138,7 +138,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
             boolean isOverloaded =
                 failure instanceof CallFailure.Rejected(var reason)
                     && reason == RejectionReason.OVERLOADED;
-            request.failed(
+            request.onFailure(
                 isOverloaded ? LeaseFailure.TOO_MANY_REQUESTS : LeaseFailure.NOT_PRIMARY);
           }
         });
@@ -150,7 +150,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       Consumer<Request<T>> localSender,
       BiConsumer<MemberId, Request<T>> remoteSender) {
     if (inFlight.size() >= limits.maxInFlight()) {
-      eventLoop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
+      eventLoop.execute(() -> callback.onFailure(LeaseFailure.TOO_MANY_REQUESTS));
       return;
     }
     Request<T> request = new Request<>(eventLoop, callback, localSender, remoteSender);
@@ -224,7 +224,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         current
             .leader()
             .ifPresentOrElse(
-                leader -> remoteSender.accept(leader, this), () -> failed(LeaseFailure.NO_LEADER));
+                leader -> remoteSender.accept(leader, this),
+                () -> onFailure(LeaseFailure.NO_LEADER));
       }
     }
 
@@ -236,7 +237,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     }
 
     @Override
-    public void failed(LeaseFailure failure) {
+    public void onFailure(LeaseFailure failure) {
       switch (failure) {
         case NOT_PRIMARY, NO_LEADER, LEADER_CHANGED -> isParked = true;
         case TIMED_OUT, TOO_MANY_REQUESTS, STOPPED -> fail(failure);
@@ -250,7 +251,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
 
     void fail(LeaseFailure failure) {
       if (tryComplete()) {
-        callback.failed(failure);
+        callback.onFailure(failure);
       }
     }
 

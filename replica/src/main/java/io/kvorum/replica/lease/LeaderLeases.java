@@ -147,7 +147,7 @@ final class LeaderLeases {
           waiter -> {
             boolean isTimedOut = nowNanos - waiter.enqueuedNanos() >= timeoutNanos;
             if (isTimedOut) {
-              waiter.callback().failed(LeaseFailure.TIMED_OUT);
+              waiter.callback().onFailure(LeaseFailure.TIMED_OUT);
             }
             return isTimedOut;
           });
@@ -198,7 +198,7 @@ final class LeaderLeases {
   }
 
   private static void failWaiters(List<PendingKeepAlive> items, LeaseFailure failure) {
-    items.forEach(waiter -> waiter.callback().failed(failure));
+    items.forEach(waiter -> waiter.callback().onFailure(failure));
   }
 
   /// Ignores the outcome of a fire-and-forget proposal.

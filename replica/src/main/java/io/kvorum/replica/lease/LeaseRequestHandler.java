@@ -179,7 +179,7 @@ public final class LeaseRequestHandler {
     if (leader.isPresent()) {
       respond(request, leader.get(), nowNanos);
     } else if (hasRemoteLeader()) {
-      request.callback().failed(LeaseFailure.NOT_PRIMARY);
+      request.callback().onFailure(LeaseFailure.NOT_PRIMARY);
     } else if (checkCapacity(waitingForLeader, request)) {
       waitingForLeader.add(request);
     }
@@ -198,7 +198,7 @@ public final class LeaseRequestHandler {
   private boolean checkCapacity(Queue<?> queue, LeaderRequest next) {
     boolean isFull = queue.size() >= limits.maxRequests();
     if (isFull) {
-      next.callback().failed(LeaseFailure.TOO_MANY_REQUESTS);
+      next.callback().onFailure(LeaseFailure.TOO_MANY_REQUESTS);
     }
     return !isFull;
   }
@@ -228,8 +228,8 @@ public final class LeaseRequestHandler {
       }
 
       @Override
-      public void failed(LeaseFailure failure) {
-        responses.add(eventLoop, () -> callback.failed(failure));
+      public void onFailure(LeaseFailure failure) {
+        responses.add(eventLoop, () -> callback.onFailure(failure));
       }
     };
   }
@@ -248,7 +248,7 @@ public final class LeaseRequestHandler {
     long timeoutNanos = limits.requestTimeout().toNanos();
     while (!waitingForLeader.isEmpty()
         && nowNanos - waitingForLeader.element().arrivalNanos() >= timeoutNanos) {
-      waitingForLeader.remove().callback().failed(LeaseFailure.NO_LEADER);
+      waitingForLeader.remove().callback().onFailure(LeaseFailure.NO_LEADER);
     }
     leases.leader().ifPresent(leader -> leader.tick(nowNanos));
   }
@@ -257,14 +257,14 @@ public final class LeaseRequestHandler {
   public void close() {
     failWaitingForLeader(LeaseFailure.STOPPED);
     waitingForEntries.forEach(
-        deferred -> deferred.request().callback().failed(LeaseFailure.STOPPED));
+        deferred -> deferred.request().callback().onFailure(LeaseFailure.STOPPED));
     leases.leader().ifPresent(leader -> leader.close(LeaseFailure.STOPPED));
     responses.dispatch();
   }
 
   private void failWaitingForLeader(LeaseFailure failure) {
     while (!waitingForLeader.isEmpty()) {
-      waitingForLeader.remove().callback().failed(failure);
+      waitingForLeader.remove().callback().onFailure(failure);
     }
   }
 

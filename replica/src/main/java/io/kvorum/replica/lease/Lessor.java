@@ -28,7 +28,7 @@ public interface Lessor {
   interface Callback<T> {
     void onSuccess(T response);
 
-    void failed(LeaseFailure failure);
+    void onFailure(LeaseFailure failure);
 
     /// Returns a callback for an intermediate step of the request. It passes the step's result to
     /// `next` and propagates a failure to this callback.
@@ -41,8 +41,8 @@ public interface Lessor {
         }
 
         @Override
-        public void failed(LeaseFailure failure) {
-          outer.failed(failure);
+        public void onFailure(LeaseFailure failure) {
+          outer.onFailure(failure);
         }
       };
     }

@@ -80,15 +80,15 @@ public final class LocalLessor implements Lessor {
     leadershipVerifier
         .term()
         .ifPresentOrElse(
-            action, () -> eventLoop.execute(() -> callback.failed(LeaseFailure.NOT_PRIMARY)));
+            action, () -> eventLoop.execute(() -> callback.onFailure(LeaseFailure.NOT_PRIMARY)));
   }
 
   /// Submits a request's task to the `apply` thread.
   private void submit(Executor eventLoop, Callback<?> callback, LeaseTaskQueue.Task task) {
     switch (inbox.offer(task)) {
       case ACCEPTED -> {}
-      case FULL -> eventLoop.execute(() -> callback.failed(LeaseFailure.TOO_MANY_REQUESTS));
-      case CLOSED -> eventLoop.execute(() -> callback.failed(LeaseFailure.STOPPED));
+      case FULL -> eventLoop.execute(() -> callback.onFailure(LeaseFailure.TOO_MANY_REQUESTS));
+      case CLOSED -> eventLoop.execute(() -> callback.onFailure(LeaseFailure.STOPPED));
     }
   }
 
@@ -107,7 +107,7 @@ public final class LocalLessor implements Lessor {
 
       @Override
       public void onFailure(ReadFailure failure) {
-        callback.failed(
+        callback.onFailure(
             switch (failure) {
               case TIMED_OUT -> LeaseFailure.TIMED_OUT;
               case LEADER_CHANGED -> LeaseFailure.LEADER_CHANGED;

@@ -124,7 +124,7 @@ public final class MemberChangeProposer {
     try {
       return switch (decodeChange(command).getChangeCase()) {
         case ADDED, REMOVED, PROMOTED -> true;
-        case ALONE, CHANGE_NOT_SET -> false;
+        case SOLE_MEMBER, CHANGE_NOT_SET -> false;
       };
     } catch (InvariantViolationException | IncompatibleVersionException e) {
       return false;
@@ -148,7 +148,7 @@ public final class MemberChangeProposer {
           }
           case REMOVED -> new Step.Remove(new MemberId(change.getRemoved()));
           case PROMOTED -> new Step.AddVoter(new MemberId(change.getPromoted()));
-          case ALONE, CHANGE_NOT_SET ->
+          case SOLE_MEMBER, CHANGE_NOT_SET ->
               throw new IllegalArgumentException(
                   "change cannot be proposed: " + change.getChangeCase());
         };

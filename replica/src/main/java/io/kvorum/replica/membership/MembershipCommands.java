@@ -91,7 +91,7 @@ public final class MembershipCommands {
           case REMOVED -> withoutMember(change.getRemoved());
           case PROMOTED ->
               with(find(change.getPromoted()).orElseThrow().toBuilder().setLearner(false).build());
-          case ALONE -> with(change.getAlone());
+          case SOLE_MEMBER -> with(change.getSoleMember());
           case CHANGE_NOT_SET ->
               throw new IncompatibleVersionException(
                   "entry " + applyContext.entry() + " contains an unknown membership change");
@@ -141,7 +141,7 @@ public final class MembershipCommands {
                           ? Optional.<MembershipError>empty()
                           : Optional.of(MembershipError.NOT_A_LEARNER))
               .orElse(Optional.of(MembershipError.MEMBER_NOT_FOUND));
-      case ALONE, CHANGE_NOT_SET -> Optional.empty();
+      case SOLE_MEMBER, CHANGE_NOT_SET -> Optional.empty();
     };
   }
 
@@ -210,7 +210,7 @@ public final class MembershipCommands {
   /// Returns a membership with the given member as the sole voter and all others marked as removed.
   /// If the member itself had been removed, it is reinstated, because its log is now the cluster's
   /// log.
-  private Membership with(MemberChange.Alone request) {
+  private Membership with(MemberChange.SoleMember request) {
     Member soleMember =
         find(request.getId())
             .orElseGet(

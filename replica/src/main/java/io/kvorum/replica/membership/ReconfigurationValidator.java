@@ -86,7 +86,7 @@ public final class ReconfigurationValidator {
       case ADDED -> validateAdd(change.getAdded());
       case REMOVED -> validateRemove(change.getRemoved());
       case PROMOTED -> validatePromote(change.getPromoted());
-      case ALONE, CHANGE_NOT_SET -> Optional.empty(); // never produced by a client request
+      case SOLE_MEMBER, CHANGE_NOT_SET -> Optional.empty(); // never produced by a client request
     };
   }
 

@@ -6,18 +6,18 @@ import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.replica.peer.CallFailure.RejectionReason;
 import io.kvorum.replica.peer.PeerResponse.Change.ChangeError;
-import io.kvorum.replica.proto.peer.Answer;
-import io.kvorum.replica.proto.peer.ChangeAnswer;
-import io.kvorum.replica.proto.peer.ChangeQuestion;
-import io.kvorum.replica.proto.peer.HashAnswer;
-import io.kvorum.replica.proto.peer.HashQuestion;
-import io.kvorum.replica.proto.peer.KeepAliveAnswer;
-import io.kvorum.replica.proto.peer.KeepAliveQuestion;
-import io.kvorum.replica.proto.peer.Question;
-import io.kvorum.replica.proto.peer.TimeToLiveAnswer;
-import io.kvorum.replica.proto.peer.TimeToLiveQuestion;
-import io.kvorum.replica.proto.peer.VersionAnswer;
-import io.kvorum.replica.proto.peer.VersionQuestion;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.PeerChangeRequest;
+import io.kvorum.replica.proto.peer.PeerChangeResponse;
+import io.kvorum.replica.proto.peer.PeerHashRequest;
+import io.kvorum.replica.proto.peer.PeerHashResponse;
+import io.kvorum.replica.proto.peer.PeerKeepAliveRequest;
+import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
+import io.kvorum.replica.proto.peer.PeerTimeToLiveRequest;
+import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
+import io.kvorum.replica.proto.peer.PeerVersionRequest;
+import io.kvorum.replica.proto.peer.PeerVersionResponse;
 import java.util.Optional;
 
 /// Converts peer requests and responses to and from the messages in `call.proto`. Input is
@@ -25,24 +25,25 @@ import java.util.Optional;
 final class CallCodec {
   private CallCodec() {}
 
-  static Question encodeRequest(long token, PeerRequest<?> request) {
-    Question.Builder proto = Question.newBuilder().setToken(token);
+  static CallRequest encodeRequest(long requestId, PeerRequest<?> request) {
+    CallRequest.Builder proto = CallRequest.newBuilder().setRequestId(requestId);
     return switch (request) {
       case PeerRequest.KeepAlive(var lease) ->
-          proto.setKeepAlive(KeepAliveQuestion.newBuilder().setLeaseId(lease.value())).build();
+          proto.setKeepAlive(PeerKeepAliveRequest.newBuilder().setLeaseId(lease.value())).build();
       case PeerRequest.TimeToLive(var lease) ->
-          proto.setTimeToLive(TimeToLiveQuestion.newBuilder().setLeaseId(lease.value())).build();
+          proto.setTimeToLive(PeerTimeToLiveRequest.newBuilder().setLeaseId(lease.value())).build();
       case PeerRequest.Change(var command) ->
-          proto.setChange(ChangeQuestion.newBuilder().setCommand(command)).build();
+          proto.setChange(PeerChangeRequest.newBuilder().setCommand(command)).build();
       case PeerRequest.Hash(var revision) ->
-          proto.setHash(HashQuestion.newBuilder().setRevision(revision)).build();
-      case PeerRequest.Version() -> proto.setVersion(VersionQuestion.getDefaultInstance()).build();
+          proto.setHash(PeerHashRequest.newBuilder().setRevision(revision)).build();
+      case PeerRequest.Version() ->
+          proto.setVersion(PeerVersionRequest.getDefaultInstance()).build();
     };
   }
 
   /// Returns empty for a request type introduced in a later version.
-  static Optional<PeerRequest<?>> decode(Question proto) {
-    return switch (proto.getQuestionCase()) {
+  static Optional<PeerRequest<?>> decode(CallRequest proto) {
+    return switch (proto.getRequestCase()) {
       case KEEP_ALIVE ->
           Optional.of(new PeerRequest.KeepAlive(new LeaseId(proto.getKeepAlive().getLeaseId())));
       case TIME_TO_LIVE ->
@@ -50,72 +51,75 @@ final class CallCodec {
       case CHANGE -> Optional.of(new PeerRequest.Change(proto.getChange().getCommand()));
       case HASH -> Optional.of(new PeerRequest.Hash(proto.getHash().getRevision()));
       case VERSION -> Optional.of(new PeerRequest.Version());
-      case QUESTION_NOT_SET -> Optional.empty();
+      case REQUEST_NOT_SET -> Optional.empty();
     };
   }
 
-  static Answer encodeResponse(long token, PeerResponse response) {
-    Answer.Builder proto = Answer.newBuilder().setToken(token);
+  static CallResponse encodeResponse(long requestId, PeerResponse response) {
+    CallResponse.Builder proto = CallResponse.newBuilder().setRequestId(requestId);
     return switch (response) {
       case PeerResponse.KeepAlive(KeepAliveResult.Renewed(var ttlSeconds)) ->
-          proto.setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(ttlSeconds)).build();
+          proto.setKeepAlive(PeerKeepAliveResponse.newBuilder().setTtlSeconds(ttlSeconds)).build();
       case PeerResponse.KeepAlive(KeepAliveResult.NotFound()) ->
-          proto.setKeepAlive(KeepAliveAnswer.getDefaultInstance()).build();
+          proto.setKeepAlive(PeerKeepAliveResponse.getDefaultInstance()).build();
       case PeerResponse.TimeToLive(
               TimeToLiveResult.Alive(var remainingSeconds, var grantedSeconds)) ->
           proto
               .setTimeToLive(
-                  TimeToLiveAnswer.newBuilder()
+                  PeerTimeToLiveResponse.newBuilder()
                       .setRemainingSeconds(remainingSeconds)
                       .setGrantedSeconds(grantedSeconds))
               .build();
       case PeerResponse.TimeToLive(TimeToLiveResult.NotFound()) ->
-          proto.setTimeToLive(TimeToLiveAnswer.getDefaultInstance()).build();
+          proto.setTimeToLive(PeerTimeToLiveResponse.getDefaultInstance()).build();
       case PeerResponse.Change(var changeError) ->
           proto
               .setChange(
-                  ChangeAnswer.newBuilder()
-                      .setObstacle(
+                  PeerChangeResponse.newBuilder()
+                      .setError(
                           switch (changeError) {
-                            case NONE -> ChangeAnswer.Obstacle.NONE;
-                            case RETRYABLE -> ChangeAnswer.Obstacle.FOR_NOW;
-                            case LEARNER_NOT_READY -> ChangeAnswer.Obstacle.LEARNER_NOT_READY;
-                            case INVALID -> ChangeAnswer.Obstacle.ILLEGAL;
+                            case NONE -> PeerChangeResponse.ErrorCode.NONE;
+                            case RETRYABLE -> PeerChangeResponse.ErrorCode.RETRYABLE;
+                            case LEARNER_NOT_READY ->
+                                PeerChangeResponse.ErrorCode.LEARNER_NOT_READY;
+                            case INVALID -> PeerChangeResponse.ErrorCode.INVALID;
                           }))
               .build();
       case PeerResponse.Hash hash -> proto.setHash(encodeHash(hash)).build();
       case PeerResponse.Version(var version, var featureLevel) ->
           proto
               .setVersion(
-                  VersionAnswer.newBuilder().setVersion(version).setFeatureLevel(featureLevel))
+                  PeerVersionResponse.newBuilder()
+                      .setVersion(version)
+                      .setFeatureLevel(featureLevel))
               .build();
     };
   }
 
   /// Returns empty for a rejection or a malformed response.
-  static Optional<PeerResponse> decode(Answer proto) {
-    return switch (proto.getAnswerCase()) {
+  static Optional<PeerResponse> decode(CallResponse proto) {
+    return switch (proto.getResponseCase()) {
       case KEEP_ALIVE -> decodeKeepAlive(proto.getKeepAlive());
       case TIME_TO_LIVE -> decodeTimeToLive(proto.getTimeToLive());
       case CHANGE -> decodeChange(proto.getChange());
       case HASH -> decodeHash(proto.getHash());
       case VERSION -> decodeVersion(proto.getVersion());
-      case REFUSAL, ANSWER_NOT_SET -> Optional.empty();
+      case REJECTION, RESPONSE_NOT_SET -> Optional.empty();
     };
   }
 
-  private static Optional<PeerResponse> decodeChange(ChangeAnswer proto) {
-    return switch (proto.getObstacle()) {
+  private static Optional<PeerResponse> decodeChange(PeerChangeResponse proto) {
+    return switch (proto.getError()) {
       case NONE -> Optional.of(new PeerResponse.Change(ChangeError.NONE));
-      case FOR_NOW -> Optional.of(new PeerResponse.Change(ChangeError.RETRYABLE));
+      case RETRYABLE -> Optional.of(new PeerResponse.Change(ChangeError.RETRYABLE));
       case LEARNER_NOT_READY -> Optional.of(new PeerResponse.Change(ChangeError.LEARNER_NOT_READY));
-      case ILLEGAL -> Optional.of(new PeerResponse.Change(ChangeError.INVALID));
+      case INVALID -> Optional.of(new PeerResponse.Change(ChangeError.INVALID));
       case UNRECOGNIZED -> Optional.empty();
     };
   }
 
-  private static HashAnswer encodeHash(PeerResponse.Hash response) {
-    HashAnswer.Builder proto = HashAnswer.newBuilder();
+  private static PeerHashResponse encodeHash(PeerResponse.Hash response) {
+    PeerHashResponse.Builder proto = PeerHashResponse.newBuilder();
     return switch (response) {
       case PeerResponse.HashSuccess(
               HashResult(var hash, var compactRevision, var revision),
@@ -124,63 +128,67 @@ final class CallCodec {
               .setHash(hash)
               .setCompactRevision(compactRevision)
               .setRevision(revision)
-              .setHead(currentRevision)
+              .setCurrentRevision(currentRevision)
               .build();
       case PeerResponse.FutureRevision(var currentRevision) ->
-          proto.setObstacle(HashAnswer.Obstacle.FUTURE).setHead(currentRevision).build();
+          proto
+              .setError(PeerHashResponse.ErrorCode.FUTURE_REVISION)
+              .setCurrentRevision(currentRevision)
+              .build();
       case PeerResponse.CompactedRevision(var compactRevision) ->
           proto
-              .setObstacle(HashAnswer.Obstacle.COMPACTED)
+              .setError(PeerHashResponse.ErrorCode.COMPACTED)
               .setCompactRevision(compactRevision)
               .build();
     };
   }
 
-  private static Optional<PeerResponse> decodeHash(HashAnswer proto) {
-    return switch (proto.getObstacle()) {
+  private static Optional<PeerResponse> decodeHash(PeerHashResponse proto) {
+    return switch (proto.getError()) {
       case NONE ->
-          proto.getRevision() > 0 && proto.getHead() >= proto.getRevision()
+          proto.getRevision() > 0 && proto.getCurrentRevision() >= proto.getRevision()
               ? Optional.of(
                   new PeerResponse.HashSuccess(
                       new HashResult(
                           proto.getHash(), proto.getCompactRevision(), proto.getRevision()),
-                      proto.getHead()))
+                      proto.getCurrentRevision()))
               : Optional.empty();
-      case FUTURE -> Optional.of(new PeerResponse.FutureRevision(proto.getHead()));
+      case FUTURE_REVISION ->
+          Optional.of(new PeerResponse.FutureRevision(proto.getCurrentRevision()));
       case COMPACTED -> Optional.of(new PeerResponse.CompactedRevision(proto.getCompactRevision()));
       case UNRECOGNIZED -> Optional.empty();
     };
   }
 
-  private static Optional<PeerResponse> decodeVersion(VersionAnswer proto) {
+  private static Optional<PeerResponse> decodeVersion(PeerVersionResponse proto) {
     return proto.getFeatureLevel() > 0
         ? Optional.of(new PeerResponse.Version(proto.getVersion(), proto.getFeatureLevel()))
         : Optional.empty();
   }
 
-  static Answer encodeRejection(long token, RejectionReason reason) {
-    return Answer.newBuilder()
-        .setToken(token)
-        .setRefusal(
+  static CallResponse encodeRejection(long requestId, RejectionReason reason) {
+    return CallResponse.newBuilder()
+        .setRequestId(requestId)
+        .setRejection(
             switch (reason) {
-              case UNSUPPORTED -> Answer.Refusal.UNSUPPORTED;
-              case NOT_LEADER -> Answer.Refusal.NOT_LEADER;
-              case TIMED_OUT -> Answer.Refusal.TIMED_OUT;
-              case OVERLOADED -> Answer.Refusal.OVERLOADED;
-              case STOPPED -> Answer.Refusal.STOPPED;
-              case OTHER -> Answer.Refusal.UNSPECIFIED;
+              case UNSUPPORTED -> CallResponse.RejectionReason.UNSUPPORTED;
+              case NOT_LEADER -> CallResponse.RejectionReason.NOT_LEADER;
+              case TIMED_OUT -> CallResponse.RejectionReason.TIMED_OUT;
+              case OVERLOADED -> CallResponse.RejectionReason.OVERLOADED;
+              case STOPPED -> CallResponse.RejectionReason.STOPPED;
+              case OTHER -> CallResponse.RejectionReason.UNSPECIFIED;
             })
         .build();
   }
 
   /// Returns the failure for a response that did not decode: either the peer rejected the request,
   /// or it sent something that this version does not understand.
-  static CallFailure decodeFailure(Answer proto) {
-    if (!proto.hasRefusal()) {
+  static CallFailure decodeFailure(CallResponse proto) {
+    if (!proto.hasRejection()) {
       return new CallFailure.NoResponse();
     }
     return new CallFailure.Rejected(
-        switch (proto.getRefusal()) {
+        switch (proto.getRejection()) {
           case UNSUPPORTED -> RejectionReason.UNSUPPORTED;
           case NOT_LEADER -> RejectionReason.NOT_LEADER;
           case TIMED_OUT -> RejectionReason.TIMED_OUT;
@@ -190,7 +198,7 @@ final class CallCodec {
         });
   }
 
-  private static Optional<PeerResponse> decodeKeepAlive(KeepAliveAnswer proto) {
+  private static Optional<PeerResponse> decodeKeepAlive(PeerKeepAliveResponse proto) {
     if (proto.getTtlSeconds() < 0) {
       return Optional.empty();
     }
@@ -201,7 +209,7 @@ final class CallCodec {
                 : new KeepAliveResult.Renewed(proto.getTtlSeconds())));
   }
 
-  private static Optional<PeerResponse> decodeTimeToLive(TimeToLiveAnswer proto) {
+  private static Optional<PeerResponse> decodeTimeToLive(PeerTimeToLiveResponse proto) {
     if (proto.getRemainingSeconds() < 0 || proto.getGrantedSeconds() < 0) {
       return Optional.empty();
     }

@@ -5,9 +5,9 @@ import com.google.protobuf.MessageLite;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
-import io.kvorum.replica.proto.peer.Answer;
-import io.kvorum.replica.proto.peer.Note;
-import io.kvorum.replica.proto.peer.Question;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.PeerMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,16 +28,16 @@ final class PeerMessageBatcher {
   private Map<MemberId, Batch> batches = new TreeMap<>();
 
   /// A message and its recipient.
-  record OutboundMessage(MemberId to, Note message) {}
+  record OutboundMessage(MemberId to, PeerMessage message) {}
 
-  void add(MemberId to, Question request) {
+  void add(MemberId to, CallRequest request) {
     checkSize(request);
     synchronized (lock) {
       batchFor(to).requests.add(request);
     }
   }
 
-  void add(MemberId to, Answer response) {
+  void add(MemberId to, CallResponse response) {
     checkSize(response);
     synchronized (lock) {
       batchFor(to).responses.add(response);
@@ -60,25 +60,25 @@ final class PeerMessageBatcher {
   }
 
   private static void pack(MemberId to, Batch batch, List<OutboundMessage> messages) {
-    Note.Builder message = Note.newBuilder();
+    PeerMessage.Builder message = PeerMessage.newBuilder();
     int bytes = 0;
-    for (Answer response : batch.responses) {
+    for (CallResponse response : batch.responses) {
       bytes += FIELD_OVERHEAD_BYTES + response.getSerializedSize();
       if (bytes > WireCodec.MAX_SERVER_MESSAGE_BYTES) {
         messages.add(new OutboundMessage(to, message.build()));
         message.clear();
         bytes = FIELD_OVERHEAD_BYTES + response.getSerializedSize();
       }
-      message.addAnswers(response);
+      message.addResponses(response);
     }
-    for (Question request : batch.requests) {
+    for (CallRequest request : batch.requests) {
       bytes += FIELD_OVERHEAD_BYTES + request.getSerializedSize();
       if (bytes > WireCodec.MAX_SERVER_MESSAGE_BYTES) {
         messages.add(new OutboundMessage(to, message.build()));
         message.clear();
         bytes = FIELD_OVERHEAD_BYTES + request.getSerializedSize();
       }
-      message.addQuestions(request);
+      message.addRequests(request);
     }
     messages.add(new OutboundMessage(to, message.build()));
   }
@@ -96,7 +96,7 @@ final class PeerMessageBatcher {
   }
 
   private static final class Batch {
-    final List<Question> requests = new ArrayList<>();
-    final List<Answer> responses = new ArrayList<>();
+    final List<CallRequest> requests = new ArrayList<>();
+    final List<CallResponse> responses = new ArrayList<>();
   }
 }

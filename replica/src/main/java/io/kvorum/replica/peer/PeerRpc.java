@@ -5,9 +5,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.peer.CallFailure.RejectionReason;
 import io.kvorum.replica.proposal.CallbackBatch;
-import io.kvorum.replica.proto.peer.Answer;
-import io.kvorum.replica.proto.peer.Note;
-import io.kvorum.replica.proto.peer.Question;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.PeerMessage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /// ```
 ///
 /// Requests issued in the same event loop iteration are batched, because clients renew all their
-/// leases together. Tokens are never reused, even across restarts, and a response is accepted only
-/// from the member the request was sent to, so a late response cannot be matched to the wrong
+/// leases together. Request IDs are never reused, even across restarts, and a response is accepted
+/// only from the member the request was sent to, so a late response cannot be matched to the wrong
 /// request.
 ///
 /// Thread-safe. Callbacks are never invoked while holding a lock.
@@ -42,7 +42,7 @@ public final class PeerRpc implements AutoCloseable {
   private final Transport transport;
   private final Limits limits;
   private final LongSupplier nanoClock;
-  private final AtomicLong nextToken;
+  private final AtomicLong nextRequestId;
   private final Map<Long, PendingCall<?>> pending = new ConcurrentHashMap<>();
   private final AtomicInteger inboundCount = new AtomicInteger();
   private final PeerMessageBatcher outgoing = new PeerMessageBatcher();
@@ -50,9 +50,9 @@ public final class PeerRpc implements AutoCloseable {
   private final Executor replyExecutor = this::runAndFlush;
   private volatile boolean isClosed;
 
-  /// @param firstToken must be greater than every token used before the last restart
-  public PeerRpc(long firstToken, Transport transport, Limits limits, LongSupplier nanoClock) {
-    this.nextToken = new AtomicLong(firstToken);
+  /// @param firstRequestId must be greater than every request ID used before the last restart
+  public PeerRpc(long firstRequestId, Transport transport, Limits limits, LongSupplier nanoClock) {
+    this.nextRequestId = new AtomicLong(firstRequestId);
     this.transport = transport;
     this.limits = limits;
     this.nanoClock = nanoClock;
@@ -99,9 +99,9 @@ public final class PeerRpc implements AutoCloseable {
       eventLoop.execute(() -> callback.onFailure(new CallFailure.NotSent()));
       return;
     }
-    long token = nextToken.getAndIncrement();
-    pending.put(token, call);
-    outgoing.add(peer, CallCodec.encodeRequest(token, request));
+    long requestId = nextRequestId.getAndIncrement();
+    pending.put(requestId, call);
+    outgoing.add(peer, CallCodec.encodeRequest(requestId, request));
     if (isFlushScheduled.compareAndSet(false, true)) {
       eventLoop.execute(this::flush);
     }
@@ -114,23 +114,21 @@ public final class PeerRpc implements AutoCloseable {
   ///
   /// @param handler serves the requests in the message
   public void onMessage(MemberId from, ByteString message, PeerHandler handler) {
-    Note parsed;
+    PeerMessage parsed;
     try {
-      parsed = Note.parseFrom(message);
+      parsed = PeerMessage.parseFrom(message);
     } catch (InvalidProtocolBufferException e) {
       LOG.atWarn().addKeyValue("peer", from).setCause(e).log("failed to parse peer message");
       return;
     }
     CallbackBatch tasks = new CallbackBatch();
-    for (Answer response : parsed.getAnswersList()) {
+    for (CallResponse response : parsed.getResponsesList()) {
       onResponseReceived(from, response, tasks);
     }
     tasks.dispatch();
     runAndFlush(
         () ->
-            parsed
-                .getQuestionsList()
-                .forEach(request -> onRequestReceived(from, request, handler)));
+            parsed.getRequestsList().forEach(request -> onRequestReceived(from, request, handler)));
   }
 
   /// Fails the requests already sent to this peer, since they or their responses may have been
@@ -153,9 +151,9 @@ public final class PeerRpc implements AutoCloseable {
     failAll(ignored -> true);
   }
 
-  private void onResponseReceived(MemberId from, Answer response, CallbackBatch tasks) {
-    PendingCall<?> call = pending.get(response.getToken());
-    if (call == null || !call.peer.equals(from) || !pending.remove(response.getToken(), call)) {
+  private void onResponseReceived(MemberId from, CallResponse response, CallbackBatch tasks) {
+    PendingCall<?> call = pending.get(response.getRequestId());
+    if (call == null || !call.peer.equals(from) || !pending.remove(response.getRequestId(), call)) {
       return;
     }
     CallCodec.decode(response)
@@ -164,15 +162,17 @@ public final class PeerRpc implements AutoCloseable {
             () -> call.fail(CallCodec.decodeFailure(response), tasks));
   }
 
-  private void onRequestReceived(MemberId from, Question proto, PeerHandler handler) {
+  private void onRequestReceived(MemberId from, CallRequest proto, PeerHandler handler) {
     Optional<PeerRequest<?>> request = CallCodec.decode(proto);
     if (request.isEmpty()) {
-      outgoing.add(from, CallCodec.encodeRejection(proto.getToken(), RejectionReason.UNSUPPORTED));
+      outgoing.add(
+          from, CallCodec.encodeRejection(proto.getRequestId(), RejectionReason.UNSUPPORTED));
     } else if (inboundCount.incrementAndGet() > limits.maxInbound()) {
       inboundCount.decrementAndGet();
-      outgoing.add(from, CallCodec.encodeRejection(proto.getToken(), RejectionReason.OVERLOADED));
+      outgoing.add(
+          from, CallCodec.encodeRejection(proto.getRequestId(), RejectionReason.OVERLOADED));
     } else {
-      handle(request.get(), new RequestOrigin(from, proto.getToken()), handler);
+      handle(request.get(), new RequestOrigin(from, proto.getRequestId()), handler);
     }
   }
 
@@ -200,26 +200,26 @@ public final class PeerRpc implements AutoCloseable {
     for (PeerMessageBatcher.OutboundMessage next : outgoing.drain()) {
       boolean isSent = transport.send(next.to(), next.message().toByteString());
       CallbackBatch tasks = new CallbackBatch();
-      for (Question request : next.message().getQuestionsList()) {
+      for (CallRequest request : next.message().getRequestsList()) {
         if (isSent) {
-          markSent(request.getToken());
+          markSent(request.getRequestId());
         } else {
-          fail(request.getToken(), new CallFailure.NotSent(), tasks);
+          fail(request.getRequestId(), new CallFailure.NotSent(), tasks);
         }
       }
       tasks.dispatch();
     }
   }
 
-  private void markSent(long token) {
-    PendingCall<?> call = pending.get(token);
+  private void markSent(long requestId) {
+    PendingCall<?> call = pending.get(requestId);
     if (call != null) {
       call.isSent = true;
     }
   }
 
-  private void fail(long token, CallFailure failure, CallbackBatch tasks) {
-    PendingCall<?> call = pending.remove(token);
+  private void fail(long requestId, CallFailure failure, CallbackBatch tasks) {
+    PendingCall<?> call = pending.remove(requestId);
     if (call != null) {
       call.fail(failure, tasks);
     }
@@ -228,9 +228,9 @@ public final class PeerRpc implements AutoCloseable {
   private void failAll(Predicate<PendingCall<?>> filter) {
     CallbackBatch tasks = new CallbackBatch();
     pending.forEach(
-        (token, call) -> {
+        (requestId, call) -> {
           if (filter.test(call)) {
-            fail(token, new CallFailure.NoResponse(), tasks);
+            fail(requestId, new CallFailure.NoResponse(), tasks);
           }
         });
     tasks.dispatch();
@@ -277,8 +277,8 @@ public final class PeerRpc implements AutoCloseable {
     }
   }
 
-  /// The sender and token of an inbound request.
-  private record RequestOrigin(MemberId from, long token) {}
+  /// The sender and ID of an inbound request.
+  private record RequestOrigin(MemberId from, long requestId) {}
 
   private final class InboundReply<RespT extends PeerResponse> implements PeerHandler.Reply<RespT> {
     private final RequestOrigin origin;
@@ -290,13 +290,13 @@ public final class PeerRpc implements AutoCloseable {
     @Override
     public void respond(RespT response) {
       inboundCount.decrementAndGet();
-      outgoing.add(origin.from(), CallCodec.encodeResponse(origin.token(), response));
+      outgoing.add(origin.from(), CallCodec.encodeResponse(origin.requestId(), response));
     }
 
     @Override
     public void reject(RejectionReason reason) {
       inboundCount.decrementAndGet();
-      outgoing.add(origin.from(), CallCodec.encodeRejection(origin.token(), reason));
+      outgoing.add(origin.from(), CallCodec.encodeRejection(origin.requestId(), reason));
     }
   }
 }

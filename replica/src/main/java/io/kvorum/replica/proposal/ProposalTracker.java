@@ -160,7 +160,7 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   /// Returns a token that is unique across restarts. Otherwise a delayed rejection from a previous
-  /// boot could fail a new command.
+  /// incarnation could fail a new command.
   private long toToken(long sequence) {
     return (self.bootEpoch() << BOOT_EPOCH_SHIFT) + sequence;
   }

@@ -352,7 +352,7 @@ class ApplierTest {
       }
 
       @Override
-      public void failed(LeaseFailure reason) {
+      public void onFailure(LeaseFailure reason) {
         response.completeExceptionally(new AssertionError(reason.toString()));
       }
     };

@@ -14,8 +14,8 @@ import io.kvorum.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.replica.proto.command.AuthChange;
+import io.kvorum.replica.proto.command.Authenticate;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.replica.proto.command.Login;
 import java.util.List;
 
 /// Builds commands for users and roles.
@@ -101,8 +101,8 @@ public final class AuthChanges {
 
   public static LogCommand.Builder authenticate(String user, long authRevision, String secret) {
     return LogCommand.newBuilder()
-        .setLogin(
-            Login.newBuilder()
+        .setAuthenticate(
+            Authenticate.newBuilder()
                 .setName(user)
                 .setAuthRevision(authRevision)
                 .setSecretHash(SimpleTokenProvider.hashSecret(secret)));

@@ -12,9 +12,9 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.replica.auth.RequiredAccess.KeyAccess;
+import io.kvorum.replica.proto.command.Authenticate;
 import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.replica.proto.command.Login;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -64,7 +64,8 @@ class RequiredAccessTest {
   @Test
   void internalCommands_areMemberOnly() {
     assertThat(
-            RequiredAccess.of(LogCommand.newBuilder().setLogin(Login.getDefaultInstance()).build()))
+            RequiredAccess.of(
+                LogCommand.newBuilder().setAuthenticate(Authenticate.getDefaultInstance()).build()))
         .isEqualTo(RequiredAccess.MEMBERS_ONLY);
     assertThat(
             RequiredAccess.of(

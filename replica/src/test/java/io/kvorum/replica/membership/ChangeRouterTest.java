@@ -138,7 +138,9 @@ class ChangeRouterTest {
 
   @Test
   void peer_requestsForcedSoleMember_isIgnored() {
-    change(one, MemberChange.newBuilder().setAlone(MemberChange.Alone.newBuilder().setId(1)));
+    change(
+        one,
+        MemberChange.newBuilder().setSoleMember(MemberChange.SoleMember.newBuilder().setId(1)));
 
     assertThat(two.raft.all).isEmpty();
   }

@@ -114,7 +114,7 @@ class MemberChangeTest {
     return LogCommand.newBuilder()
         .setMemberChange(
             MemberChange.newBuilder()
-                .setAlone(MemberChange.Alone.newBuilder().setId(id).addPeerUrls(url)));
+                .setSoleMember(MemberChange.SoleMember.newBuilder().setId(id).addPeerUrls(url)));
   }
 
   @Test

@@ -9,12 +9,12 @@ import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.replica.peer.CallFailure.RejectionReason;
 import io.kvorum.replica.peer.PeerResponse.Change.ChangeError;
-import io.kvorum.replica.proto.peer.Answer;
-import io.kvorum.replica.proto.peer.HashAnswer;
-import io.kvorum.replica.proto.peer.KeepAliveAnswer;
-import io.kvorum.replica.proto.peer.Question;
-import io.kvorum.replica.proto.peer.TimeToLiveAnswer;
-import io.kvorum.replica.proto.peer.VersionAnswer;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.PeerHashResponse;
+import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
+import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
+import io.kvorum.replica.proto.peer.PeerVersionResponse;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -23,17 +23,17 @@ class CallCodecTest {
 
   @Test
   void everyRequest_roundTrips() {
-    for (PeerRequest<?> question :
+    for (PeerRequest<?> request :
         List.of(
             new PeerRequest.KeepAlive(LEASE),
             new PeerRequest.TimeToLive(LEASE),
             new PeerRequest.Change(ByteString.copyFromUtf8("command")),
             new PeerRequest.Hash(4711),
             new PeerRequest.Version())) {
-      Question wire = CallCodec.encodeRequest(17, question);
+      CallRequest wire = CallCodec.encodeRequest(17, request);
 
-      assertThat(wire.getToken()).isEqualTo(17);
-      assertThat(CallCodec.decode(wire).orElseThrow()).isEqualTo(question);
+      assertThat(wire.getRequestId()).isEqualTo(17);
+      assertThat(CallCodec.decode(wire).orElseThrow()).isEqualTo(request);
     }
   }
 
@@ -53,9 +53,9 @@ class CallCodecTest {
             new PeerResponse.FutureRevision(4000),
             new PeerResponse.CompactedRevision(5000),
             new PeerResponse.Version("3.7.0", 2))) {
-      Answer wire = CallCodec.encodeResponse(17, response);
+      CallResponse wire = CallCodec.encodeResponse(17, response);
 
-      assertThat(wire.getToken()).isEqualTo(17);
+      assertThat(wire.getRequestId()).isEqualTo(17);
       assertThat(CallCodec.decode(wire)).contains(response);
     }
   }
@@ -63,7 +63,7 @@ class CallCodecTest {
   @Test
   void everyRejection_roundTrips() {
     for (RejectionReason reason : RejectionReason.values()) {
-      Answer wire = CallCodec.encodeRejection(17, reason);
+      CallResponse wire = CallCodec.encodeRejection(17, reason);
 
       assertThat(CallCodec.decode(wire)).isEmpty();
       assertThat(CallCodec.decodeFailure(wire)).isEqualTo(new CallFailure.Rejected(reason));
@@ -72,22 +72,28 @@ class CallCodecTest {
 
   @Test
   void messagesFromNewerVersion_decodeToEmpty() {
-    assertThat(CallCodec.decode(Question.getDefaultInstance())).isEmpty();
-    assertThat(CallCodec.decode(Answer.getDefaultInstance())).isEmpty();
-    assertThat(CallCodec.decodeFailure(Answer.getDefaultInstance()))
+    assertThat(CallCodec.decode(CallRequest.getDefaultInstance())).isEmpty();
+    assertThat(CallCodec.decode(CallResponse.getDefaultInstance())).isEmpty();
+    assertThat(CallCodec.decodeFailure(CallResponse.getDefaultInstance()))
         .isEqualTo(new CallFailure.NoResponse());
-    assertThat(CallCodec.decodeFailure(Answer.newBuilder().setRefusalValue(77).build()))
+    assertThat(CallCodec.decodeFailure(CallResponse.newBuilder().setRejectionValue(77).build()))
         .isEqualTo(new CallFailure.Rejected(RejectionReason.OTHER));
   }
 
   @Test
   void invalidResponses_decodeToEmpty() {
-    for (Answer wire :
+    for (CallResponse wire :
         List.of(
-            Answer.newBuilder().setHash(HashAnswer.newBuilder().setRevision(5).setHead(4)).build(),
-            Answer.newBuilder().setHash(HashAnswer.getDefaultInstance()).build(),
-            Answer.newBuilder().setHash(HashAnswer.newBuilder().setObstacleValue(9)).build(),
-            Answer.newBuilder().setVersion(VersionAnswer.getDefaultInstance()).build())) {
+            CallResponse.newBuilder()
+                .setHash(PeerHashResponse.newBuilder().setRevision(5).setCurrentRevision(4))
+                .build(),
+            CallResponse.newBuilder().setHash(PeerHashResponse.getDefaultInstance()).build(),
+            CallResponse.newBuilder()
+                .setHash(PeerHashResponse.newBuilder().setErrorValue(9))
+                .build(),
+            CallResponse.newBuilder()
+                .setVersion(PeerVersionResponse.getDefaultInstance())
+                .build())) {
       assertThat(CallCodec.decode(wire)).isEmpty();
     }
   }
@@ -96,15 +102,17 @@ class CallCodecTest {
   void timesOutsideSignedRange_decodeToEmpty() {
     assertThat(
             CallCodec.decode(
-                Answer.newBuilder()
-                    .setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(-1))
+                CallResponse.newBuilder()
+                    .setKeepAlive(PeerKeepAliveResponse.newBuilder().setTtlSeconds(-1))
                     .build()))
         .isEmpty();
     assertThat(
             CallCodec.decode(
-                Answer.newBuilder()
+                CallResponse.newBuilder()
                     .setTimeToLive(
-                        TimeToLiveAnswer.newBuilder().setRemainingSeconds(-1).setGrantedSeconds(3))
+                        PeerTimeToLiveResponse.newBuilder()
+                            .setRemainingSeconds(-1)
+                            .setGrantedSeconds(3))
                     .build()))
         .isEmpty();
   }

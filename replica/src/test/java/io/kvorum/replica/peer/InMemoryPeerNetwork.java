@@ -3,7 +3,7 @@ package io.kvorum.replica.peer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.proto.peer.Note;
+import io.kvorum.replica.proto.peer.PeerMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,9 +23,9 @@ public final class InMemoryPeerNetwork {
   public final List<SentMessage> all = new ArrayList<>();
 
   record SentMessage(MemberId from, MemberId to, ByteString bytes) {
-    Note note() {
+    PeerMessage message() {
       try {
-        return Note.parseFrom(bytes);
+        return PeerMessage.parseFrom(bytes);
       } catch (InvalidProtocolBufferException e) {
         throw new AssertionError(e);
       }

@@ -23,7 +23,7 @@ public final class ManualLocalLessor implements Lessor {
     }
 
     public void fail(LeaseFailure failure) {
-      loop.execute(() -> callback.failed(failure));
+      loop.execute(() -> callback.onFailure(failure));
     }
   }
 

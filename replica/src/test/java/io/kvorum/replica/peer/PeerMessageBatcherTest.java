@@ -6,8 +6,8 @@ import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
-import io.kvorum.replica.proto.peer.Answer;
-import io.kvorum.replica.proto.peer.Question;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.CallResponse;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,7 @@ class PeerMessageBatcherTest {
 
   @Test
   void requestsAndResponses_drained_formOneBatchPerMember() {
-    Answer response =
+    CallResponse response =
         CallCodec.encodeResponse(4, new PeerResponse.KeepAlive(new KeepAliveResult.NotFound()));
     batcher.add(MEMBER_3, request(1));
     batcher.add(MEMBER_2, request(2));
@@ -32,23 +32,23 @@ class PeerMessageBatcherTest {
     assertThat(batches)
         .extracting(PeerMessageBatcher.OutboundMessage::to)
         .containsExactly(MEMBER_2, MEMBER_3);
-    assertThat(batches.getLast().message().getQuestionsList())
+    assertThat(batches.getLast().message().getRequestsList())
         .containsExactly(request(1), request(3));
-    assertThat(batches.getLast().message().getAnswersList()).containsExactly(response);
+    assertThat(batches.getLast().message().getResponsesList()).containsExactly(response);
     assertThat(batcher.drain()).isEmpty();
   }
 
   @Test
   void batchLimitExceeded_drained_splitsIntoFullBatchesInOrder() {
     int each = 40_000;
-    LongStream.range(0, each).forEach(token -> batcher.add(MEMBER_2, request(token)));
+    LongStream.range(0, each).forEach(requestId -> batcher.add(MEMBER_2, request(requestId)));
     LongStream.range(0, each)
         .forEach(
-            token ->
+            requestId ->
                 batcher.add(
                     MEMBER_2,
                     CallCodec.encodeResponse(
-                        token, new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60)))));
+                        requestId, new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60)))));
 
     List<PeerMessageBatcher.OutboundMessage> batches = batcher.drain();
 
@@ -62,15 +62,15 @@ class PeerMessageBatcherTest {
             sent ->
                 assertThat(sent.message().getSerializedSize())
                     .isGreaterThan(WireCodec.MAX_SERVER_MESSAGE_BYTES / 2));
-    assertThat(batches.stream().flatMap(sent -> sent.message().getQuestionsList().stream()))
-        .extracting(Question::getToken)
+    assertThat(batches.stream().flatMap(sent -> sent.message().getRequestsList().stream()))
+        .extracting(CallRequest::getRequestId)
         .containsExactlyElementsOf(LongStream.range(0, each).boxed().toList());
-    assertThat(batches.stream().flatMap(sent -> sent.message().getAnswersList().stream()))
-        .extracting(Answer::getToken)
+    assertThat(batches.stream().flatMap(sent -> sent.message().getResponsesList().stream()))
+        .extracting(CallResponse::getRequestId)
         .containsExactlyElementsOf(LongStream.range(0, each).boxed().toList());
   }
 
-  private static Question request(long token) {
-    return CallCodec.encodeRequest(token, new PeerRequest.KeepAlive(new LeaseId(-7)));
+  private static CallRequest request(long requestId) {
+    return CallCodec.encodeRequest(requestId, new PeerRequest.KeepAlive(new LeaseId(-7)));
   }
 }

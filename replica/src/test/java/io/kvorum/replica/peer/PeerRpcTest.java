@@ -13,11 +13,11 @@ import io.kvorum.replica.peer.CallFailure.NoResponse;
 import io.kvorum.replica.peer.CallFailure.NotSent;
 import io.kvorum.replica.peer.CallFailure.Rejected;
 import io.kvorum.replica.peer.CallFailure.RejectionReason;
-import io.kvorum.replica.proto.peer.Answer;
-import io.kvorum.replica.proto.peer.KeepAliveAnswer;
-import io.kvorum.replica.proto.peer.Note;
-import io.kvorum.replica.proto.peer.Question;
-import io.kvorum.replica.proto.peer.TimeToLiveAnswer;
+import io.kvorum.replica.proto.peer.CallRequest;
+import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
+import io.kvorum.replica.proto.peer.PeerMessage;
+import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class PeerRpcTest {
   private static final MemberId OTHER_MEMBER = new MemberId(3);
   private static final LeaseId LEASE_7 = new LeaseId(7);
   private static final LeaseId LEASE_8 = new LeaseId(8);
-  private static final long FIRST_TOKEN = 5L << 32;
+  private static final long FIRST_REQUEST_ID = 5L << 32;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final PeerResponse.KeepAlive RENEWED =
       new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60));
@@ -144,12 +144,12 @@ class PeerRpcTest {
   void responseFromOtherMemberOrForEarlierBoot_isIgnored() {
     sendKeepAlive(LEASE_7);
 
-    sender.onMessage(OTHER_MEMBER, renewal(FIRST_TOKEN), peerHandler);
+    sender.onMessage(OTHER_MEMBER, renewal(FIRST_REQUEST_ID), peerHandler);
     sender.onMessage(PEER, renewal(4L << 32), peerHandler);
     loop.runAll();
     assertThat(outcomes.all).isEmpty();
-    sender.onMessage(PEER, renewal(FIRST_TOKEN), peerHandler);
-    sender.onMessage(PEER, renewal(FIRST_TOKEN), peerHandler);
+    sender.onMessage(PEER, renewal(FIRST_REQUEST_ID), peerHandler);
+    sender.onMessage(PEER, renewal(FIRST_REQUEST_ID), peerHandler);
     loop.runAll();
 
     assertThat(outcomes.all).containsExactly(RENEWED);
@@ -163,11 +163,12 @@ class PeerRpcTest {
     sender.onMessage(
         PEER,
         batchOf(
-            Answer.newBuilder()
-                .setToken(FIRST_TOKEN)
-                .setTimeToLive(TimeToLiveAnswer.getDefaultInstance())),
+            CallResponse.newBuilder()
+                .setRequestId(FIRST_REQUEST_ID)
+                .setTimeToLive(PeerTimeToLiveResponse.getDefaultInstance())),
         peerHandler);
-    sender.onMessage(PEER, batchOf(Answer.newBuilder().setToken(FIRST_TOKEN + 1)), peerHandler);
+    sender.onMessage(
+        PEER, batchOf(CallResponse.newBuilder().setRequestId(FIRST_REQUEST_ID + 1)), peerHandler);
     loop.runAll();
 
     assertThat(outcomes.all).containsExactly(new NoResponse(), new NoResponse());
@@ -209,13 +210,19 @@ class PeerRpcTest {
     peer.onMessage(SENDER, ByteString.copyFromUtf8("\u0007\u0007"), peerHandler);
     peer.onMessage(
         SENDER,
-        Note.newBuilder().addQuestions(Question.newBuilder().setToken(17)).build().toByteString(),
+        PeerMessage.newBuilder()
+            .addRequests(CallRequest.newBuilder().setRequestId(17))
+            .build()
+            .toByteString(),
         peerHandler);
 
     assertThat(inMemoryPeerNetwork.all).hasSize(1);
-    assertThat(inMemoryPeerNetwork.all.getFirst().note().getAnswersList())
+    assertThat(inMemoryPeerNetwork.all.getFirst().message().getResponsesList())
         .containsExactly(
-            Answer.newBuilder().setToken(17).setRefusal(Answer.Refusal.UNSUPPORTED).build());
+            CallResponse.newBuilder()
+                .setRequestId(17)
+                .setRejection(CallResponse.RejectionReason.UNSUPPORTED)
+                .build());
   }
 
   @Test
@@ -231,7 +238,7 @@ class PeerRpcTest {
 
   private PeerRpc newRpc(MemberId member, PeerHandler handler, PeerRpc.Limits limits) {
     PeerRpc calls =
-        new PeerRpc(FIRST_TOKEN, inMemoryPeerNetwork.transportFor(member), limits, clock);
+        new PeerRpc(FIRST_REQUEST_ID, inMemoryPeerNetwork.transportFor(member), limits, clock);
     inMemoryPeerNetwork.join(member, calls, handler);
     return calls;
   }
@@ -246,14 +253,17 @@ class PeerRpcTest {
     loop.runAll();
   }
 
-  private static ByteString renewal(long token) {
+  private static ByteString renewal(long requestId) {
     return batchOf(
-        Answer.newBuilder()
-            .setToken(token)
-            .setKeepAlive(KeepAliveAnswer.newBuilder().setTtlSeconds(60)));
+        CallResponse.newBuilder()
+            .setRequestId(requestId)
+            .setKeepAlive(PeerKeepAliveResponse.newBuilder().setTtlSeconds(60)));
   }
 
-  private static ByteString batchOf(Answer.Builder response) {
-    return Note.newBuilder().addAllAnswers(List.of(response.build())).build().toByteString();
+  private static ByteString batchOf(CallResponse.Builder response) {
+    return PeerMessage.newBuilder()
+        .addAllResponses(List.of(response.build()))
+        .build()
+        .toByteString();
   }
 }

@@ -92,10 +92,10 @@ class ProposalTrackerTest {
   void resultFromEarlierBoot_arrives_isIgnored() {
     submitPut("a");
 
-    ProposalId earlierBoot = new ProposalId(new Proposer(MEMBER_5, 2), idOf(0).sequence());
+    ProposalId earlierIncarnation = new ProposalId(new Proposer(MEMBER_5, 2), idOf(0).sequence());
 
-    assertThat(proposalTracker.isPending(earlierBoot)).isFalse();
-    assertThat(proposalTracker.take(earlierBoot)).isEmpty();
+    assertThat(proposalTracker.isPending(earlierIncarnation)).isFalse();
+    assertThat(proposalTracker.take(earlierIncarnation)).isEmpty();
     assertThat(proposalTracker.pendingCount()).isEqualTo(1);
   }
 
@@ -344,7 +344,8 @@ class ProposalTrackerTest {
     assertThat(late.events).containsExactly(new ProposalFailure.StoppedBeforePropose());
   }
 
-  /// A late rejection of a command from an earlier boot must not fail a command from this boot.
+  /// A late rejection of a command from an earlier incarnation must not fail a command from this
+  /// incarnation.
   @Test
   void memberRestarted_usesDifferentTokens() {
     submitPut("a");
