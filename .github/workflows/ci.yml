@@ -38,6 +38,5 @@ jobs:
         with:
           name: reports
           path: |
-            target/coverage
             */target/surefire-reports
             */target/failsafe-reports

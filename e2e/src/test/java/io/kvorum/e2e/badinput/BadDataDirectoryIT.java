@@ -81,7 +81,7 @@ class BadDataDirectoryIT {
             newFault(
                 segment,
                 BadDataDirectoryIT::newerSegment,
-                "has format 2, this version reads formats up to 1"),
+                "has format 2, but this version only supports formats up to 1"),
             newFault(member.resolve("db"), Fault::replaceWithFile, "member/db is not a directory"),
             newFault(member.resolve("db").resolve("CURRENT"), Fault::replaceWithFile, "CURRENT"))) {
       fault.inject();

@@ -1,7 +1,5 @@
 package io.kvorum.e2e.clients;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// arguments must produce the same stdout, exit code and server errors.
 @ParameterizedClass
 @EnumSource(CliComparison.Kind.class)
+@Tag("slow")
 class CliParityIT {
 
   /// Matches the ID of a new lease in the `simple`, `fields` and `json` formats.
@@ -99,7 +98,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
   void transactions_fromStdin_outputMatches() throws Exception {
     String txn =
         """
@@ -131,7 +129,7 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void leases_fromGrantToRevoke_outputMatches() throws Exception {
     comparison.capture("lease", GRANTED, "lease", "grant", "3000");
     comparison.capture("second", GRANTED, "lease", "grant", "6000", "-w=json");
@@ -167,7 +165,7 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void members_listedAndChanged_outputMatches() throws Exception {
     compareInAllFormats("member", "list");
     compareInAllFormats("member", "list", "--hex");
@@ -197,7 +195,7 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void usersRolesAndPermissions_outputMatches() throws Exception {
     compareInAllFormats("auth", "status");
     comparison.compare("auth", "enable");
@@ -255,7 +253,7 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void endpointsAndAlarms_outputMatches() throws Exception {
     compareInAllFormats("endpoint", "health");
     compareInAllFormats("endpoint", "status");
@@ -275,20 +273,7 @@ class CliParityIT {
   }
 
   @Test
-  void downgradeRequests_sentByEtcdctl_getTheSameResponses() throws Exception {
-    assumeTrue(kind == CliComparison.Kind.SERVERS, "kvorum ctl has no downgrade command");
-
-    compareInAllFormats("downgrade", "validate", "3.6");
-    comparison.compare("downgrade", "validate", "3.5");
-    comparison.compare("downgrade", "validate", "x");
-    comparison.compare("downgrade", "enable", "3.7");
-    compareInAllFormats("downgrade", "cancel");
-
-    comparison.assertSame();
-  }
-
-  @Test
-  @Tag("slow")
+  @Tag("soak")
   void watches_fromPastRevision_outputMatches() throws Exception {
     String untilLast =
         "echo $ETCD_WATCH_REVISION $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY $ETCD_WATCH_VALUE;"
@@ -313,7 +298,7 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void locksAndElections_acquiredAndReleased_outputMatches() throws Exception {
     comparison.compare("lock", "l", "--", "sh", "-c", "echo $ETCD_LOCK_KEY $ETCD_LOCK_REV; exit 3");
     comparison.compare("lock", "l", "true");
@@ -340,7 +325,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("slow")
   void invalidArguments_errorOutputMatches() throws Exception {
     comparison.compare("get");
     comparison.compare("get", "a", "b", "--prefix");

@@ -29,7 +29,7 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.lifecycle.Startables;
 
 /// Runs the image in a container engine, as users do.
-@Tag("slow")
+@Tag("soak")
 class ContainersIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final long SMALL_MEMORY_BYTES = 256L << 20;
@@ -194,7 +194,6 @@ class ContainersIT {
 
   /// The kernel kills a process that exceeds its container's memory limit.
   @Test
-  @Tag("soak")
   void manyKeys_writtenWithLowMemoryLimit_areAllPresent() throws Exception {
     int keys = 200_000;
     byte[] value = new byte[1024];

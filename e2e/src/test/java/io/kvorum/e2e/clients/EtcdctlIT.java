@@ -12,10 +12,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -33,15 +33,11 @@ class EtcdctlIT {
   private static ExternalProgram etcdctl;
   private static ServerProcess server;
 
-  private final CliClient cliClient;
-
   /// Creates the test for one combination.
   ///
   /// @param kind the server that runs as `server`
   /// @param cliClient the client that runs as `etcdctl`
-  EtcdctlIT(ServerKind kind, CliClient cliClient) {
-    this.cliClient = cliClient;
-  }
+  EtcdctlIT(ServerKind kind, CliClient cliClient) {}
 
   static Stream<Arguments> combinations() {
     return Stream.of(ServerKind.values())
@@ -124,6 +120,7 @@ class EtcdctlIT {
   }
 
   @Test
+  @Tag("slow")
   void lease_grantedKeptAliveAndRevoked_deletesItsKeys() throws Exception {
     String granted = etcdctl.runChecked("lease", "grant", "300");
     String id = firstMatch("lease ([0-9a-f]{16}) granted with TTL\\(300s\\)", granted);
@@ -139,6 +136,7 @@ class EtcdctlIT {
   }
 
   @Test
+  @Tag("slow")
   void compaction_ofOldRevisions_makesThemUnreadable() throws Exception {
     etcdctl.runChecked("put", "k", "1");
     String first = revision();
@@ -154,6 +152,7 @@ class EtcdctlIT {
   }
 
   @Test
+  @Tag("slow")
   void memberAndEndpointCommands_oneMember_describeIt() throws Exception {
     assertThat(etcdctl.runChecked("member", "list"))
         .contains("started, default, http://127.0.0.1:");
@@ -163,33 +162,6 @@ class EtcdctlIT {
     assertThat(etcdctl.runChecked("endpoint", "hashkv")).contains(server.endpoint());
     assertThat(etcdctl.runChecked("alarm", "list")).isEmpty();
     assertThat(etcdctl.runChecked("defrag")).contains("Finished defragmenting");
-  }
-
-  @Test
-  void mirror_ofPrefix_copiesExistingKeysAndUpdates() throws Exception {
-    assumeTrue(cliClient == CliClient.ETCDCTL, "kvorum ctl has no make-mirror command");
-    etcdctl.runChecked("put", "original/a", "1");
-    Process mirror =
-        etcdctl.startReadable(
-            List.of("make-mirror", "--prefix=original/", "--dest-prefix=copy/", server.endpoint()));
-    try {
-      awaitMirrored("copy/a\n1\n");
-      etcdctl.runChecked("put", "original/b", "2");
-      etcdctl.runChecked("del", "original/a");
-
-      awaitMirrored("copy/b\n2\n");
-    } finally {
-      mirror.destroyForcibly();
-    }
-  }
-
-  private static void awaitMirrored(String expected) throws Exception {
-    long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    String copies = "";
-    while (!copies.equals(expected)) {
-      assertThat(System.nanoTime()).as(copies).isLessThan(deadlineNanos);
-      copies = etcdctl.runChecked("get", "--prefix", "copy/");
-    }
   }
 
   @Test

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Adds members with `--join` and removes them with `kvorum leave`.
+@Tag("slow")
 class JoinIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -79,7 +80,6 @@ class JoinIT {
   }
 
   @Test
-  @Tag("slow")
   void twoConcurrentJoins_oneKilledMidway_bothBecomeVotersAndLeaveCleanly() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();

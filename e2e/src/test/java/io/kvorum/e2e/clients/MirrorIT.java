@@ -164,6 +164,7 @@ class MirrorIT {
   }
 
   @Test
+  @Tag("slow")
   void existingKeysAtDestination_areReplacedOnlyOnRequest() throws Exception {
     var _ = sourceClient.kv().put("a", "1").join();
     var _ = destinationClient.kv().put("b", "2").join();
@@ -233,6 +234,7 @@ class MirrorIT {
   }
 
   @Test
+  @Tag("slow")
   void sourceWithTlsAndAuth_readOnlyUser_isMirrored() throws Exception {
     CertificateFiles files =
         new TestCertificateAuthority("source")
@@ -281,6 +283,7 @@ class MirrorIT {
   }
 
   @Test
+  @Tag("slow")
   void sourceRestoredFromOlderBackup_whileMirrored_isResynced() throws Exception {
     var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
@@ -306,6 +309,7 @@ class MirrorIT {
   }
 
   @Test
+  @Tag("slow")
   void restoredSource_pastOldRevisionOnReconnect_isResynced() throws Exception {
     var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
@@ -359,6 +363,7 @@ class MirrorIT {
   }
 
   @Test
+  @Tag("slow")
   void divergedDestination_mirrorStopped_reportsNoSyncPoint() throws Exception {
     var _ = sourceClient.kv().put("a", "1").join();
     try (MirrorProcess mirror =

@@ -123,7 +123,7 @@ class DiscoveryIT {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("slow")
+  @Tag("soak")
   void discoveryService_bootstrapsInitialMembers_andRejectsExtraOnes(ServerKind kind)
       throws Exception {
     assumeTrue(

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two of three members are lost, and the third is restarted with `--force-new-cluster`.
+@Tag("slow")
 class ForceNewClusterIT {
   private static final String FORCE = "--force-new-cluster";
   private static final String NO_STRICT_CHECK = "--strict-reconfig-check=false";
@@ -217,7 +218,6 @@ class ForceNewClusterIT {
   }
 
   @Test
-  @Tag("slow")
   void oldMembers_restarted_learnOfTheirRemoval_andDoNotDisruptCluster() throws Exception {
     Acknowledged written = writeAndKillTwoMembers();
     survivor.restart(FORCE);

@@ -106,7 +106,7 @@ class LeaseForwardingIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void leaderKilled_leaseRenewedViaFollowerSurvives_andExpiresWhenClientStops() throws Exception {
     int leader = leader();
     Client followerClient = clients.get((leader + 1) % MEMBERS);

@@ -8,10 +8,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Restarts members one at a time with SIGTERM. Clients must see nothing worse than higher latency.
+@Tag("slow")
 class RollingRestartIT {
   private static final int SIGTERM_STATUS = 143;
 

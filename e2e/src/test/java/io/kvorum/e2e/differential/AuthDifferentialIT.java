@@ -61,7 +61,7 @@ class AuthDifferentialIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void requestsFromSeveralUsers_matchEtcd() throws Exception {
     assertThat(compare(5_000, "simple"))
         .as("the script covers enough cases")

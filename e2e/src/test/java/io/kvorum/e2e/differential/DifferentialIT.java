@@ -110,7 +110,7 @@ class DifferentialIT {
 
   /// The comparison must not report differences between two identical servers.
   @Test
-  @Tag("slow")
+  @Tag("soak")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
     try (ServerPair servers = ServerPair.start(Implementation.ETCD, Implementation.ETCD)) {
       DifferentialRun run = new DifferentialRun(Seeds.current(), IdAssignment.BY_CLIENT, servers);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /// Runs clusters under injected faults. `-Dkvorum.nemesis.runs` sets the number of runs,
 /// `-Dkvorum.nemesis.seconds` the duration of each, and `-Dkvorum.seed` the first seed.
-@Tag("slow")
+@Tag("soak")
 class NemesisIT {
   private static final int RUNS = Integer.getInteger("kvorum.nemesis.runs", 1);
   private static final int SECONDS = Integer.getInteger("kvorum.nemesis.seconds", 20);
@@ -37,7 +37,6 @@ class NemesisIT {
 
   /// The checks must not report violations for a correct server.
   @Test
-  @Tag("soak")
   void etcdUnderFaults_passesAllChecks() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
 

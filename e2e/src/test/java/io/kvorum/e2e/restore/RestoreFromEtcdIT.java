@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.requests` the number of ranges.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("soak")
 class RestoreFromEtcdIT {
   private static final int MEMBERS = 3;
   private static final int KILLS = 6;
@@ -71,7 +71,6 @@ class RestoreFromEtcdIT {
   }
 
   @Test
-  @Tag("soak")
   void oldEtcd_restoredIntoThreeMembers_responsesMatch(@TempDir Path directory) throws Exception {
     Path etcd = Path.of("/usr/bin/etcd");
     assumeTrue(Files.isExecutable(etcd), "needs an old etcd: install Debian's etcd-server");

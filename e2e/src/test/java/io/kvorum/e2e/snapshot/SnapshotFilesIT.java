@@ -23,6 +23,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ class SnapshotFilesIT {
   @TempDir private Path directory;
 
   @Test
+  @Tag("slow")
   void kvorumWithHistory_savedAndRestoredIntoBoth_responsesMatch() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     long seed = Seeds.current();

@@ -105,6 +105,7 @@ class SnapshotIT {
   }
 
   @Test
+  @Tag("slow")
   void pausedFollowerWithOpenWatch_installsSnapshotWhileServing_missesNoEvents() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
