@@ -96,8 +96,10 @@ record CertificateNames(
     return hosts.stream().anyMatch(name -> HostnameTrustManager.matchesName(host, name));
   }
 
-  /// Parses an IP address without a DNS lookup. Empty if `host` is a name.
+  /// Parses an IP address without a DNS lookup. Empty if `host` is a name. An IPv6 zone is ignored,
+  /// since certificates cannot contain one.
   static Optional<InetAddress> parseIpLiteral(String host) {
-    return Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(host));
+    String address = host.replaceFirst("%.*", "");
+    return Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(address));
   }
 }

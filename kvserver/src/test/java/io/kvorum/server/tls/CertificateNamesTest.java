@@ -2,6 +2,7 @@ package io.kvorum.server.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -27,5 +28,11 @@ class CertificateNamesTest {
   void multiValuedRdn_read_hasItsCommonName() throws Exception {
     assertThat(commonNameOf("CN=alice+C=DE,CN=root")).contains("alice");
     assertThat(commonNameOf("CN=alice+CN=bob,CN=root")).isEmpty();
+  }
+
+  @Test
+  void linkLocalAddress_withNamedZone_isParsedAsAnAddress() throws Exception {
+    assertThat(CertificateNames.parseIpLiteral("fe80::1%eth0"))
+        .contains(InetAddress.getByName("fe80::1"));
   }
 }
