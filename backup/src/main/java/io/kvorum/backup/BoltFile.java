@@ -107,7 +107,7 @@ record BoltFile(FileChannel channel, int pageBytes, long root, long pages) {
       try {
         count = channel.read(bytes, position + bytes.position());
       } catch (IOException e) {
-        throw new CorruptBackupException("cannot read the file: " + e.getMessage());
+        throw new CorruptBackupException("cannot read the file at offset " + position, e);
       }
       if (count < 0) {
         throw new CorruptBackupException("the file was truncated while being read");

@@ -10,4 +10,8 @@ public final class CorruptBackupException extends IOException {
   CorruptBackupException(String message) {
     super(message);
   }
+
+  CorruptBackupException(String message, Throwable cause) {
+    super(message, cause);
+  }
 }

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Data of unbounded size is streamed to an [IoConsumer]. Not thread-safe.
 public final class CheckpointReader implements AutoCloseable {
-  private static final int SORT_BUFFER_BYTES = 8 << 20;
+  /// 8 MiB, or less on a small heap.
+  private static final int SORT_BUFFER_BYTES =
+      (int) Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 32);
+
   private static final byte[] MIN_KEY = {};
 
   private final CheckpointView view;
