@@ -122,8 +122,23 @@ public final class CommandRunner {
 
   private int reportUsageError(ParameterException error) {
     String command = error.getCommandLine().getCommandSpec().qualifiedName();
-    return report(
-        exitCode(error), "%s%nRun '%s --help' for usage.".formatted(error.getMessage(), command));
+    String message =
+        error instanceof UnmatchedArgumentException unmatched
+            ? describe(unmatched)
+            : error.getMessage();
+    return report(exitCode(error), "%s%nRun '%s --help' for usage.".formatted(message, command));
+  }
+
+  /// Replaces picocli's message, which repeats the unmatched arguments and could reveal a password.
+  private static String describe(UnmatchedArgumentException error) {
+    String name = error.getUnmatched().getFirst().split("=", 2)[0];
+    if (error.isUnknownOption()) {
+      boolean isShort = name.length() > 2 && !name.startsWith("--");
+      return "unknown option '" + (isShort ? name.substring(0, 2) : name) + "'";
+    }
+    return error.getCommandLine().getSubcommands().isEmpty()
+        ? "too many arguments"
+        : "unknown command '" + name + "'";
   }
 
   /// Like etcdctl, distinguishes an invalid argument or ID from an unknown command or a malformed

@@ -69,6 +69,23 @@ class CtlExitCodeTest {
   }
 
   @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      user add alice s3cret               | too many arguments
+      get k --pasword=s3cret              | unknown option '--pasword'
+      get k --pasword s3cret              | unknown option '--pasword'
+      get k -ps3cret                      | unknown option '-p'
+      make-mirror --dest-user=root:s3cret | unknown command 'make-mirror'
+      """)
+  void unmatchedArguments_reported_omitValues(String commandLine, String message) {
+    assertThat(ctl.run(commandLine).stderr())
+        .startsWith("Error: " + message + "\n")
+        .doesNotContain("s3cret");
+  }
+
+  @ParameterizedTest
   @CsvSource({"1, get a", "2, lease list"})
   void serverError_received_isPrintedVerbatim(int exitCode, String commandLine) {
     String message = "etcdserver: permission denied";
