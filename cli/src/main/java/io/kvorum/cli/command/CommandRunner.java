@@ -12,10 +12,12 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -59,6 +61,11 @@ public final class CommandRunner {
   public static <T> T parse(T command, List<String> arguments) {
     configureSyntax(new CommandLine(command)).parseArgs(arguments.toArray(String[]::new));
     return command;
+  }
+
+  /// Returns the options that every command accepts, by name.
+  public static Map<String, OptionSpec> globalOptions() {
+    return CommandSpec.forAnnotatedObject(new GlobalOptions()).optionsMap();
   }
 
   private static CommandLine configureSyntax(CommandLine commandLine) {

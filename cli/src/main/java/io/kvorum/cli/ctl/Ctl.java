@@ -2,12 +2,15 @@ package io.kvorum.cli.ctl;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
+import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.mirror.MirrorCommand;
 import io.kvorum.cli.snapshot.SaveCommand;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ScopeType;
 
 /// The entry point of `kvorum ctl`.
@@ -19,6 +22,10 @@ import picocli.CommandLine.ScopeType;
     usageHelpWidth = 100,
     description = "A command-line client with etcdctl's commands, flags and output.")
 public final class Ctl {
+  /// These commands are destructive, and etcdctl lacks them, so they must not claim its
+  /// abbreviations.
+  private static final Set<String> NEVER_ABBREVIATED = Set.of("leave", "mirror");
+
   private Ctl() {}
 
   public static void main(String[] arguments) {
@@ -52,17 +59,9 @@ public final class Ctl {
             new RoleCommand(context),
             new VersionCommand(context),
             new CompletionCommand());
-    String requestedName =
-        arguments.stream()
-            .dropWhile(argument -> argument.startsWith("--") && argument.contains("="))
-            .findFirst()
-            .orElse("");
-    List<Object> matches =
-        allCommands.stream().filter(command -> commandName(command).equals(requestedName)).toList();
-    boolean needsAll = matches.isEmpty() || matches.getFirst() instanceof CompletionCommand;
 
     CommandLine root = new CommandLine(new Ctl());
-    for (Object command : needsAll ? allCommands : matches) {
+    for (Object command : candidates(allCommands, requestedName(arguments))) {
       CommandLine subcommand = new CommandLine(command);
       if (command instanceof SnapshotGroup) {
         subcommand.addSubcommand(new SaveCommand(context));
@@ -70,6 +69,43 @@ public final class Ctl {
       root.addSubcommand(subcommand);
     }
     return root;
+  }
+
+  /// Returns the first argument after the global options, or "" if there is none or help is
+  /// requested.
+  private static String requestedName(List<String> arguments) {
+    for (int i = 0; i < arguments.size(); i++) {
+      String argument = arguments.get(i);
+      if (!argument.startsWith("-")) {
+        return argument;
+      }
+      if (argument.contains("=")) {
+        continue;
+      }
+      OptionSpec option = CommandRunner.globalOptions().get(argument);
+      if (option != null) {
+        if (option.usageHelp()) {
+          break;
+        }
+        i += option.arity().min();
+      }
+    }
+    return "";
+  }
+
+  /// Returns the commands needed to run `name`. Help and completion list them all.
+  private static List<Object> candidates(List<Object> commands, String name) {
+    if (name.isEmpty() || "completion".startsWith(name)) {
+      return commands;
+    }
+    for (Object command : commands) {
+      if (commandName(command).equals(name)) {
+        return List.of(command);
+      }
+    }
+    return commands.stream()
+        .filter(command -> !NEVER_ABBREVIATED.contains(commandName(command)))
+        .toList();
   }
 
   private static String commandName(Object command) {

@@ -10,6 +10,8 @@ import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.util.Map;
@@ -187,6 +189,27 @@ class CtlArgumentsTest {
 
     ctl.assertSends(
         "compact 17 --physical", CompactionRequest.newBuilder(), "revision: 17 physical: true");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"le grant 5", "-w simple le grant 5"})
+  void prefixOfLeaseAndLeave_given_meansLease(String commandLine) {
+    ctl.server.respond(LeaseGrpc.getLeaseGrantMethod(), "");
+
+    ctl.assertSends(commandLine, LeaseGrantRequest.newBuilder(), "TTL: 5");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"leav", "--user leave leav", "mirro"})
+  void leaveOrMirror_abbreviated_isUnknown(String commandLine) {
+    assertThat(ctl.run(commandLine).stderr()).startsWith("Error: unknown command");
+    assertThat(ctl.server.authorities()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--help", "-h get", "-w simple leave --help", "compl bash"})
+  void leave_helpOrCompletionRequested_isListed(String commandLine) {
+    assertThat(ctl.run(commandLine).output()).contains("leave");
   }
 
   @ParameterizedTest
