@@ -69,6 +69,9 @@ public final class SaveCommand implements Callable<Integer> {
   }
 
   private void saveOffline(Path directory) {
+    if (directory.toString().isEmpty()) {
+      throw CommandException.badArguments("--data-dir must not be empty");
+    }
     Optional<Path> wal = Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of);
     try {
       new OfflineBackup(directory, wal).saveTo(file, LogOptions.defaults(System::nanoTime));

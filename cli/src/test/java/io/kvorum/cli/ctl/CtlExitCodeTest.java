@@ -57,6 +57,7 @@ class CtlExitCodeTest {
       128 | watch
       128 | watch a --
       128 | watch a b --prefix
+      128 | snapshot save missing/backup.db --data-dir=
       128 | mirror
       128 | mirror --from=n2:2379 --from-cacert=missing
       """)
