@@ -134,7 +134,7 @@ func TestObjects(t *testing.T) {
 	for name, set := range map[string]values{
 		"defaults":        {},
 		"five members":    {"replicas": 5},
-		"one member":      {"replicas": 1, "founders": 1},
+		"one member":      {"replicas": 1, "initialMembers": 1},
 		"service monitor": {"serviceMonitor": values{"enabled": true, "labels": values{"release": "prometheus"}}},
 		"TLS":             {"clientTlsSecret": "from-clients", "peerTlsSecret": "from-peers"},
 		"users":           {"rootSecret": "admin"},
@@ -218,9 +218,9 @@ func TestRefusals(t *testing.T) {
 		set    values
 		reason string
 	}{
-		{nil, values{"replicas": 2}, "2 replicas are fewer than the 3 founders"},
+		{nil, values{"replicas": 2}, "2 replicas are fewer than the 3 initial members"},
 		{seven, values{"replicas": 3}, "3 of 7 members are no majority"},
-		{seven, values{"replicas": 7, "founders": 5}, "the cluster began with 3 founders, not 5"},
+		{seven, values{"replicas": 7, "initialMembers": 5}, "the cluster was bootstrapped with 3 members, not 5"},
 		{seven, values{"replicas": 7, "peerTlsSecret": "new"}, "peerTlsSecret cannot be added to or removed from a running cluster"},
 		{seven, values{"replicas": 7, "clientTlsSecret": "new"}, ""},
 		{seven, values{"replicas": 4}, ""},
@@ -236,7 +236,7 @@ func TestRefusals(t *testing.T) {
 
 func TestStart(t *testing.T) {
 	const (
-		founders = "--initial-cluster=blue-kvorum-0=http://blue-kvorum-0.blue-kvorum-peers.prod.svc:2380," +
+		bootstrap = "--initial-cluster=blue-kvorum-0=http://blue-kvorum-0.blue-kvorum-peers.prod.svc:2380," +
 			"blue-kvorum-1=http://blue-kvorum-1.blue-kvorum-peers.prod.svc:2380," +
 			"blue-kvorum-2=http://blue-kvorum-2.blue-kvorum-peers.prod.svc:2380 --initial-cluster-token=blue --initial-cluster-state=new"
 		join = "--join=http://blue-kvorum.prod.svc:2379"
@@ -248,14 +248,14 @@ func TestStart(t *testing.T) {
 		data    string
 		want    string
 	}{
-		"founder of a new cluster":     {0, "", ".", founders},
-		"founder that comes late":      {2, list(0, 1, 2), ".", founders},
-		"founder with data":            {2, list(0, 1), "data/member/wal", founders},
-		"founder that lost its data":   {0, list(0, 1, 2), ".", join},
-		"founder that was removed":     {0, list(1, 2), ".", join},
-		"founder that has joined anew": {0, "", "joins", join},
-		"later member":                 {3, "", ".", join},
-		"later member of two digits":   {10, "", ".", join},
+		"initial member of a new cluster":   {0, "", ".", bootstrap},
+		"initial member that starts late":   {2, list(0, 1, 2), ".", bootstrap},
+		"initial member with data":          {2, list(0, 1), "data/member/wal", bootstrap},
+		"initial member that lost its data": {0, list(0, 1, 2), ".", join},
+		"initial member that was removed":   {0, list(1, 2), ".", join},
+		"initial member that has rejoined":  {0, "", "joins", join},
+		"later member":                      {3, "", ".", join},
+		"later member of two digits":        {10, "", ".", join},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := fmt.Sprintf("blue-kvorum-%d", example.ordinal)
@@ -276,8 +276,8 @@ func TestStartWithTLS(t *testing.T) {
 	const host = "blue-kvorum-0.blue-kvorum-peers.prod.svc"
 	container := mustRender(t, values{"clientTlsSecret": "clients", "peerTlsSecret": "peers"}).set.Spec.Template.Spec.Containers[0]
 	for name, example := range map[string]struct{ members, want string }{
-		"founder that comes late":    {list(1, 2, 0), "--initial-cluster=blue-kvorum-0=https://" + host + ":2380,"},
-		"founder that lost its data": {list(0, 1, 2), "--join=https://blue-kvorum.prod.svc:2379"},
+		"initial member that starts late":   {list(1, 2, 0), "--initial-cluster=blue-kvorum-0=https://" + host + ":2380,"},
+		"initial member that lost its data": {list(0, 1, 2), "--join=https://blue-kvorum.prod.svc:2379"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			members := strings.ReplaceAll(example.members, "http:", "https:")

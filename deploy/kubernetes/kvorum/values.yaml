@@ -2,7 +2,7 @@
 replicas: 3
 
 # The number of members that bootstrap the cluster. Never change it after installation.
-founders: 3
+initialMembers: 3
 
 image: kvorum:0.1.0
 

@@ -1,16 +1,16 @@
 {{- $name := include "kvorum.name" . }}
 {{- $replicas := int .Values.replicas }}
-{{- $founders := int .Values.founders }}
+{{- $initialMembers := int .Values.initialMembers }}
 {{- $domain := include "kvorum.domain" . }}
 {{- $clients := include "kvorum.scheme" .Values.clientTlsSecret }}
 {{- $peers := include "kvorum.scheme" .Values.peerTlsSecret }}
 {{- $credentials := include "kvorum.credentials" . | fromYaml }}
-{{- if lt $replicas $founders }}
-{{- fail (printf "%d replicas are fewer than the %d founders: founders that return with empty disks could begin a second cluster" $replicas $founders) }}
+{{- if lt $replicas $initialMembers }}
+{{- fail (printf "%d replicas are fewer than the %d initial members, which could return with empty disks and bootstrap a second cluster" $replicas $initialMembers) }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if ne .metadata.annotations.founders (toString $founders) }}
-{{- fail (printf "the cluster began with %s founders, not %d: set founders=%s" .metadata.annotations.founders $founders .metadata.annotations.founders) }}
+{{- if ne .metadata.annotations.initialMembers (toString $initialMembers) }}
+{{- fail (printf "the cluster was bootstrapped with %s members, not %d: set initialMembers=%s" .metadata.annotations.initialMembers $initialMembers .metadata.annotations.initialMembers) }}
 {{- end }}
 {{- if ne (default "http" .metadata.annotations.peers) $peers }}
 {{- fail "peerTlsSecret cannot be added to or removed from a running cluster: the members would no longer reach each other" }}
@@ -22,9 +22,9 @@
 {{- fail (printf "Kubernetes cannot add the disk for backups to a running cluster: set backups.size=\"\", or first run kubectl delete statefulset -n %s %s --cascade=orphan" $.Release.Namespace $name) }}
 {{- end }}
 {{- end }}
-{{- $initial := list }}
-{{- range until $founders }}
-{{- $initial = append $initial (printf "%s-%d=%s://%s-%d.%s:2380" $name . $peers $name . $domain) }}
+{{- $initialCluster := list }}
+{{- range until $initialMembers }}
+{{- $initialCluster = append $initialCluster (printf "%s-%d=%s://%s-%d.%s:2380" $name . $peers $name . $domain) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -32,7 +32,7 @@ metadata:
   name: {{ $name }}
   labels: {{- include "kvorum.labels" . | nindent 4 }}
   annotations:
-    founders: {{ $founders | quote }}
+    initialMembers: {{ $initialMembers | quote }}
     peers: {{ $peers }}
 spec:
   replicas: {{ $replicas }}
@@ -71,7 +71,7 @@ spec:
               # The initial members bootstrap the cluster; later members join it. An initial member that has lost its disk also
               # joins. The member list reveals that case: the member is either absent or has started before.
               joins() {
-                ((${HOSTNAME##*-} >= {{ $founders }})) || [[ -e joins ]] && return
+                ((${HOSTNAME##*-} >= {{ $initialMembers }})) || [[ -e joins ]] && return
                 [[ ! -e data/member/wal ]] && members=$(kvorum ctl --endpoints={{ include "kvorum.url" . }} member list 2>/dev/null) &&
                   [[ $members != *" unstarted, , {{ $peers }}://$host:"* ]] && touch joins
               }
@@ -79,7 +79,7 @@ spec:
               if joins; then
                 set -- --join={{ include "kvorum.url" . }} "$@"
               else
-                set -- --initial-cluster={{ join "," $initial }} \
+                set -- --initial-cluster={{ join "," $initialCluster }} \
                   --initial-cluster-token={{ .Release.Name }} --initial-cluster-state=new "$@"
               fi
               {{- with .Values.backups }}

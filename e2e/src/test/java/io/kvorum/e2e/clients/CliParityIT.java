@@ -179,7 +179,7 @@ class CliParityIT {
     comparison.compare("member", "remove", "{learner}");
     for (String format : formats("json", "fields", "table")) {
       comparison.compare(
-          "member", "update", "{founder}", "--peer-urls=http://127.0.0.1:1", "-w", format);
+          "member", "update", "{initial}", "--peer-urls=http://127.0.0.1:1", "-w", format);
     }
     comparison.compare("member", "remove", "1234");
     comparison.compare("member", "remove", "member");
