@@ -353,8 +353,8 @@ func TestRemoval(t *testing.T) {
 
 	want := ""
 	for _, ordinal := range []int{4, 10, 3} {
-		answers := fmt.Sprintf("timeout 5 bash -c : </dev/tcp/blue-kvorum-%d.blue-kvorum-peers.prod.svc/2379\n", ordinal)
-		want += answers + answers + fmt.Sprintf("kvorum ctl --endpoints=http://blue-kvorum.prod.svc:2379 member remove a%d\n", ordinal)
+		probe := fmt.Sprintf("timeout 5 bash -c : </dev/tcp/blue-kvorum-%d.blue-kvorum-peers.prod.svc/2379\n", ordinal)
+		want += probe + probe + fmt.Sprintf("kvorum ctl --endpoints=http://blue-kvorum.prod.svc:2379 member remove a%d\n", ordinal)
 	}
 	same(t, "commands", said, want)
 }

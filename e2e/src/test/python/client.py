@@ -79,20 +79,20 @@ def transactions():
 
 def watching():
     requests = queue.Queue()
-    answers = watches.Watch(iter(requests.get, None))
+    responses = watches.Watch(iter(requests.get, None))
     requests.put(rpc.WatchRequest(create_request=rpc.WatchCreateRequest(key=b"python/w", prev_kv=True)))
-    created = next(answers)
+    created = next(responses)
     check("a watch is created", created.created and not created.canceled, created)
     kv.Put(rpc.PutRequest(key=b"python/w", value=b"1"), timeout=5)
     kv.Put(rpc.PutRequest(key=b"python/w", value=b"2"), timeout=5)
     kv.DeleteRange(rpc.DeleteRangeRequest(key=b"python/w"), timeout=5)
     events = []
     while len(events) < 3:
-        events.extend(next(answers).events)
+        events.extend(next(responses).events)
     check("events come in order", [e.type for e in events] == [kv_pb2.Event.PUT, kv_pb2.Event.PUT, kv_pb2.Event.DELETE], events)
     check("events carry what was before", events[1].prev_kv.value == b"1" and events[2].prev_kv.value == b"2", events)
     requests.put(rpc.WatchRequest(cancel_request=rpc.WatchCancelRequest(watch_id=created.watch_id)))
-    check("a watch is cancelled", next(answers).canceled)
+    check("a watch is cancelled", next(responses).canceled)
     requests.put(None)
 
 
@@ -100,7 +100,7 @@ def lease_life():
     lease = leases.LeaseGrant(rpc.LeaseGrantRequest(TTL=60), timeout=5)
     kv.Put(rpc.PutRequest(key=b"python/l", value=b"x", lease=lease.ID), timeout=5)
     alive = list(leases.LeaseKeepAlive(iter([rpc.LeaseKeepAliveRequest(ID=lease.ID)]), timeout=5))
-    check("a keep-alive is answered and the stream ends", len(alive) == 1 and alive[0].TTL == 60, alive)
+    check("a keep-alive gets a response and the stream ends", len(alive) == 1 and alive[0].TTL == 60, alive)
     left = leases.LeaseTimeToLive(rpc.LeaseTimeToLiveRequest(ID=lease.ID, keys=True), timeout=5)
     check("time to live lists the key", list(left.keys) == [b"python/l"], left)
     leases.LeaseRevoke(rpc.LeaseRevokeRequest(ID=lease.ID), timeout=5)

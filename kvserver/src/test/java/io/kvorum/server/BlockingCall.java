@@ -37,7 +37,7 @@ final class BlockingCall<ReqT, RespT> extends ClientCall.Listener<RespT> impleme
 
   /// Waits for the next response. Returns empty if the server closed the call instead.
   Optional<RespT> next() throws InterruptedException {
-    return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS), "no answer");
+    return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS), "no response");
   }
 
   /// Returns the status with which the server closed the call.

@@ -116,7 +116,7 @@ class LockAndElectionIT {
 
   private static Status failureOf(Supplier<?> call) {
     try {
-      return Status.OK.withDescription("answered: " + call.get());
+      return Status.OK.withDescription("response: " + call.get());
     } catch (StatusRuntimeException e) {
       return e.getStatus();
     }
@@ -286,7 +286,7 @@ class LockAndElectionIT {
   }
 
   private static String nextValue(BlockingQueue<Object> received) throws InterruptedException {
-    Object next = Objects.requireNonNull(received.poll(60, TimeUnit.SECONDS), "no answer");
+    Object next = Objects.requireNonNull(received.poll(60, TimeUnit.SECONDS), "no response");
     return ((LeaderResponse) next).getKv().getValue().toStringUtf8();
   }
 

@@ -138,27 +138,27 @@ class BadConnectionsIT {
     return Stream.of(
         afterPreface(
             "a message compressed in no known way",
-            "answered",
+            "complete",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[] {1, 0, 0, 0, 2, 1, 2}))),
         afterPreface(
             "a message of 4 GiB",
-            "answered",
+            "complete",
             join(open, frame(FrameType.DATA, 0, 1, new byte[] {0, -1, -1, -1, -1, 1, 2}))),
         afterPreface(
             "a message with a reserved flag",
-            "answered",
+            "complete",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[] {8, 0, 0, 0, 1, 1}))),
         afterPreface(
             "a message that ends too early",
-            "answered",
+            "complete",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[] {0, 0, 0, 0, 9, 1, 2}))),
         afterPreface(
             "a call without any message",
-            "answered",
+            "complete",
             join(open, frame(FrameType.DATA, END_STREAM, 1, new byte[0]))),
         afterPreface(
             "a call without a method",
-            "answered",
+            "complete",
             frame(
                 FrameType.HEADERS,
                 END_HEADERS,

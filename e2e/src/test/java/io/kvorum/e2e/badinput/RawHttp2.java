@@ -194,8 +194,8 @@ public final class RawHttp2 implements AutoCloseable {
 
   /// Reads until the server closes the connection or resets `stream`.
   ///
-  /// @return `closed`, `reset`, `answered` if the stream completed normally, or `open` if none of
-  ///   these happened within `timeout`
+  /// @return `closed`, `reset`, `complete` if the stream ended normally, or `open` if none of these
+  ///   happened within `timeout`
   String outcome(int stream, Duration timeout) throws IOException {
     try {
       while (true) {
@@ -205,7 +205,7 @@ public final class RawHttp2 implements AutoCloseable {
         }
         boolean endStream = (frame.flags() & END_STREAM) != 0;
         if (endStream && (frame.type() == FrameType.DATA || frame.type() == FrameType.HEADERS)) {
-          return "answered";
+          return "complete";
         }
       }
     } catch (SocketTimeoutException e) {

@@ -37,7 +37,7 @@ final class LargeRangeReader {
   private record VerifyingMarshaller(int first) implements MethodDescriptor.Marshaller<Integer> {
     @Override
     public InputStream stream(Integer value) {
-      throw new UnsupportedOperationException("answers are only read");
+      throw new UnsupportedOperationException("responses are only read");
     }
 
     @Override

@@ -37,7 +37,7 @@ final class JsonSocket implements WebSocket.Listener {
         var _ = socket.sendText(message, true).join();
         lines.append(
             Objects.requireNonNull(
-                responses.received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no answer"));
+                responses.received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no response"));
         lines.append('\n');
       }
       socket.abort();

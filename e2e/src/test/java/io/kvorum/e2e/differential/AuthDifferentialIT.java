@@ -157,7 +157,7 @@ class AuthDifferentialIT {
       }
       RpcResult rpcResult = first.result().orTimeout(30, TimeUnit.SECONDS).join();
       if (!step.method().getType().clientSendsOneMessage()) {
-        call.cancel("the first answer is enough", null);
+        call.cancel("the first response is enough", null);
       }
       return rpcResult;
     }

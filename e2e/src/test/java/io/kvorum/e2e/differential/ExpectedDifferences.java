@@ -87,7 +87,7 @@ final class ExpectedDifferences {
       List.of(
           new Row(
               "§1, §2",
-              "unknown sort_order or sort_target: 3.4 crashes, or answers in key order",
+              "unknown sort_order or sort_target: 3.4 crashes, or responds in key order",
               ExpectedDifferences::hasUnknownSort,
               new KvorumOnly(
                   "InvalidArgument",
@@ -129,7 +129,7 @@ final class ExpectedDifferences {
                           : rpcResult)),
           new Row(
               "§5",
-              "the header of an Alarm answer: 3.4 has none",
+              "the header of an Alarm response: 3.4 has none",
               command -> command instanceof Command.Alarm,
               new PartialComparison(ExpectedDifferences::withoutAlarmHeader)));
 

@@ -81,7 +81,7 @@ final class LockStep {
     appendToTail("  " + expected.line());
     Optional<String> difference = Comparison.ofResults(command, expected, actual);
     if (difference.isPresent()) {
-      throw failure("the answers differ", difference.get());
+      throw failure("the responses differ", difference.get());
     }
     outcomeCounts.count(command, expected);
     return expected;
@@ -94,7 +94,7 @@ final class LockStep {
     RpcResult rpcResult = await(subject.send(command));
     if (!kvorumOnly.isExpected().test(rpcResult)) {
       throw failure(
-          "not the answer that the API asks for",
+          "not the response that the API asks for",
           "expected " + kvorumOnly.expectation() + ", got " + rpcResult.line());
     }
   }
@@ -107,7 +107,7 @@ final class LockStep {
       return RpcResult.failed(e);
     } catch (TimeoutException e) {
       return new RpcResult.Failed(
-          Status.Code.DEADLINE_EXCEEDED, "no answer within " + RESPONSE_TIMEOUT);
+          Status.Code.DEADLINE_EXCEEDED, "no response within " + RESPONSE_TIMEOUT);
     }
   }
 

@@ -32,7 +32,7 @@ sealed interface RpcResult {
               + abbreviate(TextFormat.printer().emittingSingleLine(true).printToString(message))
               + " }";
       case Failed(var code, var text) -> code + " `" + text + "`";
-      case NoResponse _ -> "(no answer)";
+      case NoResponse _ -> "(no response)";
     };
   }
 

@@ -25,6 +25,6 @@ final class UnaryObserver<M extends Message> implements StreamObserver<M> {
 
   @Override
   public void onCompleted() {
-    response.complete(new RpcResult.Failed(Status.Code.UNKNOWN, "call ended without an answer"));
+    response.complete(new RpcResult.Failed(Status.Code.UNKNOWN, "call ended without a response"));
   }
 }

@@ -94,7 +94,7 @@ final class Recorder {
   private static String name(ClientException.Outcome outcome) {
     return switch (outcome) {
       case NOT_APPLIED -> "not applied";
-      case APPLIED -> "done, no answer";
+      case APPLIED -> "done, no response";
       case UNKNOWN -> "unknown";
     };
   }

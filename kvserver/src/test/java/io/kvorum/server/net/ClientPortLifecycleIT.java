@@ -276,7 +276,7 @@ class ClientPortLifecycleIT {
     TestPort port = new TestPort(TestPort.withGrace(Duration.ofHours(1)), OK);
     ManagedChannel channel = port.grpc();
     WatchObserver watchObserver = watch(channel);
-    Future<PutResponse> response = put(channel, TestPort.blockingPut("answered late"));
+    Future<PutResponse> response = put(channel, TestPort.blockingPut("late response"));
     port.awaitBlockedPut();
 
     Thread closing = Thread.ofVirtual().start(port::close);
@@ -296,7 +296,7 @@ class ClientPortLifecycleIT {
   void portClosed_requestNeverCompletes_isAbortedAfterGracePeriod() throws Exception {
     TestPort port = new TestPort(TestPort.LIMITS, OK);
     ManagedChannel channel = port.grpc();
-    Future<PutResponse> response = put(channel, TestPort.blockingPut("never answered"));
+    Future<PutResponse> response = put(channel, TestPort.blockingPut("no response"));
     port.awaitBlockedPut();
 
     port.close();

@@ -231,7 +231,7 @@ class ClientServicesIT {
   /// server.
   private final class KeepAliveClient implements StreamObserver<LeaseKeepAliveResponse> {
     final CompletableFuture<Status> end = new CompletableFuture<>();
-    final CompletableFuture<Void> answered = new CompletableFuture<>();
+    final CompletableFuture<Void> firstResponse = new CompletableFuture<>();
     final StreamObserver<LeaseKeepAliveRequest> requests;
 
     KeepAliveClient(String value) {
@@ -241,12 +241,12 @@ class ClientServicesIT {
               .leaseKeepAlive(this);
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
       fixture.lessor.<KeepAliveResult>next().respond(new KeepAliveResult.NotFound());
-      answered.orTimeout(20, TimeUnit.SECONDS).join();
+      firstResponse.orTimeout(20, TimeUnit.SECONDS).join();
     }
 
     @Override
     public void onNext(LeaseKeepAliveResponse response) {
-      answered.complete(null);
+      firstResponse.complete(null);
     }
 
     @Override

@@ -19,7 +19,7 @@ class CallbackBatchTest {
     tasks.add(
         loop,
         () -> {
-          throw new OutOfMemoryError("no buffer for a large answer");
+          throw new OutOfMemoryError("no buffer for a large response");
         });
     tasks.add(loop, () -> delivered.add("third"));
 

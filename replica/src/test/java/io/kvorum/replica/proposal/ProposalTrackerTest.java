@@ -158,7 +158,7 @@ class ProposalTrackerTest {
   void parkedCommandsTimeOut_leaderAppearsConcurrently_failedCommandsAreNotProposed() {
     submitPut("a");
     for (int i = 1; i < MAP_BUCKETS; i++) {
-      submitPut("answered");
+      submitPut("completed");
       complete(i, new CallbackBatch());
     }
     Outcome next = submitPut("b");
