@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Checks that every marker configuration survives a round trip through the log (raft-RC1,
 /// raft-S2).
-class MarkerCodecTest {
+class RecordCodecTest {
   private static final List<SnapshotMode> MODES = List.of(SnapshotMode.values());
 
   private final SplittableRandom random = new SplittableRandom(20_254);
