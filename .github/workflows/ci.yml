@@ -4,18 +4,24 @@ on:
   push:
     branches: [main]
   pull_request:
+  # Scheduled and manual runs add the soak tier and a coverage report.
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 360 }}
+    env:
+      PROFILES: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'ci' || 'soak,coverage' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -32,7 +38,7 @@ jobs:
         with:
           python-version: "3.13"
       # Root is required to install packages and to mount the file systems of the fault tests.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "$PROFILES"
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
@@ -40,3 +46,4 @@ jobs:
           path: |
             */target/surefire-reports
             */target/failsafe-reports
+            target/coverage
