@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -269,6 +270,7 @@ class BackupRestoreIT {
   }
 
   @Test
+  @Tag("slow")
   void corruptFile_restored_isRejectedAndLeavesNothing() throws Exception {
     byte[] intact = new RandomHistory(4, 1000).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 33));
@@ -285,6 +287,7 @@ class BackupRestoreIT {
   /// Some corruption is detectable only by the digest. A restore without the digest must still
   /// produce a consistent store.
   @Test
+  @Tag("slow")
   void corruptFile_restoredWithoutItsDigest_isRejectedOrConsistent() throws Exception {
     byte[] intact = new RandomHistory(5, 400).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 34));

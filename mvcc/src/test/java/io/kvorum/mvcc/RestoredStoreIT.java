@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class RestoredStoreIT {
   @TempDir private Path directory;
 
   @Test
+  @Tag("slow")
   void randomHistory_restored_matchesModelAndAcceptsWrites() {
     for (int seed = 0; seed < SEEDS; seed++) {
       LogScript script = new LogScript(seed);

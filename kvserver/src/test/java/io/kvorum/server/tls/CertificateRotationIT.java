@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -132,6 +133,7 @@ class CertificateRotationIT {
   }
 
   @Test
+  @Tag("slow")
   void serverCertificateReplaced_thenCorrupted_lastValidOneIsPresented() throws Exception {
     X509Certificate first = serverCertificate();
 
