@@ -248,9 +248,11 @@ class RejectedConnectionsIT {
 
   private static Response sendRequest(Listener listener, Optional<SSLContext> client, String host)
       throws IOException {
-    try (Socket connection = new Socket(InetAddress.getLoopbackAddress(), listener.port)) {
+    // The port identifies the connection in the log, and the kernel could reuse an ephemeral one.
+    int clientPort = Ports.allocate();
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try (Socket connection = new Socket(loopback, listener.port, loopback, clientPort)) {
       connection.setSoTimeout((int) TIMEOUT.toMillis());
-      int clientPort = connection.getLocalPort();
       try (Socket socket =
           client.isPresent() ? wrapInTls(connection, client.get(), host) : connection) {
         socket.getOutputStream().write(REQUEST);
