@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests a disk that is full at startup or fills up under writes. The member must report the error
 /// and exit. Once space is available, every acknowledged write must be present.
+@Tag("slow")
 class FullDiskIT {
   private static final int EXIT_STARTUP_FAILURE = 1;
   private static final int EXIT_STORAGE_FAILURE = 74;

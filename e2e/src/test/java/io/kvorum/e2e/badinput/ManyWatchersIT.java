@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Creates thousands of watchers, some of them slow consumers. Each must receive all its events in
 /// order without delaying the others.
+@Tag("slow")
 class ManyWatchersIT {
   private static final int WATCHERS = 5_000;
   private static final int STREAMS = 200;

@@ -37,10 +37,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests Kvorum's own Java client with a real server.
+@Tag("slow")
 class KvorumClientIT {
   private static final int WAIT_SECONDS = 30;
 

@@ -6,11 +6,13 @@ import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Once a removal is acknowledged, the cluster must work without the removed member, even if the
 /// remaining members crash right away.
+@Tag("slow")
 class ClusterShrinkIT {
   /// Allows reconfiguration without waiting for members to have been connected for five seconds.
   private static final String NO_STRICT_CHECK = "--strict-reconfig-check=false";

@@ -35,10 +35,12 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Kvorum and etcd accept the same certificates of a [CertificateMatrix] (decision 44).
+@Tag("slow")
 class CertificatesDifferentialIT {
   private static final String HOST = "127.0.0.1";
   private static final int TIMEOUT_MILLIS = 60_000;

@@ -14,11 +14,13 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.RangeRequest;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Expired leases must delete their keys as in etcd: one revision per lease, keys in ascending
 /// order, shorter lease first. Keys since attached to another lease must remain (spec/api.md §3.4).
+@Tag("slow")
 class LeaseExpiryIT {
   private static final long SHORT_SECONDS = 1;
   private static final long LONGER_SECONDS = 4;
