@@ -127,7 +127,7 @@ final class AuthTokenManager {
 
     @Override
     public void onError(Throwable error) {
-      Status status = Status.fromThrowable(error);
+      Status status = StatusClassifier.statusOf(error);
       if (StatusClassifier.isAuthDisabled(status)) {
         headers.complete(new Metadata());
       } else {

@@ -123,7 +123,7 @@ final class CallExecutor {
               Status status =
                   clientContext
                       .endpointPool()
-                      .translateStatus(endpoint, Status.fromThrowable(error));
+                      .translateStatus(endpoint, StatusClassifier.statusOf(error));
               if (clientContext.invalidateIfStaleToken(options, status)
                   && canReauthenticate
                   && last == null) {
@@ -189,7 +189,7 @@ final class CallExecutor {
               Status status =
                   clientContext
                       .endpointPool()
-                      .translateStatus(endpoint, Status.fromThrowable(error));
+                      .translateStatus(endpoint, StatusClassifier.statusOf(error));
               if (clientContext.invalidateIfStaleToken(options, status)
                   && ++reauthentications <= MAX_REAUTHENTICATIONS) {
                 attempt(failures);

@@ -195,7 +195,7 @@ final class ReconnectingStream<ReqT, R> {
     @Override
     public void onError(Throwable error) {
       Status status =
-          clientContext.endpointPool().translateStatus(endpoint, Status.fromThrowable(error));
+          clientContext.endpointPool().translateStatus(endpoint, StatusClassifier.statusOf(error));
       syncContext.execute(() -> handleClose(this, status));
     }
 

@@ -3,6 +3,7 @@ package io.kvorum.client;
 import io.grpc.Status;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.tls.TlsMismatchException;
+import java.nio.channels.ClosedChannelException;
 import java.util.List;
 
 /// Classifies gRPC statuses: whether the call took effect, whether it is retryable, and whether to
@@ -18,6 +19,16 @@ final class StatusClassifier {
           "etcdserver: user name is empty");
 
   private StatusClassifier() {}
+
+  /// Returns the status of a failed call. A lost connection is always UNAVAILABLE, although gRPC
+  /// reports UNKNOWN if the call writes to a connection that has just closed.
+  static Status statusOf(Throwable error) {
+    Status status = Status.fromThrowable(error);
+    return status.getCode() == Status.Code.UNKNOWN
+            && status.getCause() instanceof ClosedChannelException
+        ? Status.UNAVAILABLE.withDescription(status.getDescription()).withCause(status.getCause())
+        : status;
+  }
 
   /// Returns the outcome of a write that failed after its request was sent.
   static Outcome writeOutcome(Status status) {
