@@ -33,6 +33,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -232,14 +233,26 @@ public final class StateDb implements AutoCloseable {
   public void checkBackgroundErrors() {
     try {
       if (db.getLongProperty("rocksdb.background-errors") > 0) {
-        try (WriteBatch empty = new WriteBatch()) {
-          db.write(writeOptions, empty); // throws the original error, which names the file
-        }
-        throw new RocksDBException("see " + db.getName() + "/LOG");
+        throw backgroundError();
       }
     } catch (RocksDBException e) {
       throw reportFailure("background flush or compaction", e);
     }
+  }
+
+  /// Returns the cause of a background error. RocksDB exposes it only by failing later writes. A
+  /// full disk is the one error that does not always fail them: RocksDB keeps accepting writes if
+  /// it hit a compaction, and clears the error once there is space again.
+  private RocksDBException backgroundError() {
+    try (WriteOptions options = new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
+        WriteBatch empty = new WriteBatch()) {
+      db.write(options, empty);
+    } catch (RocksDBException e) {
+      if (e.getStatus() == null || e.getStatus().getCode() != Status.Code.Incomplete) {
+        return e; // not just a write stall
+      }
+    }
+    return new RocksDBException("No space left on device");
   }
 
   /// Increments the reference count. Must be paired with [#release()].
