@@ -8,6 +8,7 @@ import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RowRange;
 import io.kvorum.mvcc.rocks.StorageException;
 import java.util.List;
@@ -53,9 +54,20 @@ public final class ApplyBatch {
     return view.counters.lastDeleteRevision;
   }
 
-  /// Begins the write transaction for one command.
+  /// Begins the write transaction for one command. If it creates a revision, `metadata` is stored
+  /// with it, with the time raised to that of the previous revision if necessary (mvcc-T1).
+  public WriteTxn beginWrite(RevisionMetadata metadata) {
+    return begin(metadata);
+  }
+
+  /// Begins a write transaction whose time and principal are unknown.
   public WriteTxn beginWrite() {
+    return begin(null);
+  }
+
+  private WriteTxn begin(@Nullable RevisionMetadata metadata) {
     checkNoOpenTxn();
+    view.keyWriter.beginRevision(metadata);
     WriteTxn txn = new WriteTxn(this, view.keyWriter, view.counters.currentRevision + 1);
     openTxn = txn;
     return txn;

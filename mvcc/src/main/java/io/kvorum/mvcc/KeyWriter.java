@@ -12,6 +12,7 @@ import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.RecordEncoder;
 import io.kvorum.mvcc.rocks.RecordEncoder.Generation;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.WritableView;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ final class KeyWriter {
   private final RecordHasher hasher;
   private final StoreCounters counters;
   private final HistoryTable history;
+  private @Nullable RevisionMetadata metadata; // null if unknown
   private int restoredEvents; // the number of events restored at the compacted revision
 
   KeyWriter(
@@ -39,6 +41,12 @@ final class KeyWriter {
     this.hasher = hasher;
     this.counters = counters;
     this.history = new HistoryTable(rows);
+  }
+
+  /// Sets the metadata of the next revision, whose time cannot precede that of the current one
+  /// (mvcc-T1).
+  void beginRevision(@Nullable RevisionMetadata proposed) {
+    metadata = proposed == null ? null : proposed.notBefore(counters.revisionTimeMillis);
   }
 
   /// The result of a put.
@@ -77,9 +85,10 @@ final class KeyWriter {
       }
       counters.liveKeyCount++;
       counters.liveBytes += liveSize(key, newRecord);
-      keyCounter.onKeyCreated(key);
-    } else {
+      keyCounter.onKeyCreated(key, newRecord.valueSize());
+    } else if (newRecord.valueSize() != liveRecord.valueSize()) {
       counters.liveBytes += newRecord.valueSize() - liveRecord.valueSize();
+      keyCounter.onValueResized(key, newRecord.valueSize() - liveRecord.valueSize());
     }
     updateLeaseAttachment(key, liveRecord == null ? 0 : liveRecord.lease(), newRecord.lease());
     updateLatest(key, newRecord, previous.hash());
@@ -114,7 +123,7 @@ final class KeyWriter {
   private void onKeyRemoved(byte[] key, StoredRecord liveRecord) {
     counters.liveKeyCount--;
     counters.liveBytes -= liveSize(key, liveRecord);
-    keyCounter.onKeyRemoved(key);
+    keyCounter.onKeyRemoved(key, liveRecord.valueSize());
     updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
 
@@ -198,10 +207,15 @@ final class KeyWriter {
         newRecord.modRevision(),
         newRecord.modSubRevision());
     counters.cumulativeHistoryBytes += HistoryEntry.logicalSize(key, newRecord, oldRecord);
+    RevisionMetadata entryMetadata = newRecord.modSubRevision() == 0 ? metadata : null;
+    if (entryMetadata != null) {
+      counters.revisionTimeMillis = entryMetadata.timeMillis();
+    }
     rows.put(
         ColumnFamily.HISTORY,
         KeyLayout.historyKey(newRecord.modRevision(), newRecord.modSubRevision()),
-        HistoryEntry.encode(counters.cumulativeHistoryBytes, key, newRecord, oldRecord));
+        HistoryEntry.encode(
+            counters.cumulativeHistoryBytes, entryMetadata, key, newRecord, oldRecord));
   }
 
   private static long liveSize(byte[] key, StoredRecord liveRecord) {

@@ -4,11 +4,15 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.HistoryGapException;
+import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -85,6 +89,27 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the number of live keys in `range` at `revision`; see [#at].
   public long count(KeyRange range, long revision) {
     return at(revision).count(range);
+  }
+
+  /// Returns the total length of the live keys in `range` and their uncompressed values, at the
+  /// current revision. Scans at most two blocks of keys (mvcc-N2).
+  public long liveBytes(KeyRange range) {
+    checkOpen();
+    CurrentKeySpace keys = currentKeys(CachePolicy.FILL);
+    return runReportingFailures(
+        () -> keys.counts().bytes(keys.view(), range.startBytes(), range.endBytes()));
+  }
+
+  /// Returns when, by whom and why `revision` was created. The result is empty for the initial
+  /// revision and for revisions restored from a backup. Throws [RevisionOutOfRangeException] if the
+  /// revision has been compacted or is in the future.
+  public Optional<RevisionMetadata> metadata(long revision) {
+    checkReadable(revision);
+    if (revision <= StateRecord.EMPTY.currentRevision()) {
+      return Optional.empty();
+    }
+    HistoryTable history = new HistoryTable(view());
+    return readChecked(revision, () -> Optional.ofNullable(history.entry(revision, 0).metadata()));
   }
 
   /// Streams a range in key order at a fixed revision; 0 or less selects the current revision. The

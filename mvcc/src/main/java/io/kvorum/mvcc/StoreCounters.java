@@ -15,6 +15,7 @@ final class StoreCounters {
   long compactedHistoryBytes;
   long liveHashSum;
   long lastDeleteRevision;
+  long revisionTimeMillis;
 
   StoreCounters(StateRecord state) {
     reset(state);
@@ -31,6 +32,7 @@ final class StoreCounters {
     compactedHistoryBytes = state.compactedHistoryBytes();
     liveHashSum = state.liveHashSum();
     lastDeleteRevision = state.lastDeleteRevision();
+    revisionTimeMillis = state.revisionTimeMillis();
   }
 
   StateRecord toRecord(long appliedIndex, long appliedTerm) {
@@ -51,6 +53,7 @@ final class StoreCounters {
         cumulativeHistoryBytes,
         compactedHistoryBytes,
         liveHashSum,
-        lastDeleteRevision);
+        lastDeleteRevision,
+        revisionTimeMillis);
   }
 }

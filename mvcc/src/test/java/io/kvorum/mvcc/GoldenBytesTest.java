@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.RecordEncoder;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.RevisionMetadata.Cause;
 import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateDbOptions;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// 7; delete a; put a=z.
 class GoldenBytesTest {
   private static final byte[] A = {'a'};
+  private static final long TIME = 1_800_000_000_000L;
   private static final byte[] ATTACHMENT = HexFormat.of().parseHex("41000000000000000761");
 
   @TempDir private Path directory;
@@ -95,7 +98,7 @@ class GoldenBytesTest {
       byte[] state = view.get(ColumnFamily.META, KeyLayout.stateKey());
       assertThat(hex(state))
           .isEqualTo(
-              "01"
+              "02"
                   + fixed64(5) // applied index
                   + fixed64(3) // applied term
                   + fixed64(5) // current revision
@@ -110,8 +113,43 @@ class GoldenBytesTest {
                           .hash(
                               A,
                               StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, A)))))
-                  + fixed64(4)); // latest delete
-      assertThat(hex(view.get(ColumnFamily.COUNT, new byte[0]))).isEqualTo("01");
+                  + fixed64(4) // latest delete
+                  + fixed64(0)); // revision time
+      assertThat(hex(view.get(ColumnFamily.COUNT, new byte[0]))).isEqualTo("0102");
+    }
+  }
+
+  @Test
+  void revisionWithMetadata_onlyFirstEntryHoldsIt() {
+    store.apply(
+        batch -> {
+          WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "bob", Cause.REQUEST));
+          txn.put(TestStore.bytes("b"), ByteString.EMPTY, 0);
+          txn.put(TestStore.bytes("c"), ByteString.EMPTY, 0);
+          txn.end();
+        });
+
+    try (SnapshotView view = closeAndView()) {
+      assertThat(entry(view, 3))
+          .isEqualTo("028301" + "80a0f1c2b13403626f62" + "01620701030000000101");
+      assertThat(hex(view.get(ColumnFamily.HISTORY, KeyLayout.historyKey(3, 1))))
+          .isEqualTo("00c401" + "01630701030100010101");
+      assertThat(hex(view.get(ColumnFamily.META, KeyLayout.stateKey()))).endsWith(fixed64(TIME));
+    }
+  }
+
+  @Test
+  void leaseExpiry_hasItsOwnCause() {
+    store.apply(
+        batch -> {
+          WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "", Cause.LEASE_EXPIRY));
+          txn.deleteRange(TestStore.single("a"), false);
+          txn.end();
+        });
+
+    try (SnapshotView view = closeAndView()) {
+      assertThat(entry(view, 3))
+          .isEqualTo("078401" + "80a0f1c2b13400" + "016106020300010002" + "0102000000010178");
     }
   }
 

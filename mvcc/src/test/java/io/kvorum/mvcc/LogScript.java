@@ -1,6 +1,8 @@
 package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.RevisionMetadata.Cause;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -10,6 +12,7 @@ import java.util.SplittableRandom;
 /// time.
 final class LogScript {
   private static final long[] LEASES = {7, -1, Long.MIN_VALUE, Long.MAX_VALUE};
+  private static final List<String> USERS = List.of("", "root", "zoë", "u".repeat(130));
 
   private final long seed;
   private final List<ByteString> keys;
@@ -86,6 +89,16 @@ final class LogScript {
       ops.add(op(random, used));
     }
     return new Entry.Txn(ops);
+  }
+
+  /// Returns the metadata proposed with an entry. The times are out of order, as if they came from
+  /// skewed clocks.
+  RevisionMetadata metadata(long index) {
+    SplittableRandom random = new SplittableRandom(seed * 31 + index);
+    return new RevisionMetadata(
+        1_800_000_000_000L + 10 * index + random.nextInt(100),
+        USERS.get(random.nextInt(USERS.size())),
+        Cause.values()[random.nextInt(Cause.values().length)]);
   }
 
   private Op op(SplittableRandom random, List<ByteString> used) {

@@ -7,6 +7,7 @@ import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.LogScript.Op;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateBatch;
@@ -77,16 +78,16 @@ final class ModelMember implements AutoCloseable {
   private List<List<Object>> apply(ApplyBatch batch, long last) {
     List<List<Object>> responses = new ArrayList<>();
     for (long index = store.appliedIndex() + 1; index <= last; index++) {
-      responses.add(apply(batch, script.entry(index)));
+      responses.add(apply(batch, script.entry(index), script.metadata(index)));
     }
     return responses;
   }
 
-  private List<Object> apply(ApplyBatch batch, Entry entry) {
+  private List<Object> apply(ApplyBatch batch, Entry entry, RevisionMetadata metadata) {
     List<Object> results = new ArrayList<>();
     switch (entry) {
-      case Entry.Txn(List<Op> ops) -> run(batch, ops, results);
-      case Entry.Revoke(long lease) -> revoke(batch, lease, results);
+      case Entry.Txn(List<Op> ops) -> run(batch, metadata, ops, results);
+      case Entry.Revoke(long lease) -> revoke(batch, metadata, lease, results);
       case Entry.Compact(boolean atNewestDelete, long back) ->
           results.add(
               batch.compact(
@@ -95,9 +96,10 @@ final class ModelMember implements AutoCloseable {
     return results;
   }
 
-  private void run(ApplyBatch batch, List<Op> ops, List<Object> results) {
+  private void run(
+      ApplyBatch batch, RevisionMetadata metadata, List<Op> ops, List<Object> results) {
     long currentRevision = batch.currentRevision();
-    WriteTxn txn = batch.beginWrite();
+    WriteTxn txn = batch.beginWrite(metadata);
     for (Op op : ops) {
       switch (op) {
         case Op.Put(ByteString key, ByteString value, long lease) ->
@@ -123,12 +125,13 @@ final class ModelMember implements AutoCloseable {
     }
   }
 
-  private static void revoke(ApplyBatch batch, long lease, List<Object> results) {
+  private static void revoke(
+      ApplyBatch batch, RevisionMetadata metadata, long lease, List<Object> results) {
     results.add(
         batch.attachedKeys(lease, null, Integer.MAX_VALUE).stream()
             .map(ByteString::copyFrom)
             .toList());
-    WriteTxn txn = batch.beginWrite();
+    WriteTxn txn = batch.beginWrite(metadata);
     txn.deleteAttachedKeys(lease);
     results.add(txn.end());
     batch.removeLease(lease);

@@ -95,7 +95,7 @@ final class ModelRun implements AutoCloseable {
     Entry entry = script.entry(index);
     operations += entry instanceof Entry.Txn(var ops) ? ops.size() : 1;
     long head = model.currentRevision();
-    List<Object> seen = model.apply(entry);
+    List<Object> seen = model.apply(entry, script.metadata(index));
     return new Expected(
         seen, model.currentRevision() > head ? model.eventsFrom(head + 1) : List.of());
   }
@@ -177,6 +177,9 @@ final class ModelRun implements AutoCloseable {
     try (ReadTxn txn = member.store().read()) {
       checkRange(txn, revision);
       checkRange(txn, random.nextInt(4) == 0 ? oldest : 0);
+      assertThat(txn.metadata(revision)).isEqualTo(model.metadata(revision));
+      KeyRange range = script.range(random);
+      assertThat(txn.liveBytes(range)).isEqualTo(model.liveBytes(range));
       if (random.nextInt(8) == 0) {
         checkRejections(txn, compacted);
         checkCursor(txn, revision);
@@ -307,6 +310,7 @@ final class ModelRun implements AutoCloseable {
       try (ReadTxn txn = member.store().read()) {
         RangeQuery query = RangeQuery.all(KeyRange.all());
         assertThat(txn.range(query, revision)).isEqualTo(model.read(query, revision));
+        assertThat(txn.metadata(revision)).isEqualTo(model.metadata(revision));
       }
     }
   }

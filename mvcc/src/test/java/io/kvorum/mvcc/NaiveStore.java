@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.LogScript.Op;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -28,6 +29,7 @@ final class NaiveStore {
 
   private final NavigableMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
   private final NavigableMap<Long, List<Event>> events = new TreeMap<>();
+  private final NavigableMap<Long, RevisionMetadata> metadata = new TreeMap<>();
   private long currentRevision = 1;
   private long compacted = -1;
   private long latestDelete;
@@ -55,6 +57,32 @@ final class NaiveStore {
           results.add(compact(atNewestDelete ? latestDelete : currentRevision - back));
     }
     return results;
+  }
+
+  /// Like [#apply(Entry)], but also records the metadata of the entry's revision, if it creates
+  /// one.
+  List<Object> apply(Entry entry, RevisionMetadata proposed) {
+    long before = currentRevision;
+    List<Object> results = apply(entry);
+    if (currentRevision > before) {
+      long previous = metadata.isEmpty() ? 0 : metadata.lastEntry().getValue().timeMillis();
+      metadata.put(
+          currentRevision,
+          new RevisionMetadata(
+              Math.max(previous, proposed.timeMillis()), proposed.user(), proposed.cause()));
+    }
+    return results;
+  }
+
+  Optional<RevisionMetadata> metadata(long revision) {
+    return Optional.ofNullable(metadata.get(revision));
+  }
+
+  long liveBytes(KeyRange range) {
+    return stateAt(currentRevision).values().stream()
+        .filter(kv -> range.contains(kv.key()))
+        .mapToLong(kv -> kv.key().size() + kv.value().size())
+        .sum();
   }
 
   private CompactResult compact(long revision) {

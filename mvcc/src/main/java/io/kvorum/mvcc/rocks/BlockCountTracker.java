@@ -6,9 +6,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Maintains the per-block key counts, in memory and in the `count` column family, as keys are
-/// created and deleted. Counts are written in the same batch as the keys (mvcc-N1). Confined to the
-/// `apply` thread.
+/// Maintains the per-block key counts and live bytes, in memory and in the `count` column family.
+/// They are written in the same batch as the keys (mvcc-N1). Confined to the `apply` thread.
 ///
 /// Splits and merges depend only on the sequence of creates and deletes, so all members have the
 /// same fence keys.
@@ -29,6 +28,7 @@ public final class BlockCountTracker implements KeyCounter {
   // hundreds of times in a row and only the final value needs to be written.
   private byte @Nullable [] dirtyFenceKey;
   private int dirtyCount;
+  private long dirtyBytes;
 
   /// Loads the counts visible to `batch`.
   public BlockCountTracker(StateBatch batch, int targetBlockKeys) {
@@ -47,12 +47,15 @@ public final class BlockCountTracker implements KeyCounter {
           chunks.add(current);
           current = BlockChunk.empty();
         }
-        current.insert(current.size(), rows.key(), parseCount(rows.value()));
+        byte[] value = rows.value();
+        ByteReader in = new ByteReader(value, 0, value.length);
+        current.insert(current.size(), rows.key(), in.readVarint31(), in.readVarint());
+        in.expectEnd();
         rows.next();
       }
     }
     if (current.size() == 0 && chunks.isEmpty()) {
-      current.insert(0, FIRST_FENCE_KEY, 0);
+      current.insert(0, FIRST_FENCE_KEY, 0, 0);
     }
     if (current.size() > 0) {
       chunks.add(current);
@@ -60,19 +63,12 @@ public final class BlockCountTracker implements KeyCounter {
     return chunks;
   }
 
-  private static int parseCount(byte[] value) {
-    ByteReader in = new ByteReader(value, 0, value.length);
-    int count = in.readVarint31();
-    in.expectEnd();
-    return count;
-  }
-
   @Override
-  public void onKeyCreated(byte[] key) {
+  public void onKeyCreated(byte[] key, int valueSize) {
     int chunk = findChunk(key);
     BlockChunk blocks = mutableChunk(chunk);
     int block = blocks.findBlock(key);
-    blocks.add(block, 1);
+    blocks.add(block, 1, key.length + valueSize);
     if (blocks.count(block) > 2 * targetBlockKeys) {
       split(chunk, block);
     } else {
@@ -81,11 +77,19 @@ public final class BlockCountTracker implements KeyCounter {
   }
 
   @Override
-  public void onKeyRemoved(byte[] key) {
+  public void onValueResized(byte[] key, int deltaBytes) {
+    BlockChunk blocks = mutableChunk(findChunk(key));
+    int block = blocks.findBlock(key);
+    blocks.add(block, 0, deltaBytes);
+    markDirty(blocks, block);
+  }
+
+  @Override
+  public void onKeyRemoved(byte[] key, int valueSize) {
     int chunk = findChunk(key);
     BlockChunk blocks = mutableChunk(chunk);
     int block = blocks.findBlock(key);
-    blocks.add(block, -1);
+    blocks.add(block, -1, -(key.length + valueSize));
     int left = blocks.count(block);
     Invariant.check(left >= 0, "negative block count: %d", left);
     if (left > targetBlockKeys / 2 || !mergeLeft(chunk, block)) {
@@ -93,13 +97,21 @@ public final class BlockCountTracker implements KeyCounter {
     }
   }
 
+  /// Splits a block at its median key, scanning only the left half.
   private void split(int chunk, int block) {
     BlockChunk blocks = mutableChunk(chunk);
-    int total = blocks.count(block);
-    int left = total / 2;
-    byte[] median = medianKey(blocks.fenceKey(block), nextFenceKey(chunk, block), left, total);
-    blocks.add(block, left - total);
-    blocks.insert(block + 1, median, total - left);
+    int leftCount = blocks.count(block) / 2;
+    int rightCount = blocks.count(block) - leftCount;
+    long rightBytes = blocks.bytes(block);
+    try (RowCursor rows =
+        batch.scan(ColumnFamily.LATEST, blocks.fenceKey(block), nextFenceKey(chunk, block))) {
+      for (int row = 0; row < leftCount && rows.isValid(); row++, rows.next()) {
+        rightBytes -= BlockCounts.liveBytes(rows);
+      }
+      Invariant.check(rows.isValid(), "block has fewer keys than its count");
+      blocks.add(block, -rightCount, -rightBytes);
+      blocks.insert(block + 1, rows.key(), rightCount, rightBytes);
+    }
     markDirty(blocks, block);
     markDirty(blocks, block + 1);
     if (blocks.size() > BlockChunk.MAX_BLOCKS) {
@@ -107,24 +119,6 @@ public final class BlockCountTracker implements KeyCounter {
       chunks.set(chunk, blocks.copyOfRange(0, half));
       chunks.add(chunk + 1, blocks.copyOfRange(half, blocks.size()));
     }
-  }
-
-  /// Returns the key at `position` in a block, which must contain exactly `total` keys.
-  private byte[] medianKey(byte[] fenceKey, byte @Nullable [] end, int position, int total) {
-    byte[] median = FIRST_FENCE_KEY;
-    int scanned = 0;
-    try (RowCursor rows = batch.scan(ColumnFamily.LATEST, fenceKey, end)) {
-      while (rows.isValid()) {
-        if (scanned == position) {
-          median = rows.key();
-        }
-        scanned++;
-        rows.next();
-      }
-    }
-    Invariant.check(
-        scanned == total, "block count mismatch: expected %d keys, found %d", total, scanned);
-    return median;
   }
 
   /// Merges a small block into its left neighbor, if there is one with enough capacity.
@@ -140,7 +134,7 @@ public final class BlockCountTracker implements KeyCounter {
       return false;
     }
     BlockChunk left = mutableChunk(leftChunk);
-    left.add(leftBlock, count);
+    left.add(leftBlock, count, blocks.bytes(block));
     markDirty(left, leftBlock);
     batch.remove(ColumnFamily.COUNT, blocks.fenceKey(block));
     blocks.remove(block);
@@ -157,19 +151,21 @@ public final class BlockCountTracker implements KeyCounter {
       dirtyFenceKey = fenceKey;
     }
     dirtyCount = blocks.count(block);
+    dirtyBytes = blocks.bytes(block);
   }
 
   /// Adds the buffered count to the batch. Must be called before the batch is written.
   public void flush() {
     if (dirtyFenceKey != null) {
-      batch.put(ColumnFamily.COUNT, dirtyFenceKey, encode(dirtyCount));
+      batch.put(ColumnFamily.COUNT, dirtyFenceKey, encode(dirtyCount, dirtyBytes));
       dirtyFenceKey = null;
     }
   }
 
-  static byte[] encode(int count) {
-    ByteWriter out = new ByteWriter(ByteWriter.varintSize(count));
+  static byte[] encode(int count, long bytes) {
+    ByteWriter out = new ByteWriter(ByteWriter.varintSize(count) + ByteWriter.varintSize(bytes));
     out.writeVarint(count);
+    out.writeVarint(bytes);
     return out.finish();
   }
 

@@ -4,7 +4,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The live key count of each block of the key space, for one published state (spec/mvcc.md §9).
+/// The live keys and bytes of each block of the key space, for one published state (spec/mvcc.md
+/// §9).
 ///
 /// An immutable two-level index of chunks and blocks. Counting a range sums whole chunks and blocks
 /// and scans at most two partial blocks.
@@ -22,6 +23,20 @@ public final class BlockCounts {
   /// Returns the number of live keys in `[from, end)`. `view` must reflect the same state as these
   /// counts (mvcc-N2).
   public long count(StateView view, byte[] from, byte @Nullable [] end) {
+    return sum(Unit.KEYS, view, from, end);
+  }
+
+  /// Like [#count], but returns the total length of the keys and their uncompressed values.
+  public long bytes(StateView view, byte[] from, byte @Nullable [] end) {
+    return sum(Unit.BYTES, view, from, end);
+  }
+
+  private enum Unit {
+    KEYS,
+    BYTES
+  }
+
+  private long sum(Unit unit, StateView view, byte[] from, byte @Nullable [] end) {
     if (!KeyLayout.isBefore(from, end)) {
       return 0;
     }
@@ -31,12 +46,12 @@ public final class BlockCounts {
     if (!Arrays.equals(chunks[chunk].fenceKey(block), from)) {
       byte[] next = nextFenceKey(chunk, block);
       if (next == null || !KeyLayout.isBefore(next, end)) {
-        return countByScan(view, from, end);
+        return countByScan(unit, view, from, end);
       }
-      count += countByScan(view, from, next);
+      count += countByScan(unit, view, from, next);
       block++;
     }
-    return count + countFromBlock(view, chunk, block, end);
+    return count + countFromBlock(unit, view, chunk, block, end);
   }
 
   /// Returns whether the blocks overlapping `[from, end)` contain at least `keys` live keys. Does
@@ -63,13 +78,13 @@ public final class BlockCounts {
   /// Counts from the start of a block to `end`. `startBlock` can be one past the last block of its
   /// chunk.
   private long countFromBlock(
-      StateView view, int startChunk, int startBlock, byte @Nullable [] end) {
+      Unit unit, StateView view, int startChunk, int startBlock, byte @Nullable [] end) {
     long count = 0;
     int block = startBlock;
     for (int chunk = startChunk; chunk < chunks.length; chunk++) {
       BlockChunk blocks = chunks[chunk];
       if (block == 0 && endsWithin(nextFenceKey(chunk, blocks.size() - 1), end)) {
-        count += blocks.sum();
+        count += unit == Unit.KEYS ? blocks.sum() : blocks.totalBytes();
         continue;
       }
       for (; block < blocks.size(); block++) {
@@ -77,9 +92,9 @@ public final class BlockCounts {
           return count;
         }
         if (!endsWithin(nextFenceKey(chunk, block), end)) {
-          return count + countByScan(view, blocks.fenceKey(block), end);
+          return count + countByScan(unit, view, blocks.fenceKey(block), end);
         }
-        count += blocks.count(block);
+        count += unit == Unit.KEYS ? blocks.count(block) : blocks.bytes(block);
       }
       block = 0;
     }
@@ -112,14 +127,19 @@ public final class BlockCounts {
     return high;
   }
 
-  private static long countByScan(StateView view, byte[] from, byte @Nullable [] end) {
+  private static long countByScan(Unit unit, StateView view, byte[] from, byte @Nullable [] end) {
     long count = 0;
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, from, end)) {
       while (rows.isValid()) {
-        count++;
+        count += unit == Unit.KEYS ? 1 : liveBytes(rows);
         rows.next();
       }
     }
     return count;
+  }
+
+  /// Returns what the current row of the `latest` column family adds to its block's bytes.
+  static long liveBytes(RowCursor latest) {
+    return (long) latest.key().length + StoredRecord.parse(latest.value()).valueSize();
   }
 }

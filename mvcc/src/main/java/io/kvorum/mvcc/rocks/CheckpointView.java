@@ -50,7 +50,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     CheckpointView view;
     try {
-      StateDb.checkColumnFamilies(directory);
+      StateDb.checkFormat(directory);
       RocksDB db =
           RocksDB.openReadOnly(config.options(), directory.toString(), config.families(), handles);
       view = new CheckpointView(config, db, handles);

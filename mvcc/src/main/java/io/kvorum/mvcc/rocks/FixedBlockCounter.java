@@ -11,6 +11,7 @@ public final class FixedBlockCounter implements KeyCounter {
 
   private final byte[][] fenceKeys;
   private final int[] counts;
+  private final long[] bytes;
 
   /// @param startKeys the start key of every block but the first
   public FixedBlockCounter(NavigableSet<byte[]> startKeys) {
@@ -19,16 +20,26 @@ public final class FixedBlockCounter implements KeyCounter {
     sortedKeys.addAll(startKeys);
     this.fenceKeys = sortedKeys.toArray(byte[][]::new);
     this.counts = new int[fenceKeys.length];
+    this.bytes = new long[fenceKeys.length];
   }
 
   @Override
-  public void onKeyCreated(byte[] key) {
-    counts[findBlock(key)]++;
+  public void onKeyCreated(byte[] key, int valueSize) {
+    int block = findBlock(key);
+    counts[block]++;
+    bytes[block] += key.length + valueSize;
   }
 
   @Override
-  public void onKeyRemoved(byte[] key) {
-    counts[findBlock(key)]--;
+  public void onValueResized(byte[] key, int deltaBytes) {
+    bytes[findBlock(key)] += deltaBytes;
+  }
+
+  @Override
+  public void onKeyRemoved(byte[] key, int valueSize) {
+    int block = findBlock(key);
+    counts[block]--;
+    bytes[block] -= key.length + valueSize;
   }
 
   private int findBlock(byte[] key) {
@@ -39,7 +50,10 @@ public final class FixedBlockCounter implements KeyCounter {
   /// Writes the count rows, which [BlockCountTracker] maintains from then on.
   public void writeTo(WritableView rows) {
     for (int block = 0; block < fenceKeys.length; block++) {
-      rows.put(ColumnFamily.COUNT, fenceKeys[block], BlockCountTracker.encode(counts[block]));
+      rows.put(
+          ColumnFamily.COUNT,
+          fenceKeys[block],
+          BlockCountTracker.encode(counts[block], bytes[block]));
     }
   }
 }

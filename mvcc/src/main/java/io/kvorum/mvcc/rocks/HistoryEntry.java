@@ -1,5 +1,8 @@
 package io.kvorum.mvcc.rocks;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.mvcc.rocks.RevisionMetadata.Cause;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -8,13 +11,19 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | field | encoding | |
 /// |---|---|---|
-/// | flags | 1 B | bit 0: old present; bit 1 (value by reference) is reserved and rejected |
+/// | flags | 1 B | bit 0: old present; bits 1–2: the cause, or 0 if there is no metadata |
 /// | cum | varint | cumulative history size through this entry (spec/mvcc.md §8) |
+/// | metadata | varint time, varint length, user | only if there is a cause |
 /// | key | varint length, bytes | |
 /// | new | varint length, record | tombstone = DELETE, live = PUT |
 /// | old | remaining bytes; only if bit 0 is set | live record or tombstone |
 public final class HistoryEntry {
   private static final int OLD_PRESENT = 1;
+  private static final int CAUSE_MASK = 3 << 1;
+  private static final int CAUSE_REQUEST = 1 << 1;
+  private static final int CAUSE_INTERNAL = 2 << 1;
+  private static final int CAUSE_LEASE_EXPIRY = 3 << 1;
+  private static final byte[] NO_USER = {};
 
   /// The fixed overhead charged per history entry and per live key (spec/mvcc.md §8). Part of the
   /// format.
@@ -23,6 +32,7 @@ public final class HistoryEntry {
   private final long mainRevision;
   private final int subRevision;
   private final long cumulativeSize;
+  private final @Nullable RevisionMetadata metadata;
   private final byte[] key;
   private final StoredRecord newRecord;
   private final @Nullable StoredRecord oldRecord;
@@ -32,11 +42,13 @@ public final class HistoryEntry {
     this.subRevision = KeyLayout.parseSubRevision(rowKey);
     ByteReader in = new ByteReader(value, 0, value.length);
     int flags = in.readUnsignedByte();
-    if ((flags & ~OLD_PRESENT) != 0) {
+    boolean hasMetadata = (flags & CAUSE_MASK) != 0;
+    if ((flags & ~(OLD_PRESENT | CAUSE_MASK)) != 0 || (hasMetadata && subRevision != 0)) {
       throw StorageException.corruption(
           "history entry %d.%d has invalid flags %02x", mainRevision, subRevision, flags);
     }
     this.cumulativeSize = in.readVarint();
+    this.metadata = hasMetadata ? parseMetadata(in, value, flags) : null;
     int keySize = in.readVarint31();
     int keyOffset = in.skip(keySize);
     this.key = Arrays.copyOfRange(value, keyOffset, keyOffset + keySize);
@@ -48,12 +60,25 @@ public final class HistoryEntry {
           "history entry %d.%d does not match record revision %d.%d",
           mainRevision, subRevision, newRecord.modRevision(), newRecord.modSubRevision());
     }
-    if (flags == OLD_PRESENT) {
+    if ((flags & OLD_PRESENT) != 0) {
       this.oldRecord = StoredRecord.parse(value, in.position(), in.end());
     } else {
       in.expectEnd();
       this.oldRecord = null;
     }
+  }
+
+  private static RevisionMetadata parseMetadata(ByteReader in, byte[] value, int flags) {
+    long timeMillis = in.readVarint();
+    int userSize = in.readVarint31();
+    return new RevisionMetadata(
+        timeMillis,
+        new String(value, in.skip(userSize), userSize, UTF_8),
+        switch (flags & CAUSE_MASK) {
+          case CAUSE_REQUEST -> Cause.REQUEST;
+          case CAUSE_INTERNAL -> Cause.INTERNAL;
+          default -> Cause.LEASE_EXPIRY;
+        });
   }
 
   public static HistoryEntry parse(byte[] rowKey, byte[] value) {
@@ -62,18 +87,33 @@ public final class HistoryEntry {
 
   /// Encodes an entry. `cumulativeSize` must already include the size of this entry.
   public static byte[] encode(
-      long cumulativeSize, byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
+      long cumulativeSize,
+      @Nullable RevisionMetadata metadata,
+      byte[] key,
+      StoredRecord newRecord,
+      @Nullable StoredRecord oldRecord) {
+    byte[] user = metadata == null ? NO_USER : metadata.user().getBytes(UTF_8);
     int size =
         1
             + ByteWriter.varintSize(cumulativeSize)
+            + (metadata == null
+                ? 0
+                : ByteWriter.varintSize(metadata.timeMillis())
+                    + ByteWriter.varintSize(user.length)
+                    + user.length)
             + ByteWriter.varintSize(key.length)
             + key.length
             + ByteWriter.varintSize(newRecord.encodedSize())
             + newRecord.encodedSize()
             + (oldRecord == null ? 0 : oldRecord.encodedSize());
     ByteWriter out = new ByteWriter(size);
-    out.writeByte(oldRecord == null ? 0 : OLD_PRESENT);
+    out.writeByte((oldRecord == null ? 0 : OLD_PRESENT) | metadataFlags(metadata));
     out.writeVarint(cumulativeSize);
+    if (metadata != null) {
+      out.writeVarint(metadata.timeMillis());
+      out.writeVarint(user.length);
+      out.writeBytes(user, 0, user.length);
+    }
     out.writeVarint(key.length);
     out.writeBytes(key, 0, key.length);
     out.writeVarint(newRecord.encodedSize());
@@ -84,9 +124,20 @@ public final class HistoryEntry {
     return out.finish();
   }
 
+  private static int metadataFlags(@Nullable RevisionMetadata metadata) {
+    if (metadata == null) {
+      return 0;
+    }
+    return switch (metadata.cause()) {
+      case REQUEST -> CAUSE_REQUEST;
+      case INTERNAL -> CAUSE_INTERNAL;
+      case LEASE_EXPIRY -> CAUSE_LEASE_EXPIRY;
+    };
+  }
+
   /// Re-encodes this entry without the replaced record.
   public byte[] encodeWithoutOldRecord() {
-    return encode(cumulativeSize, key, newRecord, null);
+    return encode(cumulativeSize, metadata, key, newRecord, null);
   }
 
   /// Returns an entry's contribution to the history size (spec/mvcc.md §8), based on logical rather
@@ -109,6 +160,12 @@ public final class HistoryEntry {
 
   public long cumulativeSize() {
     return cumulativeSize;
+  }
+
+  /// Returns the revision's metadata, or `null` if this is not the revision's first entry or the
+  /// revision was restored from a backup.
+  public @Nullable RevisionMetadata metadata() {
+    return metadata;
   }
 
   /// Returns the user key, which must not be modified.

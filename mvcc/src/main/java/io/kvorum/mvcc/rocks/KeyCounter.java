@@ -1,9 +1,11 @@
 package io.kvorum.mvcc.rocks;
 
-/// Notified of each key added to or removed from the `latest` column family, in the order of the
-/// changes.
+/// Notified of each key added to, resized in or removed from the `latest` column family, in the
+/// order of the changes.
 public interface KeyCounter {
-  void onKeyCreated(byte[] key);
+  void onKeyCreated(byte[] key, int valueSize);
 
-  void onKeyRemoved(byte[] key);
+  void onValueResized(byte[] key, int deltaBytes);
+
+  void onKeyRemoved(byte[] key, int valueSize);
 }

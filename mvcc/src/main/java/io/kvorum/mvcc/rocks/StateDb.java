@@ -23,7 +23,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
@@ -131,7 +134,7 @@ public final class StateDb implements AutoCloseable {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     RocksDB db;
     try {
-      checkColumnFamilies(directory);
+      checkFormat(directory);
       db = RocksDB.open(config.options(), directory.toString(), config.families(), handles);
     } catch (RocksDBException e) {
       config.close();
@@ -140,52 +143,68 @@ public final class StateDb implements AutoCloseable {
       config.close();
       throw e;
     }
-    StateDb stateDb = new StateDb(db, config, handles, failureLatch);
-    try {
-      stateDb.checkFormatVersion(directory);
-    } catch (RuntimeException e) {
-      stateDb.close();
-      throw e;
-    }
-    return stateDb;
+    return new StateDb(db, config, handles, failureLatch);
   }
 
-  /// Rejects a database with unknown column families, created by a newer version. RocksDB would
-  /// also reject it, but with a less helpful message.
-  static void checkColumnFamilies(Path directory) throws RocksDBException {
+  /// Rejects a database of another format. Opens it read-only, because a regular open rewrites the
+  /// manifest and creates missing column families, after which the version that wrote the database
+  /// could no longer read it.
+  static void checkFormat(Path directory) throws RocksDBException {
     if (!Files.exists(directory.resolve(CURRENT))) {
       return;
+    }
+    List<String> families;
+    try (Options options = new Options()) {
+      families =
+          RocksDB.listColumnFamilies(options, directory.toString()).stream()
+              .map(name -> new String(name, StandardCharsets.UTF_8))
+              .toList();
+    }
+    byte[] state = families.contains(ColumnFamily.META.dbName()) ? readState(directory) : null;
+    if (state != null) {
+      checkState(directory, state);
     }
     List<String> knownFamilies = new ArrayList<>();
     knownFamilies.add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8));
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
       knownFamilies.add(columnFamily.dbName());
     }
-    try (Options options = new Options()) {
-      for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
-        String family = new String(name, StandardCharsets.UTF_8);
-        if (!knownFamilies.contains(family)) {
-          throw new StoreOpenException(
-              Reason.NEWER_FORMAT, directory + " contains unknown column family " + family);
-        }
+    for (String family : families) {
+      if (!knownFamilies.contains(family)) {
+        throw new StoreOpenException(
+            Reason.NEWER_FORMAT, directory + " contains unknown column family " + family);
       }
     }
   }
 
-  private void checkFormatVersion(Path directory) {
-    byte[] state = get(ColumnFamily.META, KeyLayout.stateKey());
-    if (state == null) {
-      return;
+  private static byte @Nullable [] readState(Path directory) throws RocksDBException {
+    byte[] meta = ColumnFamily.META.dbName().getBytes(StandardCharsets.UTF_8);
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    try (DBOptions options = new DBOptions();
+        ColumnFamilyOptions familyOptions = new ColumnFamilyOptions();
+        RocksDB db =
+            RocksDB.openReadOnly(
+                options,
+                directory.toString(),
+                List.of(
+                    new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions),
+                    new ColumnFamilyDescriptor(meta, familyOptions)),
+                handles)) {
+      return db.get(handles.getLast(), KeyLayout.stateKey()); // closing `db` closes the handles
     }
+  }
+
+  private static void checkState(Path directory, byte[] state) {
     int format = state.length == 0 ? 0 : state[0] & 0xff;
+    String mismatch =
+        "%s has format %d, this version reads format %d"
+            .formatted(directory, format, StateRecord.FORMAT_VERSION);
     if (format > StateRecord.FORMAT_VERSION) {
+      throw new StoreOpenException(Reason.NEWER_FORMAT, mismatch);
+    }
+    if (format > 0 && format < StateRecord.FORMAT_VERSION) {
       throw new StoreOpenException(
-          Reason.NEWER_FORMAT,
-          directory
-              + " has format "
-              + format
-              + ", this version reads formats up to "
-              + StateRecord.FORMAT_VERSION);
+          Reason.OLDER_FORMAT, mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY);
     }
     try {
       StateRecord.parse(state);

@@ -11,6 +11,7 @@ package io.kvorum.mvcc.rocks;
 /// @param compactedHistoryBytes the portion of that total removed by compaction
 /// @param liveHashSum the sum of all live record hashes, modulo 2^64 (mvcc-H3)
 /// @param lastDeleteRevision the main revision of the latest delete, or 0 if there is none
+/// @param revisionTimeMillis the time of the latest revision that has one, or 0 (mvcc-T1)
 public record StateRecord(
     long appliedIndex,
     long appliedTerm,
@@ -22,17 +23,18 @@ public record StateRecord(
     long cumulativeHistoryBytes,
     long compactedHistoryBytes,
     long liveHashSum,
-    long lastDeleteRevision) {
+    long lastDeleteRevision,
+    long revisionTimeMillis) {
   /// The state of a store that has not applied anything yet.
-  public static final StateRecord EMPTY = new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0);
+  public static final StateRecord EMPTY = new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0);
 
-  static final int FORMAT_VERSION = 1;
+  static final int FORMAT_VERSION = 2;
 
   /// The amount by which [HistoryEntry#ROW_OVERHEAD_BYTES] exceeds etcd's minimum overhead of 48
   /// bytes per key-value.
   private static final int EXCESS_OVERHEAD_BYTES = HistoryEntry.ROW_OVERHEAD_BYTES - 48;
 
-  private static final int FIELD_COUNT = 11;
+  private static final int FIELD_COUNT = 12;
 
   static StateRecord parse(byte[] bytes) {
     ByteReader in = new ByteReader(bytes, 0, bytes.length);
@@ -42,6 +44,7 @@ public record StateRecord(
     }
     StateRecord state =
         new StateRecord(
+            in.readFixed64(),
             in.readFixed64(),
             in.readFixed64(),
             in.readFixed64(),
@@ -71,6 +74,7 @@ public record StateRecord(
     out.writeFixed64(compactedHistoryBytes);
     out.writeFixed64(liveHashSum);
     out.writeFixed64(lastDeleteRevision);
+    out.writeFixed64(revisionTimeMillis);
     return out.finish();
   }
 

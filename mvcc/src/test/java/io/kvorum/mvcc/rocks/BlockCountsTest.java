@@ -2,12 +2,14 @@ package io.kvorum.mvcc.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,13 +19,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// Compares the block counters with a set of keys (spec/mvcc.md §9, §12 case 29).
 class BlockCountsTest {
   private static final int TARGET = 4;
-  private static final byte[] ANY = {1};
 
   @TempDir private Path directory;
   private StateDb db;
   private StateBatch batch;
   private BlockCountTracker tracker;
-  private final TreeSet<String> model = new TreeSet<>();
+  private final TreeMap<String, Integer> model = new TreeMap<>(); // value sizes
+  private int puts;
 
   @BeforeEach
   void open() {
@@ -139,28 +141,37 @@ class BlockCountsTest {
       change(text(i), true);
     }
     commit();
-    TreeSet<String> before = new TreeSet<>(model);
+    TreeMap<String, Integer> before = new TreeMap<>(model);
     for (int i = 0; i < 100; i += 3) {
       change(text(i), false);
     }
     batch.rollback();
     tracker.revert();
     model.clear();
-    model.addAll(before);
+    model.putAll(before);
 
     check(tracker.current(), text(10), text(90));
     change(text(1), false);
     check(tracker.current(), "", null);
   }
 
-  private void change(String key, boolean create) {
+  /// Puts or deletes a key. The value's size differs from one put to the next.
+  private void change(String key, boolean isPut) {
     byte[] bytes = bytes(key);
-    if (create && model.add(key)) {
-      batch.put(ColumnFamily.LATEST, bytes, ANY);
-      tracker.onKeyCreated(bytes);
-    } else if (!create && model.remove(key)) {
+    if (isPut) {
+      int size = puts++ % 23;
+      ByteString value = ByteString.copyFrom(new byte[size]);
+      StoredRecord record = RecordEncoder.forRevision(2, 0, -1).encodePut(null, value, 0);
+      batch.put(ColumnFamily.LATEST, bytes, record.bytes());
+      Integer oldSize = model.put(key, size);
+      if (oldSize == null) {
+        tracker.onKeyCreated(bytes, size);
+      } else {
+        tracker.onValueResized(bytes, size - oldSize);
+      }
+    } else if (model.containsKey(key)) {
       batch.remove(ColumnFamily.LATEST, bytes);
-      tracker.onKeyRemoved(bytes);
+      tracker.onKeyRemoved(bytes, model.remove(key));
     }
   }
 
@@ -171,7 +182,7 @@ class BlockCountsTest {
   }
 
   private void wipe() {
-    for (String key : List.copyOf(model)) {
+    for (String key : List.copyOf(model.keySet())) {
       change(key, false);
     }
     commit();
@@ -182,13 +193,17 @@ class BlockCountsTest {
   }
 
   private void check(BlockCounts counts, String from, @Nullable String end) {
-    long expected = 0;
-    for (String key : model.tailSet(from)) {
-      expected += end == null || key.compareTo(end) < 0 ? 1 : 0;
+    long keys = 0;
+    long bytes = 0;
+    for (Map.Entry<String, Integer> entry : model.tailMap(from).entrySet()) {
+      if (end == null || entry.getKey().compareTo(end) < 0) {
+        keys++;
+        bytes += entry.getKey().length() + entry.getValue();
+      }
     }
-    assertThat(counts.count(batch, bytes(from), end == null ? null : bytes(end)))
-        .as("[%s, %s)", from, end)
-        .isEqualTo(expected);
+    byte[] endKey = end == null ? null : bytes(end);
+    assertThat(counts.count(batch, bytes(from), endKey)).as("[%s, %s)", from, end).isEqualTo(keys);
+    assertThat(counts.bytes(batch, bytes(from), endKey)).as("[%s, %s)", from, end).isEqualTo(bytes);
   }
 
   private List<String> rows() {

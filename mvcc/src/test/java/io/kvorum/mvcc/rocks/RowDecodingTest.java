@@ -39,7 +39,9 @@ class RowDecodingTest {
 
   @Test
   void entry_truncatedAtEveryByte_isCorruptOrHasAShorterOldValue() {
-    byte[] entry = parseHex("01860101611105030001000202000000000000000779790102000000010178");
+    byte[] entry =
+        parseHex(
+            "03860180a0f1c2b13403626f6201611105030001000202000000000000000779790102000000010178");
     byte[] key = KeyLayout.historyKey(3, 0);
 
     for (int size = 0; size < entry.length; size++) {
@@ -72,8 +74,13 @@ class RowDecodingTest {
     assertCorrupt(() -> StoredRecord.parse(parseHex("0002000000010178")));
     assertCorrupt(() -> StoredRecord.parse(parseHex("0302000000010178")));
     assertCorrupt(() -> StoredRecord.parse(parseHex("060400020003")));
-    assertCorrupt(() -> HistoryEntry.parse(KEY, parseHex("02420161080105000000010178")));
-    assertCorrupt(() -> StateRecord.parse(parseHex("02")));
+    assertCorrupt(() -> HistoryEntry.parse(KEY, parseHex("08420161080105000000010178")));
+    // Metadata in an entry that is not the first of its revision.
+    assertCorrupt(
+        () ->
+            HistoryEntry.parse(
+                KeyLayout.historyKey(5, 1), parseHex("024207000161080105010001010178")));
+    assertCorrupt(() -> StateRecord.parse(parseHex("03")));
   }
 
   @Test

@@ -3,18 +3,22 @@ package io.kvorum.mvcc.rocks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
@@ -35,7 +39,7 @@ class StateDbTest {
   @Test
   void newerStateFormat_opened_isRejectedAndUntouched() throws RocksDBException {
     byte[] newer = StateRecord.EMPTY.encode();
-    newer[0] = 2;
+    newer[0] = StateRecord.FORMAT_VERSION + 1;
     writeState(newer);
 
     assertUnusable("db", Reason.NEWER_FORMAT);
@@ -43,8 +47,44 @@ class StateDbTest {
   }
 
   @Test
+  void olderFormatWithFewerColumnFamilies_opened_isRejectedAndUntouched() throws Exception {
+    try (StateDb db = open("other");
+        DBOptions options =
+            new DBOptions().setCreateIfMissing(true).setCreateMissingColumnFamilies(true);
+        ColumnFamilyOptions familyOptions = new ColumnFamilyOptions()) {
+      List<ColumnFamilyDescriptor> families =
+          Stream.of("default", "meta")
+              .map(name -> new ColumnFamilyDescriptor(KeyLayout.metaKey(name), familyOptions))
+              .toList();
+      List<ColumnFamilyHandle> handles = new ArrayList<>();
+      Path older = temporary.resolve("db");
+      try (RocksDB rocks = RocksDB.open(options, older.toString(), families, handles)) {
+        rocks.put(handles.getLast(), KeyLayout.stateKey(), new byte[] {1});
+      }
+      Map<Path, ByteString> before = contents(older);
+
+      assertUnusable("db", Reason.OLDER_FORMAT);
+      assertThatThrownBy(() -> db.openSibling(older)).hasMessageContaining("snapshot restore");
+      assertThatThrownBy(() -> CheckpointView.open(older, temporary))
+          .hasMessageContaining("has format 1");
+
+      assertThat(contents(older)).isEqualTo(before);
+    }
+  }
+
+  private static Map<Path, ByteString> contents(Path directory) throws IOException {
+    Map<Path, ByteString> contents = new TreeMap<>();
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.toList()) {
+        contents.put(file, ByteString.copyFrom(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
+  }
+
+  @Test
   void stateTruncated_opened_isUnreadable() throws RocksDBException {
-    writeState(new byte[] {1, 0, 0});
+    writeState(new byte[] {StateRecord.FORMAT_VERSION, 0, 0});
 
     assertUnusable("db", Reason.UNREADABLE);
   }
