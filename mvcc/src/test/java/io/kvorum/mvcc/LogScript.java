@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 final class LogScript {
   private static final long[] LEASES = {7, -1, Long.MIN_VALUE, Long.MAX_VALUE};
   private static final List<String> USERS = List.of("", "root", "zoë", "u".repeat(130));
+  private static final List<Cause> CAUSES = List.of(Cause.values());
 
   private final long seed;
   private final List<ByteString> keys;
@@ -98,7 +99,7 @@ final class LogScript {
     return new RevisionMetadata(
         1_800_000_000_000L + 10 * index + random.nextInt(100),
         USERS.get(random.nextInt(USERS.size())),
-        Cause.values()[random.nextInt(Cause.values().length)]);
+        CAUSES.get(random.nextInt(CAUSES.size())));
   }
 
   private Op op(SplittableRandom random, List<ByteString> used) {
