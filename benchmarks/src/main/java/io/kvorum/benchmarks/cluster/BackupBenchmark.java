@@ -34,7 +34,7 @@ public final class BackupBenchmark {
   private static final int PUTS_PER_TXN = 100;
   private static final int PUTS_PER_SECOND = 2_000;
   private static final Duration SETTLE_TIME = Duration.ofSeconds(10);
-  private static final ValueGenerator VALUES = new ValueGenerator(256);
+  private static final ValueGenerator VALUES = ValueGenerator.random(256);
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=8589934592");
 
   private static final List<String> COLUMNS =

@@ -16,7 +16,7 @@ import java.util.List;
 /// restarted after it is populated.
 public final class MemberJoinBenchmark {
   private static final int PUTS_PER_TXN = 32;
-  private static final ValueGenerator VALUES = new ValueGenerator(256);
+  private static final ValueGenerator VALUES = ValueGenerator.random(256);
 
   /// By default, etcd retains much more of the log and would send that instead of a snapshot.
   private static final List<String> ETCD_FLAGS = List.of("--snapshot-count=10000");

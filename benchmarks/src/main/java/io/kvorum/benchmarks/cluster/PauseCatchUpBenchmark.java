@@ -16,7 +16,7 @@ import java.util.List;
 /// with default settings.
 public final class PauseCatchUpBenchmark {
   private static final BenchmarkKeys KEYS = BenchmarkKeys.of(100_000);
-  private static final ValueGenerator VALUES = new ValueGenerator(256);
+  private static final ValueGenerator VALUES = ValueGenerator.random(256);
 
   private PauseCatchUpBenchmark() {}
 

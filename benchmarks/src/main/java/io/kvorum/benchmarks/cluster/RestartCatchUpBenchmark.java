@@ -15,7 +15,7 @@ import java.util.List;
 /// full log retention, and etcd. The data directories are reset before each round.
 public final class RestartCatchUpBenchmark {
   private static final BenchmarkKeys KEYS = BenchmarkKeys.of(100_000);
-  private static final ValueGenerator VALUES = new ValueGenerator(256);
+  private static final ValueGenerator VALUES = ValueGenerator.random(256);
 
   private RestartCatchUpBenchmark() {}
 

@@ -3,8 +3,6 @@ package io.kvorum.benchmarks.compare;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.RunInfo;
-import io.kvorum.benchmarks.load.BenchmarkKeys;
-import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
@@ -32,7 +30,6 @@ import picocli.CommandLine.Option;
     description = "Compares Kvorum with etcd, case by case, and writes tables and a plot.",
     sortOptions = false)
 public final class Compare implements Callable<Integer> {
-  private static final int PUTS_PER_TXN = 100; // etcd's default limit is 128
 
   @Option(
       names = "--members",
@@ -41,7 +38,10 @@ public final class Compare implements Callable<Integer> {
   private int members;
 
   /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
-  private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=8589934592"));
+  private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=34359738368"));
+
+  @Option(names = "--loads", description = "measure the pods, large, bulk and small loads")
+  private boolean loads;
 
   @Option(names = "--cold", description = "measure the first 30 s after a cold start")
   private boolean cold;
@@ -72,13 +72,15 @@ public final class Compare implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
-      description = "measurement time per round in seconds (5; 3 with --neighbors)")
+      description =
+          "measurement time per round in seconds (5; 10 with --loads, 3 with --neighbors)")
   private @Nullable Integer seconds;
 
   @Option(
       names = "--warm-up",
       description =
-          "warm-up time per server in seconds" + " (20; 15 with --values, 1 with --neighbors)")
+          "warm-up time per server in seconds"
+              + " (20; 5 with --loads, 15 with --values, 1 with --neighbors)")
   private @Nullable Integer warmUpSeconds;
 
   @Option(
@@ -98,6 +100,7 @@ public final class Compare implements Callable<Integer> {
   private enum Suite {
     ONE_MEMBER("--members 1", "compare-1"),
     THREE_MEMBERS("--members 3", "compare-3"),
+    LOADS("--loads", "compare-loads"),
     COLD("--cold", "cold"),
     TLS("--tls", "compare-tls"),
     AUTH("--auth", "compare-auth"),
@@ -153,12 +156,20 @@ public final class Compare implements Callable<Integer> {
   private Suite suite() {
     List<Suite> selected = new ArrayList<>();
     Map.of(
-            Suite.THREE_MEMBERS, members == 3,
-            Suite.COLD, cold,
-            Suite.TLS, tls,
-            Suite.AUTH, auth,
-            Suite.NEIGHBORS, neighbors,
-            Suite.VALUES, values)
+            Suite.THREE_MEMBERS,
+            members == 3,
+            Suite.LOADS,
+            loads,
+            Suite.COLD,
+            cold,
+            Suite.TLS,
+            tls,
+            Suite.AUTH,
+            auth,
+            Suite.NEIGHBORS,
+            neighbors,
+            Suite.VALUES,
+            values)
         .forEach(
             (suite, isSet) -> {
               if (isSet) {
@@ -168,7 +179,7 @@ public final class Compare implements Callable<Integer> {
     if (selected.size() > 1 || (members != 1 && members != 3)) {
       throw new CommandLine.ParameterException(
           new CommandLine(this),
-          "--members must be 1 or 3; --cold, --tls, --auth, --neighbors and --values"
+          "--members must be 1 or 3; --loads, --cold, --tls, --auth, --neighbors and --values"
               + " are mutually exclusive and require 1 member");
     }
     return selected.isEmpty() ? Suite.ONE_MEMBER : selected.getFirst();
@@ -177,6 +188,7 @@ public final class Compare implements Callable<Integer> {
   private List<Stage> stages(Suite suite, Path directory) throws IOException {
     return switch (suite) {
       case ONE_MEMBER, THREE_MEMBERS -> Stage.forClusterSize(members);
+      case LOADS -> Stage.referenceLoads();
       case COLD -> Stage.coldStart();
       case AUTH -> Stage.auth();
       case NEIGHBORS -> Stage.noisyNeighbors();
@@ -203,11 +215,11 @@ public final class Compare implements Callable<Integer> {
   }
 
   private int seconds() {
-    return requireNonNullElse(seconds, neighbors ? 3 : 5);
+    return requireNonNullElse(seconds, neighbors ? 3 : loads ? 10 : 5);
   }
 
   private int warmUpSeconds() {
-    return requireNonNullElse(warmUpSeconds, neighbors ? 1 : values ? 15 : 20);
+    return requireNonNullElse(warmUpSeconds, neighbors ? 1 : loads ? 5 : values ? 15 : 20);
   }
 
   private void run(Stage stage, List<BenchmarkCase> cases, Path directory, Comparison comparison)
@@ -227,10 +239,7 @@ public final class Compare implements Callable<Integer> {
         }
         Cluster cluster = builder.start();
         clusters.put(kind, cluster);
-        if (stage.preloadedKeys() > 0) {
-          new BulkWriter(kind.name(), cluster.leader().endpoint(), stage.values())
-              .write(BenchmarkKeys.of(stage.preloadedKeys()), stage.preloadedKeys(), PUTS_PER_TXN);
-        }
+        stage.preload().writeTo(cluster.leader().endpoint());
       }
       // A new process is still JIT-compiling after one warm-up period, so the first warm-up is
       // twice as long.

@@ -82,7 +82,7 @@ record LoadCase(
   @Override
   public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    return run(cluster, Duration.ZERO, duration).timeline();
+    return run(plan(cluster).withDurations(Duration.ZERO, duration)).timeline();
   }
 
   @Override
@@ -91,7 +91,10 @@ record LoadCase(
     if (connectionSecurity.token().isEmpty()) { // compaction requires root
       MaintenanceOps.compact(cluster.leader());
     }
-    LoadResult result = run(cluster, SETTLE_TIME, duration);
+    return metrics(run(plan(cluster).withDurations(SETTLE_TIME, duration)));
+  }
+
+  static Map<BenchmarkMetric, Double> metrics(LoadResult result) {
     Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
     metrics.put(BenchmarkMetric.THROUGHPUT, result.operationsPerSecond());
     metrics.put(BenchmarkMetric.EVENTS, result.unitsPerSecond());
@@ -102,17 +105,17 @@ record LoadCase(
     return metrics;
   }
 
-  private LoadResult run(Cluster cluster, Duration warmUpTime, Duration duration)
-      throws IOException, InterruptedException {
+  LoadPlan plan(Cluster cluster) throws IOException {
     List<Long> serverPids = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       serverPids.add(member.pid());
     }
-    LoadPlan plan =
-        LoadPlan.closedLoop(endpoints(cluster), connections, inFlight)
-            .withSecurity(connectionSecurity)
-            .withDurations(warmUpTime, duration)
-            .withServerPids(serverPids);
+    return LoadPlan.closedLoop(endpoints(cluster), connections, inFlight)
+        .withSecurity(connectionSecurity)
+        .withServerPids(serverPids);
+  }
+
+  LoadResult run(LoadPlan plan) throws IOException, InterruptedException {
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       LoadResult result = generator.run(workload);
       if (result.total().failed() > 0) {

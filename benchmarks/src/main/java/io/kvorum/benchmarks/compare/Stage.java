@@ -2,6 +2,7 @@ package io.kvorum.benchmarks.compare;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.kvorum.benchmarks.load.BenchmarkKeys;
+import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.CompareAndPutWorkload;
 import io.kvorum.benchmarks.load.FanOutWorkload;
 import io.kvorum.benchmarks.load.GreedyClient;
@@ -11,7 +12,9 @@ import io.kvorum.benchmarks.load.KubernetesWorkload;
 import io.kvorum.benchmarks.load.PutWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload.AccessPattern;
+import io.kvorum.benchmarks.load.ReferenceLoad;
 import io.kvorum.benchmarks.load.ValueGenerator;
+import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.CertificateFiles;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -22,17 +25,64 @@ import java.util.Optional;
 
 /// A group of cases that share servers. Each stage starts fresh servers.
 ///
-/// @param preloadedKeys the number of keys written before the first case
+/// @param preload writes the keys that the first case expects
 /// @param commandPrefix a command prefix for the servers, for example to pin them to specific
 ///   cores; can be empty
-record Stage(
-    String name, int preloadedKeys, List<String> commandPrefix, List<BenchmarkCase> cases) {
-  private static final ValueGenerator VALUES = new ValueGenerator(256);
+record Stage(String name, Preload preload, List<String> commandPrefix, List<BenchmarkCase> cases) {
+  private static final ValueGenerator VALUES = ValueGenerator.random(256);
   private static final BenchmarkKeys SMALL_KEYSPACE = BenchmarkKeys.of(10_000);
   private static final BenchmarkKeys MILLION_KEYS = BenchmarkKeys.of(1_000_000);
 
+  /// Populates a server.
+  @FunctionalInterface
+  interface Preload {
+    void writeTo(String endpoint) throws IOException, InterruptedException;
+  }
+
   private Stage(String name, int preloadedKeys, List<BenchmarkCase> cases) {
-    this(name, preloadedKeys, List.of(), cases);
+    this(
+        name,
+        endpoint -> {
+          if (preloadedKeys > 0) {
+            new BulkWriter("fill", endpoint, VALUES).fill(BenchmarkKeys.of(preloadedKeys));
+          }
+        },
+        List.of(),
+        cases);
+  }
+
+  /// The reference loads, each at a fixed rate and then at full speed.
+  static List<Stage> referenceLoads() {
+    return List.of(
+        referenceLoad(ReferenceLoad.PODS, 0.6, costs(1.5, 0.6, 0.7, 0.6)),
+        referenceLoad(ReferenceLoad.LARGE, 1, costs(1, 1, 1, 0.3)),
+        referenceLoad(ReferenceLoad.BULK, 0.8, costs(1.5, 0.6, 1.5, 0.4)),
+        referenceLoad(ReferenceLoad.SMALL, 0.9, costs(1.8, 0.5, 0.9, 1.5)));
+  }
+
+  private static Stage referenceLoad(ReferenceLoad load, double directoryLimit, Threshold[] costs) {
+    int connections = ReferenceLoad.CONNECTIONS;
+    Workload workload = load.workload(connections * load.inFlight());
+    Threshold size = new Threshold(BenchmarkMetric.DIRECTORY, directoryLimit);
+    return new Stage(
+        load.label(),
+        load::preload,
+        List.of(),
+        List.of(
+            new DirectorySizeCase(
+                new LoadCase(load.label(), workload, connections, load.inFlight(), size),
+                load.moderateRate()),
+            new WriteCostCase(
+                new LoadCase(load.label(), workload, connections, load.inFlight(), costs))));
+  }
+
+  private static Threshold[] costs(double throughput, double cpu, double writes, double memory) {
+    return new Threshold[] {
+      new Threshold(BenchmarkMetric.THROUGHPUT, throughput, 3),
+      new Threshold(BenchmarkMetric.CPU, cpu, 0.33),
+      new Threshold(BenchmarkMetric.DEVICE_WRITES, writes),
+      new Threshold(BenchmarkMetric.PEAK_RESIDENT, memory)
+    };
   }
 
   /// Cold-start cases, on all cores and on one.
@@ -59,7 +109,7 @@ record Stage(
                     new Threshold(BenchmarkMetric.SECOND_20, 1, 2)))),
         new Stage(
             "cold, one core",
-            0,
+            _ -> {},
             List.of("taskset", "-c", "0"),
             List.of(
                 new ColdStartCase(
@@ -139,7 +189,7 @@ record Stage(
                     new Threshold(BenchmarkMetric.CPU, 0.55, 0.4)),
                 new LoadCase(
                     "put 16×16 of 8 KiB",
-                    new PutWorkload(SMALL_KEYSPACE, new ValueGenerator(8192)),
+                    new PutWorkload(SMALL_KEYSPACE, ValueGenerator.random(8192)),
                     16,
                     16,
                     new Threshold(BenchmarkMetric.THROUGHPUT, 1, 1.8),
@@ -151,10 +201,6 @@ record Stage(
     return members == 1
         ? List.of(writes(), reads(), watches(), kubernetes(), millionKeys())
         : List.of(cluster());
-  }
-
-  ValueGenerator values() {
-    return VALUES;
   }
 
   private static Stage writes() {
@@ -174,7 +220,7 @@ record Stage(
             new LoadCase("put 1×1", puts, 1, 1, new Threshold(BenchmarkMetric.P50, 1, 0.7)),
             new LoadCase(
                 "compare-and-put txn 16×16",
-                new CompareAndPutWorkload(SMALL_KEYSPACE, VALUES),
+                new CompareAndPutWorkload(SMALL_KEYSPACE, VALUES, 16 * 16),
                 16,
                 16,
                 new Threshold(BenchmarkMetric.THROUGHPUT, 2.5, 4))));

@@ -9,6 +9,10 @@ record Threshold(BenchmarkMetric metric, double limit, double goal, double milli
     this(metric, limit, goal, Double.NaN);
   }
 
+  Threshold(BenchmarkMetric metric, double limit) {
+    this(metric, limit, Double.NaN);
+  }
+
   static Threshold atMost(BenchmarkMetric latency, double millis) {
     return new Threshold(latency, Double.NaN, Double.NaN, millis);
   }

@@ -28,8 +28,12 @@ public final class Bench {
   private Bench() {}
 
   public static void main(String[] arguments) {
+    CommandLine bench = new CommandLine(new Bench());
+    for (ReferenceLoad load : ReferenceLoad.values()) {
+      bench.addSubcommand(load.label(), ReferenceLoadCommand.of(load));
+    }
     System.exit(
-        new CommandLine(new Bench())
+        bench
             .setExecutionExceptionHandler((failure, command, _) -> reportError(failure, command))
             .execute(arguments));
   }

@@ -37,6 +37,11 @@ public record BenchmarkKeys(String prefix, int count) {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
+  /// The inverse of [#key].
+  long number(ByteString key) {
+    return Long.parseLong(key.substring(prefix.length()).toStringUtf8());
+  }
+
   public ByteString first() {
     return key(0);
   }

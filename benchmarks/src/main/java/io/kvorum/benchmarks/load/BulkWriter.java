@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// progress.
 public final class BulkWriter {
   private static final int CONNECTIONS = 4;
+  private static final int MAX_PUTS_PER_TXN = 100;
+  private static final int TXN_BYTES = 256 << 10;
   private static final long LARGE_PRIME = 2_654_435_761L;
   private static final int MAX_IN_FLIGHT_PUTS = 1024;
   private static final Executor RETRY_EXECUTOR =
@@ -36,7 +38,7 @@ public final class BulkWriter {
   private final String label;
   private final String endpoint;
   private final ValueGenerator valueGenerator;
-  private final SplittableRandom random = new SplittableRandom(20);
+  private final SplittableRandom random = new SplittableRandom();
   private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT_PUTS);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
@@ -56,6 +58,12 @@ public final class BulkWriter {
   public BulkWriter withScatteredOrder() {
     stride = LARGE_PRIME;
     return this;
+  }
+
+  /// Writes every key once, in transactions that stay within etcd's default limits.
+  public void fill(BenchmarkKeys keys) throws IOException, InterruptedException {
+    int valueSize = Math.max(1, valueGenerator.next(random).size());
+    write(keys, keys.count(), Math.clamp(TXN_BYTES / valueSize, 1, MAX_PUTS_PER_TXN));
   }
 
   /// Cycles through the keys until `puts` values are written, `putsPerTxn` per transaction, and

@@ -12,7 +12,7 @@ final class CompareAndPutCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new CompareAndPutWorkload(keyOptions.keys(), keyOptions.values());
+    return new CompareAndPutWorkload(keyOptions.keys(), keyOptions.values(), workers());
   }
 
   @Override

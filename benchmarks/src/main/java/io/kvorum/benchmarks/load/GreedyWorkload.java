@@ -47,7 +47,7 @@ public enum GreedyWorkload {
   Workload workload() {
     return switch (this) {
       case LARGE_RANGES -> repeat(KVGrpc.getRangeMethod(), range(KEYS_IN_28_MB).build());
-      case PUTS -> new PutWorkload(WRITE_KEYS, new ValueGenerator(256));
+      case PUTS -> new PutWorkload(WRITE_KEYS, ValueGenerator.random(256));
       case READ_TXN -> repeat(KVGrpc.getTxnMethod(), compares().build());
       case WRITE_TXN ->
           repeat(

@@ -21,6 +21,6 @@ final class KeyOptions {
   }
 
   ValueGenerator values() {
-    return new ValueGenerator(valueSize);
+    return ValueGenerator.random(valueSize);
   }
 }

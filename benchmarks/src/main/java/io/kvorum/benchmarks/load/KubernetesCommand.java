@@ -32,7 +32,7 @@ final class KubernetesCommand extends LoadCommand {
 
   @Override
   Workload workload() {
-    return new KubernetesWorkload(new ValueGenerator(valueSize), objects, pageSize);
+    return new KubernetesWorkload(ValueGenerator.random(valueSize), objects, pageSize);
   }
 
   @Override

@@ -10,7 +10,6 @@ import picocli.CommandLine.Option;
 
 /// Base class for workload commands, with the common options for endpoints, concurrency and output.
 abstract class LoadCommand implements Callable<Integer> {
-  private static final int PUTS_PER_TXN = 100; // etcd's default limit is 128
 
   @Option(
       names = "--endpoints",
@@ -114,7 +113,15 @@ abstract class LoadCommand implements Callable<Integer> {
   /// Writes every key once.
   final void preload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator)
       throws IOException, InterruptedException {
-    new BulkWriter("fill", endpoints.getFirst(), valueGenerator)
-        .write(benchmarkKeys, benchmarkKeys.count(), PUTS_PER_TXN);
+    new BulkWriter("fill", endpoint(), valueGenerator).fill(benchmarkKeys);
+  }
+
+  /// The endpoint for setup requests.
+  final String endpoint() {
+    return endpoints.getFirst();
+  }
+
+  final int workers() {
+    return connections * inFlight;
   }
 }

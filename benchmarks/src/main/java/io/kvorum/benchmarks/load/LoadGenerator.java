@@ -130,7 +130,7 @@ public final class LoadGenerator implements AutoCloseable {
   }
 
   private List<RequestSlot> createSlots(Workload workload, CountDownLatch finished) {
-    SplittableRandom random = new SplittableRandom(plan.slots());
+    SplittableRandom random = new SplittableRandom(); // a seed would repeat values between runs
     List<RequestSlot> slots = new ArrayList<>();
     for (int i = 0; i < plan.slots(); i++) {
       Connection connection = connections.get(i % connections.size());

@@ -1,9 +1,11 @@
 package io.kvorum.benchmarks.load;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
+import io.kvorum.proto.etcd.RangeResponse;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,6 +60,15 @@ final class RawResponses {
   /// Returns a descriptor whose responses are received in full but never copied to the heap.
   static <ReqT> MethodDescriptor<ReqT, byte[]> discarding(MethodDescriptor<ReqT, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), DISCARD).build();
+  }
+
+  /// Parses a whole range response.
+  static RangeResponse parseRange(byte[] response) {
+    try {
+      return RangeResponse.parseFrom(response);
+    } catch (InvalidProtocolBufferException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /// Returns the revision in the response header, or 0 if it is missing.

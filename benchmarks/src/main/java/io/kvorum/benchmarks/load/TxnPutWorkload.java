@@ -24,15 +24,26 @@ public record TxnPutWorkload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGe
 
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    return callback ->
-        connection.call(
-            TXN, request(random), callback::onFailure, _ -> callback.onSuccess("txn-put", puts));
+    return newWorker(connection, random, benchmarkKeys.count());
   }
 
-  private TxnRequest request(SplittableRandom random) {
-    int first = random.nextInt(benchmarkKeys.count() - puts + 1);
+  /// Returns a workload that ignores the key count and picks from so many keys that all are new.
+  Workload withNewKeys() {
+    return (connection, _, random) -> newWorker(connection, random, Long.MAX_VALUE);
+  }
+
+  private LoadWorker newWorker(Connection connection, SplittableRandom random, long keyCount) {
+    return callback ->
+        connection.call(
+            TXN,
+            request(random.nextLong(keyCount - puts + 1), random),
+            callback::onFailure,
+            _ -> callback.onSuccess("txn-put", puts));
+  }
+
+  private TxnRequest request(long first, SplittableRandom random) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (int i = first; i < first + puts; i++) {
+    for (long i = first; i < first + puts; i++) {
       txn.addSuccess(
           RequestOp.newBuilder()
               .setRequestPut(

@@ -2,24 +2,29 @@ package io.kvorum.benchmarks.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 
-/// Generates random, incompressible values of a fixed size as zero-copy slices of one block.
-public final class ValueGenerator {
-  private static final int OFFSET_COUNT = 1 << 20;
+/// Generates values. Every value is new, so that a server gains nothing from deduplication.
+/// Thread-safe.
+@FunctionalInterface
+public interface ValueGenerator {
+  ByteString next(SplittableRandom random);
 
-  private final ByteString block;
-  private final int size;
-
-  public ValueGenerator(int size) {
-    byte[] bytes = new byte[OFFSET_COUNT + size];
-    new SplittableRandom(20).nextBytes(bytes);
-    this.block = UnsafeByteOperations.unsafeWrap(bytes);
-    this.size = size;
+  /// Returns a generator of incompressible values.
+  static ValueGenerator random(int size) {
+    return random -> {
+      // Several times faster than SplittableRandom.nextBytes, which stores one byte at a time.
+      ByteBuffer value = ByteBuffer.allocate(size + Long.BYTES);
+      for (int offset = 0; offset < size; offset += Long.BYTES) {
+        value.putLong(offset, random.nextLong());
+      }
+      return UnsafeByteOperations.unsafeWrap(value.array(), 0, size);
+    };
   }
 
-  public ByteString next(SplittableRandom random) {
-    int start = random.nextInt(OFFSET_COUNT);
-    return block.substring(start, start + size);
+  /// Returns a generator of values that resemble Kubernetes objects.
+  static ValueGenerator objects(int size) {
+    return new ObjectGenerator(size, size);
   }
 }

@@ -24,7 +24,7 @@ import java.util.concurrent.Executor;
 /// against. Not thread-safe.
 final class SingleMemberFixture implements AutoCloseable {
   static final BenchmarkKeys SMALL_KEYSPACE = BenchmarkKeys.of(10_000);
-  static final ValueGenerator VALUES = new ValueGenerator(256);
+  static final ValueGenerator VALUES = ValueGenerator.random(256);
 
   static final Executor THREAD_PER_TASK = task -> Thread.ofPlatform().daemon().start(task);
 

@@ -16,7 +16,7 @@ class LatencyProbeIT {
     try (ServerProcess server = ServerProcess.kvorum(directory);
         LatencyProbe probe =
             new LatencyProbe(server.endpoint(), ConnectionSecurity.PLAINTEXT, KEYS)) {
-      new BulkWriter("fill", server.endpoint(), new ValueGenerator(256))
+      new BulkWriter("fill", server.endpoint(), ValueGenerator.random(256))
           .write(KEYS, KEYS.count(), 50);
       LatencyProbe.Result healthy = probe.run(20, Duration.ofMillis(200));
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class WorkloadsIT {
   private static final BenchmarkKeys KEYS = BenchmarkKeys.of(1_000);
-  private static final ValueGenerator VALUES = new ValueGenerator(256);
+  private static final ValueGenerator VALUES = ValueGenerator.random(256);
 
   private static ServerProcess server;
 
@@ -43,8 +43,10 @@ class WorkloadsIT {
         Arguments.of("page", new RangeWorkload(KEYS, AccessPattern.PAGE, 100, false), 1),
         Arguments.of("range", new RangeWorkload(KEYS, AccessPattern.STREAM, 700, false), 700),
         Arguments.of("txn-put", new TxnPutWorkload(KEYS, VALUES, 10), 10),
+        Arguments.of("txn-put", ReferenceLoad.BULK.workload(8), 120),
+        Arguments.of("compare-and-put", ReferenceLoad.PODS.workload(8), 0),
         Arguments.of("txn-write", new TxnMixedWorkload(KEYS, VALUES, 0.5), 1),
-        Arguments.of("compare-and-put", new CompareAndPutWorkload(KEYS, VALUES), 0),
+        Arguments.of("compare-and-put", new CompareAndPutWorkload(KEYS, VALUES, 8), 0),
         Arguments.of("event", new FanOutWorkload(KEYS, VALUES, 100, 7), 100),
         Arguments.of("unsynced watch", new UnsyncedWatchWorkload(KEYS, 2, 1_000), 1_000),
         Arguments.of("keep-alive", new KeepAliveWorkload(Duration.ofMinutes(1)), 1),
@@ -65,7 +67,7 @@ class WorkloadsIT {
     }
 
     assertThat(result.total().failures()).isEmpty();
-    assertThat(result.total().latencies()).containsKey(kind);
+    assertThat(result.total().latencies()).containsKey(kind).doesNotContainKey("conflict");
     assertThat(result.total().units()).isGreaterThanOrEqualTo(units * result.total().operations());
   }
 }

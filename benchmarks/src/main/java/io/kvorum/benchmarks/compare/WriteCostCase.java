@@ -1,0 +1,70 @@
+package io.kvorum.benchmarks.compare;
+
+import io.kvorum.benchmarks.DiskUsage;
+import io.kvorum.benchmarks.load.LoadResult;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
+import io.kvorum.benchmarks.load.ProcessUsage;
+import io.kvorum.e2e.cluster.Cluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/// Runs a load against one member at full speed and measures its whole cost. CPU time and device
+/// writes are counted until the member is idle again, so work that it defers is included.
+record WriteCostCase(LoadCase load) implements BenchmarkCase {
+  private static final Duration IDLE_WINDOW = Duration.ofMillis(500);
+  private static final double IDLE_CPU_SECONDS = 0.025;
+  private static final int MAX_IDLE_WINDOWS = 120;
+
+  @Override
+  public String name() {
+    return load.name();
+  }
+
+  @Override
+  public List<Threshold> thresholds() {
+    return load.thresholds();
+  }
+
+  @Override
+  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
+      throws IOException, InterruptedException {
+    var _ = load.warmUp(cluster, duration);
+    awaitIdle(cluster.leader().pid());
+    return List.of(); // not a cold start
+  }
+
+  @Override
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
+      throws IOException, InterruptedException {
+    long pid = cluster.leader().pid();
+    Path data = cluster.leader().dataDirectory();
+    long bytesBefore = DiskUsage.deviceBytesWritten(data);
+    double cpuBefore = ProcessUsage.of(pid).cpuSeconds();
+
+    LoadResult result = load.run(load.plan(cluster).withDurations(Duration.ZERO, duration));
+    awaitIdle(pid);
+
+    ProcessUsage usage = ProcessUsage.of(pid).minusCpuSeconds(cpuBefore);
+    long bytes = DiskUsage.deviceBytesWritten(data) - bytesBefore;
+    long operations = result.total().operations();
+    Map<BenchmarkMetric, Double> metrics = LoadCase.metrics(result);
+    metrics.put(BenchmarkMetric.CPU, usage.cpuSeconds() * 1e6 / operations);
+    metrics.put(BenchmarkMetric.DEVICE_WRITES, bytes / 1024.0 / operations);
+    metrics.put(BenchmarkMetric.PEAK_RESIDENT, usage.peakBytes() / 1048576.0);
+    return metrics;
+  }
+
+  static void awaitIdle(long pid) throws IOException, InterruptedException {
+    for (int window = 0; window < MAX_IDLE_WINDOWS; window++) {
+      double before = ProcessUsage.of(pid).cpuSeconds();
+      Thread.sleep(IDLE_WINDOW);
+      if (ProcessUsage.of(pid).cpuSeconds() - before < IDLE_CPU_SECONDS) {
+        return;
+      }
+    }
+    throw new IOException("process " + pid + " is still busy a minute after the load ended");
+  }
+}
