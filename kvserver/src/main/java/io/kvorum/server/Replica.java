@@ -41,6 +41,7 @@ import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.peer.PeerService;
 import io.kvorum.server.tls.PeerTls;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -110,7 +111,8 @@ final class Replica implements ServingState {
             ProposalLimits.of(consensus.electionTimeout()).withSizes(config.requests().sizes()),
             new ProposalRouter(),
             new ApplyBacklog(),
-            nanoClock);
+            nanoClock,
+            InstantSource.system());
     this.applier =
         lifecycle.add(
             new Applier(

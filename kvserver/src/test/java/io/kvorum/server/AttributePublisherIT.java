@@ -15,6 +15,7 @@ import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +48,8 @@ class AttributePublisherIT {
                 ProposalLimits.of(Duration.ofSeconds(1)),
                 (_, _, _) -> false,
                 new ApplyBacklog(),
-                new ManualClock()),
+                new ManualClock(),
+                InstantSource.system()),
             () -> EMPTY,
             this::schedule);
   }

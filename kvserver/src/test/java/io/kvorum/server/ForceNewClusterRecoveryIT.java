@@ -125,7 +125,7 @@ class ForceNewClusterRecoveryIT {
   private static Entry entry(long index, EntryKind kind, LogCommand.Builder command) {
     ProposalId id = new ProposalId(new ProposalId.Proposer(LEADER, 1), index);
     return new Entry(
-        new EntryId(2, index), kind, CommandCodec.encode(Principal.MEMBER, command, id));
+        new EntryId(2, index), kind, CommandCodec.encode(Principal.MEMBER, command, id, 0));
   }
 
   private void append(HardState state, Entry... entries) throws Exception {

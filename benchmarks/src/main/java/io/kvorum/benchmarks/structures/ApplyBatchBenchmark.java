@@ -73,7 +73,10 @@ public class ApplyBatchBenchmark {
 
   private ByteString encode(LogCommand.Builder command) {
     return CommandCodec.encode(
-        Principal.ANONYMOUS, command, new ProposalId(LEADER, 1L + puts.size()));
+        Principal.ANONYMOUS,
+        command,
+        new ProposalId(LEADER, 1L + puts.size()),
+        System.currentTimeMillis());
   }
 
   /// Builds a transaction whose compare always succeeds for an existing key, so that it can be

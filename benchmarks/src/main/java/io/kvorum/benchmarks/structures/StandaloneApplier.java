@@ -19,6 +19,7 @@ import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -49,7 +50,8 @@ final class StandaloneApplier implements AutoCloseable {
             ProposalLimits.of(ELECTION_TIMEOUT),
             (_, _, _) -> false,
             new ApplyBacklog(),
-            System::nanoTime);
+            System::nanoTime,
+            InstantSource.system());
     ApplyLimits limits = ApplyLimits.of(ELECTION_TIMEOUT, REQUEST_TIMEOUT);
     applier =
         new Applier(

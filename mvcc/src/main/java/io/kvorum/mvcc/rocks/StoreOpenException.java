@@ -4,7 +4,7 @@ package io.kvorum.mvcc.rocks;
 public final class StoreOpenException extends RuntimeException {
   /// What an operator can do about data in an older format.
   public static final String OLDER_FORMAT_REMEDY =
-      "take a backup with the version that wrote it (kvorum ctl snapshot save), and restore the"
+      "take a backup with the version that wrote it (kvorum snapshot save), and restore the"
           + " backup with this version (kvorum snapshot restore)";
 
   /// The failure category, as relevant to an operator.

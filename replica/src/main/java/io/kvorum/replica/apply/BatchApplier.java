@@ -196,9 +196,9 @@ public final class BatchApplier {
       ProposalId id = ProposalId.of(command);
       ResponseMode responseMode =
           proposalTracker.isPending(id) ? ResponseMode.AWAITED : ResponseMode.DISCARDED;
-      ApplyContext applyContext = new ApplyContext(batch, entry.id(), responseMode, clock);
+      ApplyContext applyContext = new ApplyContext(batch, entry.id(), command, responseMode, clock);
       long startNanos = clock.getAsLong();
-      ApplyResult result = stateMachine.execute(command, applyContext);
+      ApplyResult result = stateMachine.execute(applyContext);
       recorder.recordExecution(command, result, clock.getAsLong() - startNanos);
       if (applyContext.isAwaited()) {
         completions.add(new Completion(id, result));

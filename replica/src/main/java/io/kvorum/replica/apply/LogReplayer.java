@@ -7,6 +7,7 @@ import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyContext.ResponseMode;
 import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.time.Duration;
 import java.util.List;
 
@@ -27,9 +28,9 @@ public final class LogReplayer {
     for (Entry entry : entries) {
       ApplyBatch batch = store.newBatch();
       if (!entry.payload().isEmpty()) {
+        LogCommand command = CommandCodec.decode(entry.payload());
         stateMachine.execute(
-            CommandCodec.decode(entry.payload()),
-            new ApplyContext(batch, entry.id(), ResponseMode.DISCARDED, () -> 0));
+            new ApplyContext(batch, entry.id(), command, ResponseMode.DISCARDED, () -> 0));
       }
       batch.commit(entry.index(), entry.id().term());
     }

@@ -56,7 +56,8 @@ final class StateMachine {
     return new ClusterState(alarms.alarms(), members.membership(), members.version());
   }
 
-  ApplyResult execute(LogCommand command, ApplyContext applyContext) {
+  ApplyResult execute(ApplyContext applyContext) {
+    LogCommand command = applyContext.command();
     Optional<Rejection> rejection = alarms.check(command);
     if (rejection.isEmpty()) {
       rejection = auth.authorize(command, applyContext.batch());

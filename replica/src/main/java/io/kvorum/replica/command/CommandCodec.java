@@ -15,11 +15,11 @@ import java.io.IOException;
 /// Encodes and decodes commands as log entry payloads.
 ///
 /// Payloads are validated before they are proposed and checksummed in the log, so one that fails to
-/// decode must have been written by a newer or buggy build. Skipping it would cause the member to
-/// diverge, so the member must stop.
+/// decode must have been written by an incompatible or buggy build. Skipping it would cause the
+/// member to diverge, so the member must stop.
 public final class CommandCodec {
   /// The only format version that this build reads and writes.
-  public static final int VERSION = 1;
+  public static final int VERSION = 2;
 
   /// The protobuf recursion limit. Each nested transaction uses three levels. Valid requests stay
   /// well below this limit, which is in turn well below what the stack can handle.
@@ -27,8 +27,9 @@ public final class CommandCodec {
 
   private CommandCodec() {}
 
-  /// Stamps the command with the format version, proposal ID and principal, and encodes it.
-  public static ByteString encode(Principal principal, LogCommand.Builder command, ProposalId id) {
+  /// Stamps the command with the format version, proposal ID, principal and time, and encodes it.
+  public static ByteString encode(
+      Principal principal, LogCommand.Builder command, ProposalId id, long timeMillis) {
     Invariant.check(command.getCommandCase() != CommandCase.COMMAND_NOT_SET, "command is not set");
     switch (principal) {
       case Principal.Anonymous anonymous -> command.clearPrincipal();
@@ -42,32 +43,36 @@ public final class CommandCodec {
         .setMemberId(id.proposer().member().value())
         .setBootEpoch(id.proposer().bootEpoch())
         .setSequence(id.sequence())
+        .setTimeMillis(timeMillis)
         .build()
         .toByteString();
   }
 
-  /// Returns the encoded size of the format version and proposal ID.
-  public static int headerSize(ProposalId id) {
+  /// Returns the encoded size of the format version, proposal ID and time.
+  public static int headerSize(ProposalId id, long timeMillis) {
     return CodedOutputStream.computeUInt32Size(LogCommand.VERSION_FIELD_NUMBER, VERSION)
         + CodedOutputStream.computeUInt64Size(
             LogCommand.MEMBER_ID_FIELD_NUMBER, id.proposer().member().value())
         + CodedOutputStream.computeUInt64Size(
             LogCommand.BOOT_EPOCH_FIELD_NUMBER, id.proposer().bootEpoch())
-        + CodedOutputStream.computeUInt64Size(LogCommand.SEQUENCE_FIELD_NUMBER, id.sequence());
+        + CodedOutputStream.computeUInt64Size(LogCommand.SEQUENCE_FIELD_NUMBER, id.sequence())
+        + (timeMillis == 0
+            ? 0
+            : CodedOutputStream.computeUInt64Size(LogCommand.TIME_MILLIS_FIELD_NUMBER, timeMillis));
   }
 
   /// Decodes an entry payload.
   ///
-  /// @throws IncompatibleVersionException if it was written by a newer build
+  /// @throws IncompatibleVersionException if it has another format
   /// @throws InvariantViolationException if it is corrupt
   public static LogCommand decode(ByteString payload) {
     LogCommand command = parse(payload);
-    if (command.getVersion() > VERSION) {
+    Invariant.check(command.getVersion() > 0, "log command has no format");
+    if (command.getVersion() != VERSION) {
       throw new IncompatibleVersionException(
           "log command has format %d, but this build supports %d"
               .formatted(command.getVersion(), VERSION));
     }
-    Invariant.check(command.getVersion() == VERSION, "log command has an unknown format");
     return command;
   }
 

@@ -78,7 +78,7 @@ final class ForceNewCluster {
         new ProposalId(new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch()), 1);
     ByteString payload =
         CommandCodec.encode(
-            Principal.MEMBER, LogCommand.newBuilder().setMemberChange(change), proposal);
+            Principal.MEMBER, LogCommand.newBuilder().setMemberChange(change), proposal, 0);
     return new Persist(
         1,
         Optional.of(

@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogIdentity;
 import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.membership.MemberId;
@@ -20,7 +21,7 @@ import java.util.zip.CRC32C;
 /// The contents of the `identity` file, which ties a data directory to a member.
 ///
 /// ```
-/// format=1
+/// format=2
 /// cluster-id=<hex>
 /// member-id=<hex>
 /// store-uuid=<uuid>
@@ -29,7 +30,7 @@ import java.util.zip.CRC32C;
 /// ```
 public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State state) {
   public static final String FILE_NAME = "identity";
-  static final int FORMAT = 1;
+  static final int FORMAT = 2;
 
   private static final String CORRUPT_SUFFIX = " is corrupt; remove this member and add it again";
 
@@ -60,7 +61,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
 
   /// Reads the file, or returns empty if it does not exist.
   ///
-  /// @throws DataDirectoryException if it is corrupt or has a newer format
+  /// @throws DataDirectoryException if it is corrupt or has another format
   public static Optional<StoreIdentity> read(Path file) throws IOException, DataDirectoryException {
     if (!Files.exists(file)) {
       return Optional.empty();
@@ -94,8 +95,10 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     }
     String format = firstLine.substring("format=".length());
     if (!format.equals(Integer.toString(FORMAT))) {
+      String mismatch =
+          "data directory has format " + format + ", this version reads format " + FORMAT;
       throw new DataDirectoryException(
-          "data directory has format " + format + ", this version reads format " + FORMAT);
+          format.equals("1") ? mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY : mismatch);
     }
   }
 

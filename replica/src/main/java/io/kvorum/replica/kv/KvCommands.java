@@ -34,7 +34,7 @@ public final class KvCommands {
   }
 
   public ApplyResult put(PutRequest request, ApplyContext applyContext) {
-    WriteTxn txn = applyContext.batch().beginWrite();
+    WriteTxn txn = applyContext.beginWrite();
     Optional<Rejection> rejection = check(request, txn);
     if (rejection.isPresent()) {
       txn.end();
@@ -46,7 +46,7 @@ public final class KvCommands {
   }
 
   public ApplyResult deleteRange(DeleteRangeRequest request, ApplyContext applyContext) {
-    WriteTxn txn = applyContext.batch().beginWrite();
+    WriteTxn txn = applyContext.beginWrite();
     CommandReads reads = new CommandReads(txn, applyContext.responseMode());
     DeleteRangeResponse.Builder response = deleteRange(request, txn, reads);
     return new ApplyResult.Applied(response.build(), txn.end(), reads.deferredReads());

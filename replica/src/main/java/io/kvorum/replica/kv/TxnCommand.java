@@ -41,7 +41,7 @@ public final class TxnCommand {
   public ApplyResult execute(TxnRequest request, ApplyContext applyContext) {
     ApplyBatch batch = applyContext.batch();
     long startRevision = batch.currentRevision();
-    WriteTxn txn = batch.beginWrite();
+    WriteTxn txn = applyContext.beginWrite();
     TxnPath path =
         TxnPath.select(
             request, new TxnCompareEvaluator(request, txn::get, txn::cursor, batch::yieldNow));

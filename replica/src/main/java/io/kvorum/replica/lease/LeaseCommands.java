@@ -160,7 +160,7 @@ public final class LeaseCommands {
   /// keys still exist.
   private static long deleteKeys(LeaseId id, ApplyContext applyContext) {
     applyContext.batch().yieldNow();
-    WriteTxn txn = applyContext.batch().beginWrite();
+    WriteTxn txn = applyContext.beginWrite();
     txn.deleteAttachedKeys(id.value());
     return txn.end();
   }

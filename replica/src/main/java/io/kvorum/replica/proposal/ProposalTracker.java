@@ -13,6 +13,7 @@ import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.proto.command.LogCommand;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -54,6 +55,7 @@ public final class ProposalTracker implements AutoCloseable {
   private final Log log;
   private final ApplyBacklog backlog;
   private final LongSupplier nanoClock;
+  private final InstantSource wallClock;
   private final LeaderChangeTracker leaderChanges;
 
   /// Keyed by the token passed to the log with the proposal.
@@ -70,12 +72,14 @@ public final class ProposalTracker implements AutoCloseable {
       ProposalLimits limits,
       Log log,
       ApplyBacklog backlog,
-      LongSupplier nanoClock) {
+      LongSupplier nanoClock,
+      InstantSource wallClock) {
     this.self = self;
     this.limits = limits;
     this.log = log;
     this.backlog = backlog;
     this.nanoClock = nanoClock;
+    this.wallClock = wallClock;
     this.leaderChanges = new LeaderChangeTracker(limits.leaderLossWindow(), nanoClock.getAsLong());
   }
 
@@ -130,8 +134,9 @@ public final class ProposalTracker implements AutoCloseable {
     }
     long sequence = lastSequence.incrementAndGet();
     ProposalId id = new ProposalId(self, sequence);
-    ByteString payload = CommandCodec.encode(principal, command, id);
-    if (isTooLarge(priority, payload, id)) {
+    long timeMillis = Math.max(0, wallClock.millis());
+    ByteString payload = CommandCodec.encode(principal, command, id, timeMillis);
+    if (isTooLarge(priority, payload, CommandCodec.headerSize(id, timeMillis))) {
       reject(eventLoop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
       return;
     }
@@ -151,11 +156,14 @@ public final class ProposalTracker implements AutoCloseable {
   public boolean isTooLarge(Principal principal, LogCommand.Builder command) {
     ProposalId id = new ProposalId(self, lastSequence.get());
     Priority priority = CommandTraits.of(command.getCommandCase()).priority();
-    return isTooLarge(priority, CommandCodec.encode(principal, command.clone(), id), id);
+    return isTooLarge(
+        priority,
+        CommandCodec.encode(principal, command.clone(), id, 0),
+        CommandCodec.headerSize(id, 0));
   }
 
-  private boolean isTooLarge(Priority priority, ByteString payload, ProposalId id) {
-    int countedBytes = payload.size() - CommandCodec.headerSize(id) + ETCD_HEADER_BYTES;
+  private boolean isTooLarge(Priority priority, ByteString payload, int headerBytes) {
+    int countedBytes = payload.size() - headerBytes + ETCD_HEADER_BYTES;
     return priority == Priority.NORMAL && countedBytes > limits.maxRequestBytes();
   }
 

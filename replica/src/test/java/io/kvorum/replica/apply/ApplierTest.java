@@ -35,6 +35,7 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -96,7 +97,8 @@ class ApplierTest {
             ProposalLimits.of(Duration.ofSeconds(1)),
             (_, _, payload) -> commit(payload),
             backlog,
-            System::nanoTime);
+            System::nanoTime,
+            InstantSource.system());
     applier =
         new Applier(
             store,

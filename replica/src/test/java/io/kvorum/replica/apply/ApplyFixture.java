@@ -48,6 +48,7 @@ import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -96,6 +97,9 @@ public final class ApplyFixture implements AutoCloseable {
   /// The principal for subsequent commands.
   public Principal principal = Principal.ANONYMOUS;
 
+  /// The wall-clock time for subsequent commands.
+  Instant now = Instant.parse("2027-01-15T08:00:00Z");
+
   /// Runs between the chunks of a large command.
   Runnable onYield = () -> {};
 
@@ -109,7 +113,8 @@ public final class ApplyFixture implements AutoCloseable {
             ProposalLimits.of(Duration.ofSeconds(1)),
             this::append,
             new ApplyBacklog(),
-            clock);
+            clock,
+            () -> now);
     batchApplier = new BatchApplier(store, proposalTracker, listener, ApplyRecorder.NOOP, tokens);
     appliedIndex = batchApplier.appliedIndex();
     leases =

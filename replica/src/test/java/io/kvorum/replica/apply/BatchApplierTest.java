@@ -18,6 +18,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.proposal.ProposalFailure;
@@ -83,7 +84,8 @@ class BatchApplierTest {
 
   @Test
   void commandFromNewerVersion_stopsMember() {
-    ByteString unknown = LogCommand.newBuilder().setVersion(1).build().toByteString();
+    ByteString unknown =
+        LogCommand.newBuilder().setVersion(CommandCodec.VERSION).build().toByteString();
     Entry entry = new Entry(new EntryId(3, 1), EntryKind.NORMAL, unknown);
 
     assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(entry), fixture.clock, () -> {}))

@@ -15,9 +15,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandCodecTest {
   private static final ProposalId ID = new ProposalId(new Proposer(new MemberId(-5), 3), 17);
+  private static final long TIME_MILLIS = 1_800_000_000_000L;
 
   @Test
   void command_encodedAndDecoded_keepsItsIdentity() {
@@ -25,6 +27,7 @@ class CommandCodecTest {
 
     assertThat(decoded.getPut()).isEqualTo(put().getPut());
     assertThat(ProposalId.of(decoded)).isEqualTo(ID);
+    assertThat(decoded.getTimeMillis()).isEqualTo(TIME_MILLIS);
   }
 
   static List<Principal> principals() {
@@ -37,20 +40,20 @@ class CommandCodecTest {
     assertThat(Principal.of(decoded(principal, put()))).isEqualTo(principal);
   }
 
-  /// An anonymous command has the same encoding as in versions that predate the principal field.
   @Test
   void anonymousCommand_encoded_omitsPrincipal() {
     LogCommand.Builder usedBefore = put().setMember(true);
 
-    ByteString payload = CommandCodec.encode(Principal.ANONYMOUS, usedBefore, ID);
+    ByteString payload = CommandCodec.encode(Principal.ANONYMOUS, usedBefore, ID, TIME_MILLIS);
 
     assertThat(payload.size())
-        .isEqualTo(put().build().getSerializedSize() + CommandCodec.headerSize(ID));
+        .isEqualTo(put().build().getSerializedSize() + CommandCodec.headerSize(ID, TIME_MILLIS));
   }
 
   @Test
   void emptyCommand_encoded_isRejected() {
-    assertThatThrownBy(() -> CommandCodec.encode(Principal.MEMBER, LogCommand.newBuilder(), ID))
+    assertThatThrownBy(
+            () -> CommandCodec.encode(Principal.MEMBER, LogCommand.newBuilder(), ID, TIME_MILLIS))
         .isInstanceOf(InvariantViolationException.class);
   }
 
@@ -66,13 +69,14 @@ class CommandCodecTest {
     assertThat(decoded.getTxn().getSerializedSize()).isEqualTo(txn.getSerializedSize());
   }
 
-  @Test
-  void unknownCommandFormat_decoded_stopsMember() {
-    ByteString newer = LogCommand.newBuilder().setVersion(2).build().toByteString();
+  @ParameterizedTest
+  @ValueSource(ints = {CommandCodec.VERSION - 1, CommandCodec.VERSION + 1})
+  void otherCommandFormat_decoded_stopsMember(int format) {
+    ByteString payload = LogCommand.newBuilder().setVersion(format).build().toByteString();
 
-    assertThatThrownBy(() -> CommandCodec.decode(newer))
+    assertThatThrownBy(() -> CommandCodec.decode(payload))
         .isInstanceOf(IncompatibleVersionException.class)
-        .hasMessageContaining("format 2");
+        .hasMessageContaining("format " + format);
   }
 
   @Test
@@ -87,6 +91,6 @@ class CommandCodecTest {
   }
 
   private static LogCommand decoded(Principal principal, LogCommand.Builder command) {
-    return CommandCodec.decode(CommandCodec.encode(principal, command, ID));
+    return CommandCodec.decode(CommandCodec.encode(principal, command, ID, TIME_MILLIS));
   }
 }

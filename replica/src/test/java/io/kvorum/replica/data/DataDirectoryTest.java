@@ -119,11 +119,25 @@ class DataDirectoryTest {
   void newerFormat_opened_isRejectedWithBothVersions() throws Exception {
     bootstrap();
     Path identity = root.resolve("member").resolve(StoreIdentity.FILE_NAME);
-    Files.writeString(identity, "format=2\nanything=else\n");
+    Files.writeString(identity, "format=3\nanything=else\n");
 
     assertThatThrownBy(this::open)
         .isInstanceOf(DataDirectoryException.class)
-        .hasMessage("data directory has format 2, this version reads format 1");
+        .hasMessage("data directory has format 3, this version reads format 2");
+  }
+
+  @Test
+  void olderFormat_opened_isRejectedBeforeAnyCleanup() throws Exception {
+    bootstrap();
+    Path member = root.resolve("member");
+    Files.writeString(member.resolve(StoreIdentity.FILE_NAME), "format=1\nanything=else\n");
+    Path leftover = Files.writeString(member.resolve("tmp").resolve("leftover"), "x");
+
+    assertThatThrownBy(this::open)
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageContainingAll("has format 1", "snapshot save", "snapshot restore");
+
+    assertThat(leftover).exists();
   }
 
   @Test

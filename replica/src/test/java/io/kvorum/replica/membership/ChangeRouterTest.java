@@ -29,6 +29,7 @@ import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +77,8 @@ class ChangeRouterTest {
               ProposalLimits.of(Duration.ofSeconds(1)),
               this::propose,
               new ApplyBacklog(),
-              clock);
+              clock,
+              InstantSource.system());
       route = new ChangeRouter(status, leader, calls, proposalTracker, Duration.ofSeconds(7));
     }
 

@@ -25,6 +25,7 @@ import io.kvorum.replica.proto.command.LeaseCheckpoints;
 import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -378,7 +379,7 @@ class ProposalTrackerTest {
             return level <= reachedLevel;
           }
         };
-    return new ProposalTracker(self, limits, log, backlog, clock);
+    return new ProposalTracker(self, limits, log, backlog, clock, InstantSource.system());
   }
 
   private boolean propose(long token, ByteString payload) {
