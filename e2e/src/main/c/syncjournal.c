@@ -1,11 +1,13 @@
 /*
  * An LD_PRELOAD library that records which bytes a process writes and which it syncs. After killing the process, a test
- * discards the unsynced bytes to simulate a power failure.
+ * undoes the unsynced writes to simulate a power failure.
  *
  * SYNC_JOURNAL names the journal, and SYNC_ROOT the directory to track. The journal is unbuffered, so it is complete even
  * after SIGKILL. It has one line per event:
  *
- *   W <file> <offset> <length>   bytes were written but not yet synced
+ *   W <file> <offset>            the file is about to be written
+ *   O <file> <offset> <length> <saved>
+ *                                bytes are about to be overwritten; their old values are at offset <saved> of SYNC_UNDO
  *   S <file> <size>              all earlier writes to the file were synced
  *   T <file> <size>              the file was truncated or extended
  *
@@ -26,13 +28,17 @@
 #include <unistd.h>
 
 static int journal = -1;
+static int undo = -1;
+static long long undo_size;
 static const char *root;
 static size_t root_length;
 
 __attribute__((constructor)) static void open_journal(void) {
   const char *name = getenv("SYNC_JOURNAL");
   root = getenv("SYNC_ROOT");
-  if (name && root) {
+  const char *undo_name = getenv("SYNC_UNDO");
+  if (name && root && undo_name) {
+    undo = (int)syscall(SYS_openat, AT_FDCWD, undo_name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     root_length = strlen(root);
     journal = (int)syscall(SYS_openat, AT_FDCWD, name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
   }
@@ -65,10 +71,23 @@ static void say(const char *format, ...) {
   if (n > 0) syscall(SYS_write, journal, line, (size_t)n);
 }
 
-static void written(int fd, off_t offset, ssize_t length) {
-  char name[64];
+/* Records a write, and saves the bytes that it will replace. Reopens the file, because fd may be write-only. */
+static void save(int fd, off_t offset, size_t length) {
+  char name[64], link[64];
   long long size;
-  if (length > 0 && name_of(fd, name, sizeof name, &size)) say("W %s %lld %lld\n", name, (long long)offset, (long long)length);
+  if (length == 0 || !name_of(fd, name, sizeof name, &size)) return;
+  say("W %s %lld\n", name, (long long)offset);
+  if (offset >= size) return;
+  if ((long long)length > size - offset) length = (size_t)(size - offset);
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  int source = open(link, O_RDONLY | O_CLOEXEC);
+  char *old = malloc(length);
+  long long saved = __atomic_fetch_add(&undo_size, (long long)length, __ATOMIC_RELAXED);
+  if (!old || pread(source, old, length, offset) != (ssize_t)length) abort();
+  if (syscall(SYS_pwrite64, undo, old, length, saved) != (long)length) abort();
+  free(old);
+  close(source);
+  say("O %s %lld %zu %lld\n", name, (long long)offset, length, saved);
 }
 
 static off_t position(int fd) {
@@ -83,27 +102,24 @@ static off_t position(int fd) {
 
 ssize_t write(int fd, const void *bytes, size_t n) {
   REAL(ssize_t, write, int, const void *, size_t);
-  off_t at = journal >= 0 ? position(fd) : 0;
-  ssize_t done = real(fd, bytes, n);
-  written(fd, at, done);
-  return done;
+  if (journal >= 0) save(fd, position(fd), n);
+  return real(fd, bytes, n);
 }
 
 ssize_t pwrite64(int fd, const void *bytes, size_t n, off64_t at) {
   REAL(ssize_t, pwrite64, int, const void *, size_t, off64_t);
-  ssize_t done = real(fd, bytes, n, at);
-  written(fd, at, done);
-  return done;
+  save(fd, at, n);
+  return real(fd, bytes, n, at);
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t n, off_t at) { return pwrite64(fd, bytes, n, at); }
 
 ssize_t writev(int fd, const struct iovec *parts, int n) {
   REAL(ssize_t, writev, int, const struct iovec *, int);
-  off_t at = journal >= 0 ? position(fd) : 0;
-  ssize_t done = real(fd, parts, n);
-  written(fd, at, done);
-  return done;
+  size_t length = 0;
+  for (int i = 0; i < n; i++) length += parts[i].iov_len;
+  if (journal >= 0) save(fd, position(fd), length);
+  return real(fd, parts, n);
 }
 
 static void synced(int fd, int result) {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 ///
 /// If a file has grown since its last sync, any prefix of the appended data may survive, as on a
 /// journaling file system in ordered mode. Each overwritten sector either survives or is lost. A
-/// lost sector reads as zeros, because the server preallocates its files with zeros.
+/// lost sector reverts to the contents that it had at the last sync.
 public final class PowerFailure {
   private static final int SECTOR_BYTES = 512;
 
@@ -50,10 +50,12 @@ public final class PowerFailure {
   /// earlier processes wrote counts as synced.
   public Map<String, String> environment() throws IOException {
     Files.deleteIfExists(journal);
+    Files.write(undoFile(), new byte[0]);
     sizesAtStart = sizes();
     return Map.of(
         "LD_PRELOAD", library.toString(),
         "SYNC_JOURNAL", journal.toString(),
+        "SYNC_UNDO", undoFile().toString(),
         "SYNC_ROOT", root.toRealPath().toString());
   }
 
@@ -81,38 +83,46 @@ public final class PowerFailure {
   /// @param truncatedBytes the total number of bytes truncated from files
   public record DataLoss(long sectors, long truncatedBytes) {}
 
-  private static DataLoss simulate(Path path, FileState file, RandomGenerator random)
-      throws IOException {
-    long sectors = 0;
+  private DataLoss simulate(Path path, FileState file, RandomGenerator random) throws IOException {
+    long sectors;
     long truncated = 0;
     boolean loseAll = random.nextBoolean();
-    try (RandomAccessFile content = new RandomAccessFile(path.toFile(), "rw")) {
+    try (RandomAccessFile content = new RandomAccessFile(path.toFile(), "rw");
+        RandomAccessFile undo = new RandomAccessFile(undoFile().toFile(), "r")) {
       long size = content.length();
       if (size > file.syncedSize) {
         long newSize = loseAll ? file.syncedSize : random.nextLong(file.syncedSize, size + 1);
         truncated = size - newSize;
         content.setLength(newSize);
       }
-      for (Range range : file.ranges) {
-        long end = Math.min(range.end(), Math.min(file.syncedSize, content.length()));
-        for (long offset = range.start();
-            offset < end;
-            offset = (offset / SECTOR_BYTES + 1) * SECTOR_BYTES) {
-          if (loseAll || random.nextBoolean()) {
+      Map<Long, Boolean> isLost = new HashMap<>();
+      for (Overwrite overwrite : file.overwrites.reversed()) {
+        long end = Math.min(overwrite.end(), Math.min(file.syncedSize, content.length()));
+        for (long offset = overwrite.start(); offset < end; offset = sectorEnd(offset)) {
+          if (isLost.computeIfAbsent(sectorEnd(offset), _ -> loseAll || random.nextBoolean())) {
+            byte[] old = new byte[(int) (Math.min(sectorEnd(offset), end) - offset)];
+            undo.seek(overwrite.undoOffset() + offset - overwrite.start());
+            undo.readFully(old);
             content.seek(offset);
-            content.write(
-                new byte
-                    [(int) (Math.min((offset / SECTOR_BYTES + 1) * SECTOR_BYTES, end) - offset)]);
-            sectors++;
+            content.write(old);
           }
         }
       }
+      sectors = isLost.values().stream().filter(lost -> lost).count();
     }
     return new DataLoss(sectors, truncated);
   }
 
+  private static long sectorEnd(long offset) {
+    return (offset / SECTOR_BYTES + 1) * SECTOR_BYTES;
+  }
+
+  private Path undoFile() {
+    return journal.resolveSibling("sync.undo");
+  }
+
   private static final class FileState {
-    private final List<Range> ranges = new ArrayList<>();
+    private final List<Overwrite> overwrites = new ArrayList<>();
     private long syncedSize;
 
     FileState(long syncedSize) {
@@ -120,7 +130,8 @@ public final class PowerFailure {
     }
   }
 
-  private record Range(long start, long end) {}
+  /// A range of a file, and where its previous contents are in the undo file.
+  private record Overwrite(long start, long end, long undoOffset) {}
 
   private Map<String, FileState> replayJournal() throws IOException {
     Map<String, FileState> files = new TreeMap<>();
@@ -133,9 +144,13 @@ public final class PowerFailure {
                     fields[1], name -> new FileState(sizesAtStart.getOrDefault(name, 0L)));
             long number = Long.parseLong(fields[2]);
             switch (fields[0]) {
-              case "W" -> file.ranges.add(new Range(number, number + Long.parseLong(fields[3])));
+              case "O" ->
+                  file.overwrites.add(
+                      new Overwrite(
+                          number, number + Long.parseLong(fields[3]), Long.parseLong(fields[4])));
+              case "W" -> {} // the file may have grown
               case "S" -> {
-                file.ranges.clear();
+                file.overwrites.clear();
                 file.syncedSize = number;
               }
               case "T" -> file.syncedSize = Math.min(file.syncedSize, number);

@@ -8,8 +8,12 @@ import io.kvorum.e2e.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,28 +21,34 @@ import org.junit.jupiter.api.io.TempDir;
 /// that use the same system calls as the server.
 class PowerFailureIT {
   private static final int INITIAL_BYTES = 2_000;
+  private static final String INITIAL = "x".repeat(INITIAL_BYTES);
   private static final int TRIALS = 20;
 
   @TempDir private Path work;
   @TempDir private Path root;
 
-  /// Runs the command on a file of [#INITIAL_BYTES] bytes and simulates a power failure, [#TRIALS]
-  /// times. Returns the resulting file sizes.
   private long[] sizesAfter(String... program) throws Exception {
+    LongStream.Builder sizes = LongStream.builder();
+    afterPowerFailures(file -> sizes.add(Files.size(file)), program);
+    return sizes.build().toArray();
+  }
+
+  /// Runs the command on a file of [#INITIAL_BYTES] bytes, simulates a power failure, and inspects
+  /// the file, [#TRIALS] times.
+  private void afterPowerFailures(ThrowingConsumer<Path> inspection, String... program)
+      throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
     PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), work, root);
     Path file = root.resolve("file");
-    long[] sizes = new long[TRIALS];
     for (int i = 0; i < TRIALS; i++) {
-      Files.write(file, new byte[INITIAL_BYTES]);
+      Files.writeString(file, INITIAL);
       ProcessBuilder builder = new ProcessBuilder(program).directory(root.toFile());
       builder.environment().putAll(power.environment());
       assertThat(builder.start().waitFor()).isZero();
       power.simulate(new SplittableRandom(i));
-      sizes[i] = Files.size(file);
+      inspection.accept(file);
     }
-    return sizes;
   }
 
   @Test
@@ -55,6 +65,22 @@ class PowerFailureIT {
     assertThat(Arrays.stream(sizes).summaryStatistics())
         .satisfies(all -> assertThat(all.getMin()).isEqualTo(INITIAL_BYTES))
         .satisfies(all -> assertThat(all.getMax()).isBetween(INITIAL_BYTES + 1L, 5_000L));
+  }
+
+  @Test
+  void overwrittenFile_lostSectorsHaveTheirOldContents() throws Exception {
+    Set<String> contents = new HashSet<>();
+
+    afterPowerFailures(
+        file -> contents.add(Files.readString(file)),
+        "dd",
+        "if=/dev/zero",
+        "of=file",
+        "bs=512",
+        "count=1",
+        "conv=notrunc");
+
+    assertThat(contents).containsOnly(INITIAL, "\0".repeat(512) + INITIAL.substring(512));
   }
 
   @Test
