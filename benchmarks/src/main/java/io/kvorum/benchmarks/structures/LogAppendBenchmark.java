@@ -37,8 +37,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /// Measures Raft log appends of `batch` 256-byte entries. Each append is encoded, written and,
-/// depending on `sync`, fsynced. Segments are created and deleted as in a real member, so the disk
-/// also handles background preallocation.
+/// depending on `sync`, fsynced. Segments are created and recycled as in a real member.
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 2)
@@ -54,7 +53,7 @@ public class LogAppendBenchmark {
   private static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
 
   /// The number of entries appended between log compactions: two segments' worth.
-  private static final long COMPACTION_INTERVAL_ENTRIES = 128L * (1 << 20) / 256;
+  private static final long COMPACTION_INTERVAL_ENTRIES = 32L * (1 << 20) / 256;
 
   @Param({"1", "64", "512"})
   public int batch;

@@ -81,7 +81,7 @@ class BadDataDirectoryIT {
             newFault(
                 segment,
                 BadDataDirectoryIT::newerSegment,
-                "has format 2, but this version only supports formats up to 1"),
+                "has format 3, but this version only supports formats up to 2"),
             newFault(member.resolve("db"), Fault::replaceWithFile, "member/db is not a directory"),
             newFault(member.resolve("db").resolve("CURRENT"), Fault::replaceWithFile, "CURRENT"))) {
       fault.inject();
@@ -175,7 +175,7 @@ class BadDataDirectoryIT {
     Files.copy(good, bad);
     try (RandomAccessFile segment = new RandomAccessFile(bad.toFile(), "rw")) {
       segment.seek(8);
-      segment.writeInt(2);
+      segment.writeInt(3);
     }
   }
 

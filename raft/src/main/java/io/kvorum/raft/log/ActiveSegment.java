@@ -33,7 +33,7 @@ final class ActiveSegment implements Closeable {
     this.syncedSequence = end.sequence() - 1;
   }
 
-  /// Starts a new segment in a zero-filled, synced file that still has a temporary name.
+  /// Starts a new segment in a preallocated file that still has a temporary name.
   static ActiveSegment create(LogFile preallocatedFile, SegmentHeader header, FrameBuffer buffer) {
     return new ActiveSegment(preallocatedFile, header, buffer, LogScan.Position.startOf(header));
   }
@@ -54,7 +54,7 @@ final class ActiveSegment implements Closeable {
   }
 
   boolean hasRoomFor(long frameBytes) {
-    return writtenBytes + buffer.bytes() + frameBytes <= header.capacity();
+    return writtenBytes + buffer.bytes() + frameBytes <= Sectors.dataBytes(header.capacity());
   }
 
   /// Starts a frame with exactly `payloadBytes` of payload, which must fit in the segment.
@@ -83,14 +83,9 @@ final class ActiveSegment implements Closeable {
 
   /// Writes the completed frames to the file without syncing. Returns the number of bytes written.
   int write() throws IOException {
-    if (buffer.isEmpty()) {
-      return 0;
-    }
-    ByteBuffer frames = buffer.frames();
-    int bytes = frames.remaining();
-    file.writeFully(frames, writtenBytes);
+    int bytes = buffer.bytes();
+    buffer.writeTo(file, salt, writtenBytes);
     writtenBytes += bytes;
-    buffer.clear();
     return bytes;
   }
 

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Reads a range of entries from disk, verifying every frame. May be used from any thread. It opens
-/// its own file handles, so it does not interfere with the writer and can finish reading a segment
-/// that is dropped concurrently.
+/// its own file handles, so it does not interfere with the writer. A segment that is dropped
+/// concurrently can appear to be missing or corrupt.
 final class EntryReader {
   private final LogFiles files;
   private final EntryIndex.View view;
@@ -56,9 +56,7 @@ final class EntryReader {
         readSlot(reader, view.frame(slot).offset(), Math.min(end, view.endIndex(slot)));
       }
     } catch (NoSuchFileException e) {
-      LogCompactedException compacted = new LogCompactedException(next, next + 1);
-      compacted.initCause(e);
-      throw compacted;
+      throw UnusableLogException.corrupt(LogFileNames.segment(segment), "the segment is missing");
     }
   }
 

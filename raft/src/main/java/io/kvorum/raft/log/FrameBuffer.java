@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.invariant.Invariant;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /// A reusable buffer in which frames are assembled for a single write.
@@ -14,6 +15,7 @@ final class FrameBuffer {
   private static final int MAX_RETAINED_BYTES = 16 << 20;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
+  private final ByteBuffer sectors = ByteBuffer.allocateDirect(INITIAL_BYTES);
   private int frameStart;
 
   /// Starts a frame. The caller must write exactly `payloadBytes` of records to the returned
@@ -72,12 +74,9 @@ final class FrameBuffer {
     return buffer.position();
   }
 
-  /// The completed frames, ready to be written. Call [#clear] afterward.
-  ByteBuffer frames() {
-    return buffer.duplicate().flip();
-  }
-
-  void clear() {
+  /// Writes the completed frames to a segment at `offset`, and clears the buffer.
+  void writeTo(LogFile file, int salt, long offset) throws IOException {
+    Sectors.write(file, salt, offset, buffer.flip(), sectors);
     if (buffer.capacity() > MAX_RETAINED_BYTES) {
       buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
     }
@@ -90,12 +89,12 @@ final class FrameBuffer {
     }
     long newCapacity = Math.max((long) buffer.position() + bytes, 2L * buffer.capacity());
     ByteBuffer larger = ByteBuffer.allocateDirect((int) Math.min(newCapacity, Integer.MAX_VALUE));
-    buffer = larger.put(frames());
+    buffer = larger.put(buffer.flip());
   }
 
   /// The position of a frame and the preceding log state that it records.
   ///
-  /// @param offset the file offset
+  /// @param offset the offset in the segment
   /// @param syncedSequence the highest sequence number known to be synced
   record FrameContext(
       int salt, long offset, long sequence, long syncedSequence, int previousChainChecksum) {}

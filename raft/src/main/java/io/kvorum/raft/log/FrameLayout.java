@@ -2,10 +2,9 @@ package io.kvorum.raft.log;
 
 import java.nio.ByteBuffer;
 
-/// Frame field sizes and offsets, and sector arithmetic (raft-W2). See decision 4 for the layout.
+/// Frame field sizes and offsets (raft-W2). See decision 4 for the layout.
 final class FrameLayout {
   static final int ALIGNMENT = 8;
-  static final int SECTOR_BYTES = 512;
   static final int HEADER_BYTES = 32;
   static final int TRAILER_BYTES = 8;
   static final int KIND_BATCH = 1;
@@ -25,21 +24,16 @@ final class FrameLayout {
 
   /// Counts the all-zero sectors in the frame at `[start, end)` of the buffer, excluding sectors
   /// that overlap its header or trailer.
-  static int countZeroSectors(ByteBuffer buffer, int start, int end, long fileOffset) {
+  static int countZeroSectors(ByteBuffer buffer, int start, int end, long frameOffset) {
     int zeros = 0;
-    long firstSector = nextSector(fileOffset + HEADER_BYTES);
-    int position = start + (int) (firstSector - fileOffset);
-    for (; position + SECTOR_BYTES <= end - TRAILER_BYTES; position += SECTOR_BYTES) {
-      if (isZero(buffer, position, position + SECTOR_BYTES)) {
+    long firstSector = Sectors.nextBoundary(frameOffset + HEADER_BYTES);
+    int position = start + (int) (firstSector - frameOffset);
+    for (; position + Sectors.DATA_BYTES <= end - TRAILER_BYTES; position += Sectors.DATA_BYTES) {
+      if (isZero(buffer, position, position + Sectors.DATA_BYTES)) {
         zeros++;
       }
     }
     return zeros;
-  }
-
-  /// The first sector boundary at or after an offset.
-  static long nextSector(long fileOffset) {
-    return (fileOffset + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
   }
 
   /// Whether `[from, to)` of the buffer is all zero.

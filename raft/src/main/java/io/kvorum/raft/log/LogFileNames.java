@@ -5,7 +5,6 @@ import java.util.OptionalLong;
 
 /// The file names used in a log directory. See decision 4.
 final class LogFileNames {
-  static final String SPARE = "spare";
   static final String BALLAST = "ballast";
   static final String EPOCH = "epoch";
   static final String LOCK = "lock";
@@ -19,6 +18,11 @@ final class LogFileNames {
 
   static String segment(long number) {
     return HEX.toHexDigits(number) + SEGMENT_SUFFIX;
+  }
+
+  /// The name of an obsolete segment that is waiting to be reused.
+  static String recycled(long number) {
+    return "spare-" + HEX.toHexDigits(number) + TEMP_SUFFIX;
   }
 
   /// Parses the segment number from a file name; empty if the file is not a segment.

@@ -48,24 +48,24 @@ public record LogOptions(
 
   public LogOptions {
     Invariant.check(
-        segmentBytes >= MIN_SEGMENT_BYTES && segmentBytes % 512 == 0,
+        segmentBytes >= MIN_SEGMENT_BYTES && segmentBytes % Sectors.BYTES == 0,
         "segment size %d is too small or not sector-aligned",
         segmentBytes);
     Invariant.check(
-        firstSegmentBytes >= MIN_SEGMENT_BYTES && firstSegmentBytes % 512 == 0,
+        firstSegmentBytes >= MIN_SEGMENT_BYTES && firstSegmentBytes % Sectors.BYTES == 0,
         "first segment size %d is too small or not sector-aligned",
         firstSegmentBytes);
     Invariant.check(
-        reserveBytes >= MIN_SEGMENT_BYTES && reserveBytes % 512 == 0,
+        reserveBytes >= MIN_SEGMENT_BYTES && reserveBytes % Sectors.BYTES == 0,
         "reserve size %d is too small or not sector-aligned",
         reserveBytes);
   }
 
-  /// Returns the defaults: 64 MiB segments, an fsync per batch, and background work on dedicated
+  /// Returns the defaults: 16 MiB segments, an fsync per batch, and background work on dedicated
   /// threads.
   public static LogOptions defaults(LongSupplier nanoClock) {
     return new LogOptions(
-        64 * MIB,
+        16 * MIB,
         MIB,
         4 * MIB,
         128L * MIB,

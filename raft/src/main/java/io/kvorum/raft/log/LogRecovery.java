@@ -72,18 +72,13 @@ final class LogRecovery {
         headers, scan, hardState, findUsableSnapshot(scan.contents(), storeAppliedIndex));
   }
 
+  /// Deletes all temporary files. That must include the spares: an interrupted rollover may have
+  /// stamped one for the segment that is created next.
   private void deleteStaleFiles() throws IOException {
     for (String name : files.list()) {
-      if (name.endsWith(LogFileNames.TEMP_SUFFIX)
-          || (name.equals(LogFileNames.SPARE) && !isSpareUsable())) {
+      if (name.endsWith(LogFileNames.TEMP_SUFFIX)) {
         files.delete(name);
       }
-    }
-  }
-
-  private boolean isSpareUsable() throws IOException {
-    try (LogFile spare = files.openForRead(LogFileNames.SPARE)) {
-      return SegmentPreallocator.isUsable(spare, options);
     }
   }
 
@@ -139,8 +134,9 @@ final class LogRecovery {
   /// interrupted, whereas overwriting them with different bytes could leave a mix that looks like
   /// corruption.
   private void rewriteShutdownFrame(LogScan scan) throws IOException {
-    long from = scan.firstUnsynced().offset();
-    ByteBuffer frame = ByteBuffer.allocate(Math.toIntExact(scan.end().offset() - from));
+    long from = Sectors.position(scan.firstUnsynced().offset());
+    ByteBuffer frame =
+        ByteBuffer.allocate(Math.toIntExact(Sectors.fileBytes(scan.end().offset()) - from));
     try (LogFile segment = files.open(LogFileNames.segment(scan.lastHeader().number()))) {
       segment.readFully(frame, from);
       segment.writeFully(frame.flip(), from);

@@ -21,8 +21,8 @@ record SegmentHeader(
     long firstSequence,
     long syncedSequence,
     Boundary start) {
-  static final int BYTES = 512;
-  static final int FORMAT_VERSION = 1;
+  static final int BYTES = Sectors.DATA_BYTES;
+  static final int FORMAT_VERSION = 2;
 
   private static final long MAGIC = 0x4b56524146544c47L; // KVRAFTLG
   private static final int CHECKSUM_OFFSET = 96;
@@ -37,7 +37,7 @@ record SegmentHeader(
   }
 
   /// A checksum salt specific to this segment and log, so that a misplaced frame fails
-  /// verification.
+  /// verification. It also stamps the segment's [Sectors].
   int salt() {
     ByteBuffer seed = ByteBuffer.allocate(24);
     putUuid(seed, identity.logId());
@@ -69,9 +69,16 @@ record SegmentHeader(
           "segment %s has format %d, but this version only supports formats up to %d"
               .formatted(name, version, FORMAT_VERSION));
     }
-    if (bytes.getInt(CHECKSUM_OFFSET) != Checksum.compute(bytes.duplicate().limit(CHECKSUM_OFFSET))
-        || version != FORMAT_VERSION) {
+    if (bytes.getInt(CHECKSUM_OFFSET)
+        != Checksum.compute(bytes.duplicate().limit(CHECKSUM_OFFSET))) {
       throw UnusableLogException.corrupt(name, "header checksum mismatch");
+    }
+    if (version < FORMAT_VERSION) {
+      throw new UnusableLogException(
+          UnusableLogException.Reason.OLDER_FORMAT,
+          ("segment %s has format %d, which is no longer supported; save a backup with the version"
+                  + " that wrote it, and restore the backup with this version")
+              .formatted(name, version));
     }
     ByteBuffer fields = bytes.duplicate().position(12);
     int capacity = fields.getInt();

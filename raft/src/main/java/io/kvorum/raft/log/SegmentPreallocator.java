@@ -2,28 +2,38 @@ package io.kvorum.raft.log;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Preallocates a spare segment (raft-W6) and maintains a ballast file as a reserve for when the
-/// disk is full (raft-W11).
+/// Keeps spare files ready for new segments (raft-W6), and maintains a ballast file as a reserve
+/// for when the disk is full (raft-W11).
 ///
-/// The spare grows in chunks as the active segment fills, and each chunk is synced separately.
-/// Writing a whole segment at once would saturate the disk and delay the log's own syncs.
+/// Most spares are obsolete segments. If there is none, a new file is filled with zeros rather than
+/// left sparse, so that a full disk is detected here instead of in the middle of a batch. That file
+/// grows in chunks as the active segment fills, and each chunk is synced separately. Writing a
+/// whole segment at once would saturate the disk and delay the log's own syncs.
 ///
-/// [#preallocateAhead], [#take] and [#close] are called on the `log` thread. Preallocation runs in
-/// the background and never touches a live segment. Files are filled with zeros rather than left
-/// sparse, so that a full disk is detected here instead of in the middle of a batch.
+/// [#preallocateAhead], [#take] and [#close] are called on the `log` thread. Preallocation and
+/// [#recycle] run in the background and never touch a live segment.
 final class SegmentPreallocator {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
   private static final String NEXT_TEMP_FILE = "next" + LogFileNames.TEMP_SUFFIX;
-  private static final String SPARE_TEMP_FILE = LogFileNames.SPARE + LogFileNames.TEMP_SUFFIX;
+  private static final String SPARE_TEMP_FILE = "spare" + LogFileNames.TEMP_SUFFIX;
+
+  /// Enough to absorb the segments that a flush of the state store makes obsolete at once.
+  private static final int MAX_SPARES = 4;
+
   private static final int CHUNK_BYTES = 1 << 20;
   private static final int ZERO_BUFFER_BYTES = 256 << 10;
 
   private final LogFiles files;
   private final LogOptions options;
   private final BackgroundTaskQueue tasks;
+
+  /// The names of the files that are ready to be used. Only the `log` thread removes any.
+  private final Queue<String> spares = new ConcurrentLinkedQueue<>();
 
   /// The most recently requested size of the spare.
   private int requestedBytes;
@@ -34,34 +44,44 @@ final class SegmentPreallocator {
 
   private volatile boolean isReserveUsed;
 
+  /// Whether the ballast file is known to be complete.
+  private volatile boolean hasBallast;
+
   SegmentPreallocator(LogFiles files, LogOptions options) {
     this.files = files;
     this.options = options;
     this.tasks = new BackgroundTaskQueue(options.backgroundExecutor());
   }
 
-  /// A zero-filled, synced file. It becomes part of the log when it is renamed to a segment name.
+  /// A fully allocated, synced file. It becomes part of the log when it is renamed to a segment
+  /// name.
   record PreallocatedFile(String name, LogFile file, int capacity) {}
 
-  /// Whether a spare found at startup can be reused. It must have the configured size and still be
-  /// blank; an interrupted rollover may have written a header and one small frame to it.
-  static boolean isUsable(LogFile spare, LogOptions options) throws IOException {
-    if (spare.size() != options.segmentBytes()) {
-      return false;
-    }
-    ByteBuffer start = ByteBuffer.allocate(Math.min(CHUNK_BYTES, options.segmentBytes()));
-    spare.readFully(start, 0);
-    return start.flip().equals(ByteBuffer.allocate(start.limit()));
-  }
-
-  /// Grows the spare so that it is complete by the time the active segment is half full. Does not
-  /// block.
+  /// Unless a spare is ready, grows a new one so that it is complete by the time the active segment
+  /// is half full. Does not block.
   ///
   /// @param usedFraction the fraction of the active segment that is used, from 0 to 1
   void preallocateAhead(double usedFraction) {
     double targetBytes = 2 * usedFraction * options.segmentBytes();
-    while (requestedBytes < options.segmentBytes() && nextChunkEnd() <= targetBytes) {
+    while (spares.isEmpty()
+        && requestedBytes < options.segmentBytes()
+        && nextChunkEnd() <= targetBytes) {
       growTo(nextChunkEnd());
+    }
+  }
+
+  /// Durably removes an obsolete segment from the log, and keeps its file as a spare if one is
+  /// needed. If the ballast is missing, the file is deleted to make room for it.
+  void recycle(long number) throws IOException {
+    String name = LogFileNames.segment(number);
+    if (hasBallast && spares.size() < MAX_SPARES && sizeOf(name) == options.segmentBytes()) {
+      String spare = LogFileNames.recycled(number);
+      files.rename(name, spare);
+      files.forceDirectory(); // or a crash could bring back the segment, partly overwritten
+      spares.add(spare);
+    } else {
+      files.delete(name);
+      files.forceDirectory();
     }
   }
 
@@ -70,23 +90,25 @@ final class SegmentPreallocator {
     tasks.checkHealthy();
   }
 
-  /// Returns a zero-filled file of at least `requiredBytes`. The caller must rename it to a segment
-  /// name before the next call. Since the log blocks on this call, the remainder of the spare is
-  /// written in a single step.
+  /// Returns a file of at least `requiredBytes`, a whole number of sectors. The caller must rename
+  /// it to a segment name before the next call. Since the log blocks on this call, the remainder of
+  /// the spare is written in a single step.
   PreallocatedFile take(long requiredBytes) throws IOException {
     isWriterWaiting = true;
-    growTo(options.segmentBytes());
+    if (spares.isEmpty()) {
+      growTo(options.segmentBytes());
+    }
     tasks.await();
     isWriterWaiting = false;
     requestedBytes = 0;
-    if (!files.list().contains(LogFileNames.SPARE)) {
+    if (spares.isEmpty()) {
       return allocateFromReserve(requiredBytes);
     }
     if (requiredBytes > options.segmentBytes()) {
       return allocate(requiredBytes); // keep the spare for later
     }
-    return new PreallocatedFile(
-        LogFileNames.SPARE, files.open(LogFileNames.SPARE), options.segmentBytes());
+    String spare = spares.remove();
+    return new PreallocatedFile(spare, files.open(spare), options.segmentBytes());
   }
 
   /// The current free space status. Thread-safe.
@@ -95,7 +117,7 @@ final class SegmentPreallocator {
     return isLow ? LogSpace.LOW : LogSpace.SUFFICIENT;
   }
 
-  /// Waits for background work to stop. An incomplete spare is deleted on the next startup.
+  /// Waits for background work to stop. Spares are deleted on the next startup.
   void close() {
     tasks.close();
   }
@@ -109,10 +131,10 @@ final class SegmentPreallocator {
     tasks.submit(() -> grow(bytes));
   }
 
-  /// Extends the spare to `bytes` and renames it into place once complete. No spare is kept while
-  /// the disk lacks space for a full one.
+  /// Extends a new spare to `bytes`, unless one is ready. No partial spare is kept while the disk
+  /// lacks space to complete it.
   private void grow(int bytes) throws IOException {
-    if (files.list().contains(LogFileNames.SPARE)) {
+    if (!spares.isEmpty()) {
       return;
     }
     long currentBytes = sizeOf(SPARE_TEMP_FILE);
@@ -126,12 +148,12 @@ final class SegmentPreallocator {
     if (missingReserveBytes > 0) {
       extend(LogFileNames.BALLAST, options.reserveBytes());
     }
+    hasBallast = true;
     isReserveUsed = false;
     int newSize = isWriterWaiting ? options.segmentBytes() : bytes;
     extend(SPARE_TEMP_FILE, newSize);
     if (newSize == options.segmentBytes()) {
-      files.rename(SPARE_TEMP_FILE, LogFileNames.SPARE);
-      files.forceDirectory();
+      spares.add(SPARE_TEMP_FILE);
     }
   }
 
@@ -152,13 +174,14 @@ final class SegmentPreallocator {
       files.delete(LogFileNames.BALLAST);
       files.forceDirectory();
     }
+    hasBallast = false;
     isReserveUsed = true;
-    return allocate(
-        Math.max(requiredBytes, Math.min(options.reserveBytes(), options.segmentBytes())));
+    int capacity = Math.min(options.reserveBytes(), options.segmentBytes());
+    return allocate(Math.max(requiredBytes, capacity));
   }
 
   private PreallocatedFile allocate(long requiredBytes) throws IOException {
-    int capacity = Math.toIntExact(FrameLayout.nextSector(requiredBytes));
+    int capacity = Math.toIntExact(requiredBytes);
     return new PreallocatedFile(
         NEXT_TEMP_FILE, createZeroFilled(files, NEXT_TEMP_FILE, capacity), capacity);
   }

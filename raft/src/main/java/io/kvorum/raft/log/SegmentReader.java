@@ -14,15 +14,16 @@ final class SegmentReader implements Closeable {
   private final LogFile file;
   private final SegmentHeader header;
   private final int salt;
-  private final long fileBytes;
-  private ByteBuffer window = ByteBuffer.allocate(0);
+  private final long dataBytes;
+  private byte[] array = {};
+  private ByteBuffer window = ByteBuffer.wrap(array);
   private long windowOffset;
 
-  private SegmentReader(LogFile file, SegmentHeader header, long fileBytes) {
+  private SegmentReader(LogFile file, SegmentHeader header, long dataBytes) {
     this.file = file;
     this.header = header;
     this.salt = header.salt();
-    this.fileBytes = fileBytes;
+    this.dataBytes = dataBytes;
   }
 
   /// Opens segment `number` and validates its header.
@@ -40,7 +41,7 @@ final class SegmentReader implements Closeable {
       if (header.number() != number) {
         throw UnusableLogException.corrupt(name, "header has segment number " + header.number());
       }
-      return new SegmentReader(file, header, fileBytes);
+      return new SegmentReader(file, header, Sectors.dataBytes(fileBytes));
     } catch (IOException | RuntimeException e) {
       file.close();
       throw e;
@@ -77,7 +78,7 @@ final class SegmentReader implements Closeable {
 
   /// Reads the frame at `offset`, if there is a valid one.
   ReadResult readFrame(long offset) throws IOException {
-    if (offset + FrameLayout.HEADER_BYTES > fileBytes) {
+    if (offset + FrameLayout.HEADER_BYTES > dataBytes) {
       return new ReadResult.NoFrame();
     }
     ByteBuffer frameHeader = view(offset, FrameLayout.HEADER_BYTES);
@@ -92,7 +93,7 @@ final class SegmentReader implements Closeable {
     }
     int payloadBytes = frameHeader.getInt(0);
     long frameBytes = FrameLayout.frameBytes(payloadBytes);
-    if (offset + frameBytes > fileBytes) {
+    if (offset + frameBytes > dataBytes) {
       return new ReadResult.NoFrame();
     }
     ByteBuffer frame = view(offset, Math.toIntExact(frameBytes));
@@ -133,8 +134,9 @@ final class SegmentReader implements Closeable {
     return header;
   }
 
-  long fileBytes() {
-    return fileBytes;
+  /// The offset at which the file ends.
+  long dataBytes() {
+    return dataBytes;
   }
 
   String name() {
@@ -147,13 +149,14 @@ final class SegmentReader implements Closeable {
   }
 
   private void load(long offset, int bytes) throws IOException {
-    if (window.capacity() < bytes) {
-      window = ByteBuffer.allocate(Math.max(bytes, WINDOW_BYTES));
-    } else if (window.capacity() > WINDOW_BYTES && bytes <= WINDOW_BYTES) {
-      window = ByteBuffer.allocate(WINDOW_BYTES);
+    long start = offset - offset % Sectors.DATA_BYTES;
+    int capacity =
+        Math.toIntExact(Math.max(WINDOW_BYTES, Sectors.fileBytes(offset + bytes - start)));
+    if (array.length < capacity || (capacity == WINDOW_BYTES && array.length > capacity)) {
+      array = new byte[capacity];
     }
-    window.clear().limit((int) Math.min(window.capacity(), fileBytes - offset));
-    file.readFully(window, offset);
-    windowOffset = offset;
+    long count = Math.min(array.length / Sectors.BYTES, (dataBytes - start) / Sectors.DATA_BYTES);
+    window = Sectors.read(file, salt, start, (int) count, array);
+    windowOffset = start;
   }
 }

@@ -11,7 +11,6 @@ import io.kvorum.raft.log.LogFiles.DirectoryLock;
 import io.kvorum.raft.log.LogRecord.SnapshotMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -41,7 +40,7 @@ public final class SegmentedLog implements LogStore {
   private final LogOptions options;
   private final DirectoryLock lock;
   private final SegmentPreallocator preallocator;
-  private final BackgroundTaskQueue deletions;
+  private final BackgroundTaskQueue removals;
   private final FrameBuffer buffer = new FrameBuffer();
   private final Deque<SegmentHeader> segments = new ArrayDeque<>();
   private final LogContents contents;
@@ -62,7 +61,7 @@ public final class SegmentedLog implements LogStore {
     this.options = options;
     this.lock = lock;
     this.preallocator = new SegmentPreallocator(files, options);
-    this.deletions = new BackgroundTaskQueue(options.backgroundExecutor());
+    this.removals = new BackgroundTaskQueue(options.backgroundExecutor());
     this.segments.addAll(result.headers());
     this.contents = scan.contents();
     this.index = scan.index();
@@ -121,7 +120,7 @@ public final class SegmentedLog implements LogStore {
     checkUsable();
     try {
       preallocator.checkHealthy();
-      deletions.checkHealthy();
+      removals.checkHealthy();
       int next = 0;
       while (next < commands.size()) {
         int end = findFrameEnd(commands, next);
@@ -143,11 +142,10 @@ public final class SegmentedLog implements LogStore {
     EntryIndex.View view = index.view();
     try {
       return new EntryReader(files, view).read(fromIndex, toIndexExclusive, maxBytes);
-    } catch (LogCompactedException e) {
-      if (e.getCause() instanceof NoSuchFileException missing
-          && index.view().firstIndex() == view.firstIndex()) { // no concurrent drop
-        throw UnusableLogException.corrupt(
-            String.valueOf(missing.getFile()), "the segment is missing");
+    } catch (UnusableLogException e) {
+      long firstIndex = index.view().firstIndex();
+      if (firstIndex != view.firstIndex()) { // the segment may have been deleted or recycled
+        throw new LogCompactedException(fromIndex, firstIndex);
       }
       throw e;
     }
@@ -188,7 +186,7 @@ public final class SegmentedLog implements LogStore {
     isClosed = true;
     try (lock;
         ActiveSegment segment = active) {
-      deletions.close();
+      removals.close();
       preallocator.close();
       if (failureCause == null) {
         failureCause = new IllegalStateException("the log is closed");
@@ -333,7 +331,7 @@ public final class SegmentedLog implements LogStore {
     }
     long preambleBytes = FrameLayout.frameBytes(SegmentPreamble.payloadBytes(contents));
     SegmentPreallocator.PreallocatedFile preallocated =
-        preallocator.take(SegmentHeader.BYTES + preambleBytes + requiredBytes);
+        preallocator.take(Sectors.fileBytes(SegmentHeader.BYTES + preambleBytes + requiredBytes));
     LogScan.Position end = active.end();
     SegmentHeader header =
         new SegmentHeader(
@@ -357,9 +355,9 @@ public final class SegmentedLog implements LogStore {
     return iterator.next();
   }
 
-  /// Drops the first segment. The file is deleted in the background because deletion can be slow.
-  /// Files are deleted durably, one at a time and oldest first, since a gap between segments would
-  /// be treated as corruption. If the process crashes before a deletion, the segment simply
+  /// Drops the first segment. The file is recycled or deleted in the background because that can be
+  /// slow. Files are removed durably, one at a time and oldest first, since a gap between segments
+  /// would be treated as corruption. If the process crashes before a removal, the segment simply
   /// reappears in the log after recovery.
   private void dropFirstSegment() {
     EntryId newBase = secondSegment().previous();
@@ -367,11 +365,7 @@ public final class SegmentedLog implements LogStore {
     contents.compactTo(newBase.index());
     index.dropSegmentsBelow(number + 1);
     index.publish(contents.firstIndex(), contents.last().index());
-    deletions.submit(
-        () -> {
-          files.delete(LogFileNames.segment(number));
-          files.forceDirectory();
-        });
+    removals.submit(() -> preallocator.recycle(number));
   }
 
   private void checkUsable() throws IOException {

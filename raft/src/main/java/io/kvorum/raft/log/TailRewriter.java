@@ -74,7 +74,7 @@ final class TailRewriter {
       segment.publish(files, TEMP_FILE);
     }
     try (LogFile oldSegment = files.open(LogFileNames.segment(oldHeader.number()))) {
-      oldSegment.truncate(splitOffset); // reclaims the unused space
+      oldSegment.truncate(Sectors.fileBytes(splitOffset)); // reclaims the unused space
     }
   }
 
@@ -104,6 +104,6 @@ final class TailRewriter {
 
   private int capacity(long usedBytes) {
     long bytes = SegmentHeader.BYTES + usedBytes + options.firstSegmentBytes();
-    return Math.toIntExact(FrameLayout.nextSector(bytes));
+    return Math.toIntExact(Sectors.fileBytes(bytes));
   }
 }

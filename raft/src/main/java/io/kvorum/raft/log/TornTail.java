@@ -9,9 +9,9 @@ import java.util.List;
 ///
 /// A disk writes each 512-byte sector atomically but in any order, and a killed process may have
 /// written any number of bytes. A torn write therefore leaves a frame that is missing its end or a
-/// whole sector, and the missing range reads as the zeros of the preallocated file. A frame that
-/// has all its sectors but fails verification was corrupted afterward, as was one that a later
-/// frame records as synced.
+/// whole sector, and the missing range reads as zeros (see [Sectors]). A frame that has all its
+/// sectors but fails verification was corrupted afterward, as was one that a later frame records as
+/// synced.
 final class TornTail {
   private static final int MAX_RETAINED_COPIES = 8;
 
@@ -55,8 +55,8 @@ final class TornTail {
     }
     String temporary = name + LogFileNames.TEMP_SUFFIX;
     try (LogFile copy = files.create(temporary)) {
-      for (long position = offset; position < end; position += FrameLayout.SECTOR_BYTES) {
-        int bytes = (int) Math.min(FrameLayout.SECTOR_BYTES, end - position);
+      for (long position = offset; position < end; position += Sectors.DATA_BYTES) {
+        int bytes = (int) Math.min(Sectors.DATA_BYTES, end - position);
         copy.writeFully(reader.view(position, bytes), position - offset);
       }
       copy.forceAll();
@@ -67,8 +67,8 @@ final class TornTail {
 
   private long findDataEnd() throws IOException {
     long end = offset;
-    for (long position = offset; position < reader.fileBytes(); ) {
-      int bytes = (int) (Math.min(sectorEnd(position), reader.fileBytes()) - position);
+    for (long position = offset; position < reader.dataBytes(); ) {
+      int bytes = (int) (Math.min(sectorEnd(position), reader.dataBytes()) - position);
       ByteBuffer sector = reader.view(position, bytes);
       if (!FrameLayout.isZero(sector, 0, bytes)) {
         int last = bytes - 1;
@@ -101,13 +101,13 @@ final class TornTail {
   /// raft-W10 (b) and (c): fails unless part of the frame is missing, as it would be after a torn
   /// write.
   private void checkTornWrite(long end) throws IOException {
-    long firstSectorEnd = Math.min(sectorEnd(offset), reader.fileBytes());
+    long firstSectorEnd = Math.min(sectorEnd(offset), reader.dataBytes());
     boolean hasNoRecords = end <= offset + FrameLayout.HEADER_BYTES;
     if (hasNoRecords || isZero(offset, firstSectorEnd)) {
       return;
     }
-    boolean isFileTruncated = reader.fileBytes() < reader.header().capacity();
-    if (offset + FrameLayout.HEADER_BYTES > reader.fileBytes()) {
+    boolean isFileTruncated = reader.dataBytes() < Sectors.dataBytes(reader.header().capacity());
+    if (offset + FrameLayout.HEADER_BYTES > reader.dataBytes()) {
       requireTorn(isFileTruncated, "the header extends past the end of the segment");
       return;
     }
@@ -120,7 +120,7 @@ final class TornTail {
     }
     long frameEnd = offset + FrameLayout.frameBytes(header.getInt(0));
     int zeroSectors = header.getInt(FrameLayout.ZERO_SECTORS_OFFSET);
-    if (frameEnd > reader.fileBytes()) {
+    if (frameEnd > reader.dataBytes()) {
       requireTorn(isFileTruncated, "it extends past the end of the segment");
       return;
     }
@@ -132,8 +132,8 @@ final class TornTail {
       return true;
     }
     int zeros = 0;
-    for (long position = from; position < frameEnd; position += FrameLayout.SECTOR_BYTES) {
-      if (isZero(position, Math.min(position + FrameLayout.SECTOR_BYTES, frameEnd))) {
+    for (long position = from; position < frameEnd; position += Sectors.DATA_BYTES) {
+      if (isZero(position, Math.min(position + Sectors.DATA_BYTES, frameEnd))) {
         if (position < offset + FrameLayout.HEADER_BYTES) {
           return true;
         }
@@ -156,7 +156,7 @@ final class TornTail {
   }
 
   private static long sectorEnd(long position) {
-    return FrameLayout.nextSector(position + 1);
+    return Sectors.nextBoundary(position + 1);
   }
 
   private UnusableLogException corruption(String detail) {

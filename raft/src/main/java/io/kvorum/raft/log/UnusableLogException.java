@@ -41,6 +41,8 @@ public final class UnusableLogException extends IOException {
     IDENTITY_MISMATCH,
     /// The log was written by a newer version.
     NEWER_FORMAT,
+    /// The log has a format that is no longer supported.
+    OLDER_FORMAT,
     /// Previously durable data is corrupt or missing.
     CORRUPT,
     /// Committed entries, or entries between the state store and the start of the log, are missing.

@@ -43,14 +43,14 @@ class BackgroundWorkTest {
   }
 
   @Test
-  void deletionInProgress_logClosed_waitsOnlyForCurrentSegment() throws IOException {
+  void recyclingInProgress_logClosed_waitsOnlyForCurrentSegment() throws IOException {
     SegmentedLog log = open(THREADED);
     for (int i = 0; i < 30; i++) {
       append(log, write(hardState(3, 1), entries(3, 2 + i, 1, 900)));
     }
     append(log, mark(3, 25));
     List<Long> segments = LogRecovery.segmentNumbers(files);
-    blockUntilLogThreadWaits(Operation.DELETE, LogFileNames.segment(1));
+    blockUntilLogThreadWaits(Operation.RENAME, LogFileNames.segment(1));
     log.dropPrefix(25);
     awaitBlocked();
 

@@ -20,6 +20,7 @@ import io.kvorum.raft.Persist;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -94,20 +95,17 @@ class DiskFaultTest {
   }
 
   @Test // 7, 16
-  void restart_deletesPartlyUsedSpare_keepsBlankSpare() throws IOException {
+  void rollInterrupted_restarted_stampedSpareIsDeleted() throws IOException {
     NearlyFullLog full = NearlyFullLog.create();
-    FaultyFiles untouched = full.files.copy();
     failOn(full.files, Operation.RENAME);
     assertThatThrownBy(() -> append(full.log, write(entries(3, 9, 1, 900))))
         .hasMessageContaining("RENAME fails");
     FaultyFiles begun = full.files.afterKill();
-    assertThat(begun.list()).contains(LogFileNames.SPARE);
+    assertThat(begun.list()).anyMatch(name -> name.startsWith("spare"));
 
-    open(untouched);
     open(begun);
 
-    assertThat(untouched.list()).contains(LogFileNames.SPARE);
-    assertThat(begun.list()).doesNotContain(LogFileNames.SPARE);
+    assertThat(begun.list()).noneMatch(name -> name.startsWith("spare"));
   }
 
   @Test // 8
@@ -136,7 +134,7 @@ class DiskFaultTest {
   }
 
   @Test // raft-W8
-  void segmentDeletionFails_nextAppendReportsIt_andLaterSegmentsRemain() throws IOException {
+  void segmentRemovalFails_nextAppendReportsIt_andLaterSegmentsRemain() throws IOException {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     for (int i = 0; i < 30; i++) {
@@ -144,10 +142,9 @@ class DiskFaultTest {
     }
     append(log, mark(3, 25));
     List<Long> segments = LogRecovery.segmentNumbers(files);
-    int[] deletions = {0};
     files.setHook(
-        (operation, _) -> {
-          if (operation == Operation.DELETE && ++deletions[0] == 2) {
+        (_, name) -> {
+          if (name.equals(LogFileNames.segment(2))) {
             throw new IOException("EIO");
           }
         });
@@ -267,7 +264,8 @@ class DiskFaultTest {
   @Test // 21
   void unreadableDisk_opened_failsWithoutChangingIt() throws IOException {
     FaultyFiles files = NearlyFullLog.create().files.afterKill();
-    List<String> names = files.list();
+    List<String> names =
+        files.list().stream().filter(name -> !name.endsWith(LogFileNames.TEMP_SUFFIX)).toList();
     failOn(files, Operation.READ);
 
     assertThatThrownBy(() -> open(files)).hasMessageContaining("READ fails");
@@ -329,11 +327,20 @@ class DiskFaultTest {
   @Test // 25
   void newerFormat_opened_isRejectedWithBothVersions() throws IOException {
     FaultyFiles files = bootstrapped();
-    files.contents(LogFileNames.segment(1))[11] = 2;
+    files.contents(LogFileNames.segment(1))[11] = 3;
 
     assertThatThrownBy(() -> open(files))
-        .hasMessageContaining("format 2")
-        .hasMessageContaining("up to 1");
+        .hasMessageContaining("format 3")
+        .hasMessageContaining("up to 2");
+  }
+
+  @Test
+  void olderFormat_opened_isRejectedWithAPointerToBackups() throws IOException {
+    FaultyFiles files = bootstrapped();
+    ByteBuffer header = ByteBuffer.wrap(files.contents(LogFileNames.segment(1)));
+    header.putInt(8, 1).putInt(96, Checksum.compute(header.slice(0, 96)));
+
+    assertThatThrownBy(() -> open(files)).hasMessageContainingAll("format 1", "restore");
   }
 
   @Test // 26

@@ -8,6 +8,7 @@ import static io.kvorum.raft.log.LogFixture.entry;
 import static io.kvorum.raft.log.LogFixture.frameOffsets;
 import static io.kvorum.raft.log.LogFixture.hardState;
 import static io.kvorum.raft.log.LogFixture.open;
+import static io.kvorum.raft.log.LogFixture.position;
 import static io.kvorum.raft.log.LogFixture.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,20 +20,25 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /// Checks that the log truncates torn writes and refuses to open when corrupt (raft-W10). Numbers
-/// in comments are the fault cases in spec/raft.md §3.5.
+/// in comments are the fault cases in spec/raft.md §3.5. Most cases run on a recycled file.
 class LogCorruptionTest {
   private static final String FIRST_SEGMENT = LogFileNames.segment(1);
-  private static final int SECTOR = FaultyFiles.SECTOR_BYTES;
+  private static final int SECTOR = Sectors.DATA_BYTES;
   private static final List<Entry> ACKNOWLEDGED = entries(3, 2, 3, 40);
 
-  /// A batch that spans seven sectors, written after [#ACKNOWLEDGED].
+  /// A batch that spans eight sectors, written after [#ACKNOWLEDGED].
   private static final List<Entry> LAST_BATCH = entries(3, 5, 3, 1000);
+
+  /// The previous contents of a recycled file.
+  private static final byte[] STALE = fullSegment();
 
   @Test // 2
   void lastBatch_truncatedAtEveryByte_isAtomic() throws IOException {
@@ -42,7 +48,9 @@ class LogCorruptionTest {
 
     for (int cut = from; cut <= to; cut++) {
       FaultyFiles files = image.copy();
-      Arrays.fill(files.contents(FIRST_SEGMENT), cut, to, (byte) 0);
+      for (int sector = cut / SECTOR; sector * SECTOR < to; sector++) {
+        loseSector(files, sector, cut);
+      }
       assertThat(allEntries(open(files)))
           .as("truncated at %d of [%d, %d)", cut, from, to)
           .hasSize(cut == to ? 6 : 3)
@@ -55,13 +63,13 @@ class LogCorruptionTest {
     FaultyFiles image = logWith(write(hardState(3, 1), LAST_BATCH));
     int firstSector = offset(image, -2) / SECTOR;
     int sectors = (offset(image, -1) - 1) / SECTOR - firstSector + 1;
-    assertThat(sectors).isEqualTo(7);
+    assertThat(sectors).isEqualTo(8);
 
     for (int kept = 0; kept < 1 << sectors; kept++) {
       FaultyFiles files = image.copy();
       for (int i = 0; i < sectors; i++) {
         if ((kept & 1 << i) == 0) {
-          zeroSector(files, firstSector + i, offset(image, -2));
+          loseSector(files, firstSector + i, offset(image, -2));
         }
       }
       boolean whole = kept == (1 << sectors) - 1;
@@ -77,7 +85,7 @@ class LogCorruptionTest {
       int from = offset(image, -2);
       for (int sector = from / SECTOR; sector <= (offset(image, -1) - 1) / SECTOR; sector++) {
         FaultyFiles files = image.copy();
-        zeroSector(files, sector, from);
+        loseSector(files, sector, from);
         assertThat(allEntries(open(files))).as("batch at %d, lost %d", from, sector).hasSize(4);
       }
     }
@@ -96,6 +104,34 @@ class LogCorruptionTest {
     }
   }
 
+  @Test // 11
+  void lastBatch_anyBitOfAStampFlipped_isRecovered() throws IOException {
+    FaultyFiles image = logWith(write(hardState(3, 1), LAST_BATCH));
+
+    for (int sector = 1; sector * SECTOR < offset(image, -1); sector++) {
+      for (int bit = 8 * SECTOR; bit < 8 * Sectors.BYTES; bit++) {
+        FaultyFiles files = image.copy();
+        files.contents(FIRST_SEGMENT)[sector * Sectors.BYTES + bit / 8] ^= (byte) (1 << bit % 8);
+        assertThat(allEntries(open(files))).hasSize(6);
+      }
+    }
+  }
+
+  @Test // 2
+  void lastBatch_processKilledAtEveryByteOfTheWrite_isAtomic() throws IOException {
+    FaultyFiles before = logWith();
+    FaultyFiles after = logWith(write(hardState(3, 1), entries(3, 5, 1, 1000)));
+    int from = position(offset(after, -2));
+    int to = (int) Sectors.fileBytes(offset(after, -1));
+
+    for (int cut = from; cut <= to; cut++) {
+      FaultyFiles files = before.copy();
+      System.arraycopy(after.contents(FIRST_SEGMENT), 0, files.contents(FIRST_SEGMENT), 0, cut);
+      boolean isStamped = cut >= to - Integer.BYTES;
+      assertThat(allEntries(open(files))).as("killed at %d", cut).hasSize(isStamped ? 4 : 3);
+    }
+  }
+
   @Test // 11: a zero-filled value must not be mistaken for an unwritten sector
   void lastBatchFullOfZeros_bitFlipped_isRejected() throws IOException {
     FaultyFiles image = logWith(write(List.of(zeros(3, 5, 4000))));
@@ -106,7 +142,7 @@ class LogCorruptionTest {
     assertRejected(corrupted, Reason.CORRUPT);
 
     FaultyFiles torn = image.copy();
-    zeroSector(torn, from / SECTOR, from);
+    loseSector(torn, from / SECTOR, from);
     assertThat(allEntries(open(torn))).isEqualTo(ACKNOWLEDGED);
   }
 
@@ -127,7 +163,7 @@ class LogCorruptionTest {
   void earlierBatch_sectorLost_isRejected() throws IOException {
     FaultyFiles files = logWith(write(LAST_BATCH), write(entries(3, 8, 1, 50)));
 
-    zeroSector(files, offset(files, -3) / SECTOR + 2, 0);
+    loseSector(files, offset(files, -3) / SECTOR + 2, 0);
 
     assertRejected(files, Reason.CORRUPT);
   }
@@ -139,8 +175,8 @@ class LogCorruptionTest {
 
     Arrays.fill(
         files.contents(LogFileNames.segment(2)),
-        offsets.get(offsets.size() - 2) + 16,
-        offsets.getLast(),
+        position(offsets.get(offsets.size() - 2) + 16),
+        position(offsets.getLast()),
         (byte) 0);
 
     assertRejected(files, Reason.CORRUPT);
@@ -181,27 +217,20 @@ class LogCorruptionTest {
     assertRejected(duplicated, Reason.CORRUPT);
   }
 
-  @Test // 16: frames from another segment fail verification at any offset
+  @Test // 16: frames from another segment fail verification, even in stamped sectors
   void staleBytes_afterEnd_areIgnored() throws IOException {
     FaultyFiles image = threeSegmentLog();
-    byte[] stale = image.contents(LogFileNames.segment(2));
-    List<Integer> offsets = frameOffsets(image, 2);
+    ByteBuffer stale = SegmentReader.open(image, 2).view(frameOffsets(image, 2).get(1), 600);
     int last = LogRecovery.segmentNumbers(image).size();
     int end = frameOffsets(image, last).getLast();
     int before = allEntries(open(image.copy())).size();
 
     FaultyFiles touching = image.copy();
-    System.arraycopy(
-        stale, offsets.get(1), touching.contents(LogFileNames.segment(last)), end, 600);
+    overwrite(touching, last, end, stale);
     assertRejected(touching, Reason.CORRUPT);
 
     FaultyFiles apart = image.copy();
-    System.arraycopy(
-        stale,
-        offsets.get(1),
-        apart.contents(LogFileNames.segment(last)),
-        nextSector(end) + SECTOR,
-        600);
+    overwrite(apart, last, Sectors.nextBoundary(end) + SECTOR, stale);
     assertThat(allEntries(open(apart))).hasSize(before);
     assertThat(apart.list()).anyMatch(name -> name.startsWith(LogFileNames.TORN_PREFIX));
   }
@@ -242,7 +271,7 @@ class LogCorruptionTest {
     }
     int from = offset(files, -3);
 
-    zeroSector(files, from / SECTOR + 2, from);
+    loseSector(files, from / SECTOR + 2, from);
 
     assertRejected(files, Reason.CORRUPT);
   }
@@ -252,7 +281,8 @@ class LogCorruptionTest {
     FaultyFiles files = logWith(write(LAST_BATCH), write(entries(3, 8, 1, 50)));
     flipBit(files, FIRST_SEGMENT, 8 * (offset(files, -3) + 50));
     byte[] before = files.contents(FIRST_SEGMENT).clone();
-    List<String> names = files.list();
+    List<String> names =
+        files.list().stream().filter(name -> !name.endsWith(LogFileNames.TEMP_SUFFIX)).toList();
 
     assertRejected(files, Reason.CORRUPT);
 
@@ -274,8 +304,7 @@ class LogCorruptionTest {
       int last = (int) (long) LogRecovery.segmentNumbers(files).getLast();
       List<Integer> offsets = frameOffsets(files, last);
       int from = offsets.get(offsets.size() - 2);
-      Arrays.fill(
-          files.contents(LogFileNames.segment(last)), from + 48, offsets.getLast(), (byte) 0);
+      overwrite(files, last, from + 48, ByteBuffer.allocate(offsets.getLast() - from - 48));
     }
 
     open(files);
@@ -284,9 +313,12 @@ class LogCorruptionTest {
         .hasSize(8);
   }
 
-  /// Returns an unclosed log with [#ACKNOWLEDGED] followed by one batch per command.
+  /// Returns an unclosed log in a recycled file, with [#ACKNOWLEDGED] followed by one batch per
+  /// command.
   private static FaultyFiles logWith(Persist... commands) throws IOException {
     FaultyFiles files = bootstrapped();
+    int used = (int) Sectors.fileBytes(offset(files, -1));
+    System.arraycopy(STALE, used, files.contents(FIRST_SEGMENT), used, STALE.length - used);
     SegmentedLog log = open(files).log();
     append(log, write(hardState(3, 1), ACKNOWLEDGED));
     for (Persist command : commands) {
@@ -317,21 +349,35 @@ class LogCorruptionTest {
         new EntryId(term, index), EntryKind.NORMAL, ByteString.copyFrom(new byte[bytes]));
   }
 
-  /// Zeros the part of a sector from `from` on.
-  private static void zeroSector(FaultyFiles files, int sector, int from) {
-    Arrays.fill(
-        files.contents(FIRST_SEGMENT),
-        Math.max(from, sector * SECTOR),
-        (sector + 1) * SECTOR,
-        (byte) 0);
+  /// Restores a sector to its state before the data at `from` and later was written.
+  private static void loseSector(FaultyFiles files, int sector, int from) {
+    byte[] bytes = files.contents(FIRST_SEGMENT);
+    int start = sector * Sectors.BYTES;
+    if (from > sector * SECTOR) {
+      Arrays.fill(bytes, position(from), start + SECTOR, (byte) 0);
+    } else {
+      System.arraycopy(STALE, start, bytes, start, Sectors.BYTES);
+    }
+  }
+
+  /// Writes data to a segment in correctly stamped sectors.
+  private static void overwrite(FaultyFiles files, long segment, long offset, ByteBuffer data)
+      throws IOException {
+    int salt = SegmentReader.open(files, segment).header().salt();
+    LogFile file = files.open(LogFileNames.segment(segment));
+    Sectors.write(file, salt, offset, data.duplicate(), ByteBuffer.allocate(Sectors.BYTES));
+  }
+
+  private static byte[] fullSegment() {
+    try {
+      return threeSegmentLog().contents(LogFileNames.segment(2));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static void flipBit(FaultyFiles files, String name, int bit) {
-    files.contents(name)[bit / 8] ^= (byte) (1 << bit % 8);
-  }
-
-  private static int nextSector(int offset) {
-    return (int) FrameLayout.nextSector(offset);
+    files.contents(name)[position(bit / 8)] ^= (byte) (1 << bit % 8);
   }
 
   private static void assertRejected(FaultyFiles files, Reason reason) {

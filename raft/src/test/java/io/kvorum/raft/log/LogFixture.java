@@ -101,6 +101,11 @@ final class LogFixture {
     return offsets;
   }
 
+  /// The file position of the byte at `offset`.
+  static int position(int offset) {
+    return (int) Sectors.position(offset);
+  }
+
   /// Every entry that can be read.
   static List<Entry> allEntries(OpenedLog openedLog) throws IOException {
     RecoveredLog reported = openedLog.recoveredLog();

@@ -29,8 +29,8 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Checks the on-disk format against decision 4, byte by byte. A change that fails here needs a new
-/// format version (raft-W1, raft-W2, raft-W3).
+/// Checks the on-disk format against decisions 4 and 49, byte by byte. A change that fails here
+/// needs a new format version (raft-W1, raft-W2, raft-W3).
 class LogFormatTest {
   /// Computed independently of the code under test.
   private static final String SEGMENT_PREAMBLE =
@@ -47,16 +47,16 @@ class LogFormatTest {
 
     ByteBuffer bytes = header.encode();
 
-    assertThat(bytes.remaining()).isEqualTo(512);
+    assertThat(bytes.remaining()).isEqualTo(504);
     assertThat(hex(bytes, 0, 96))
         .isEqualTo(
-            "4b56524146544c47 00000001 00002000 c1c2c3c4c5c6c7c8 0000000000007777".replace(" ", "")
+            "4b56524146544c47 00000002 00002000 c1c2c3c4c5c6c7c8 0000000000007777".replace(" ", "")
                 + "1122334455667788 0000000099aabbcc 0000000000000005 0000000000000003"
                     .replace(" ", "")
                 + "0000000000000011 0000000000000028 0000000000000029 00001000 00000081"
                     .replace(" ", ""));
     assertThat(bytes.getInt(96)).isEqualTo(Checksum.compute(bytes.slice(0, 96)));
-    assertThat(FrameLayout.isZero(bytes, 100, 512)).isTrue();
+    assertThat(FrameLayout.isZero(bytes, 100, 504)).isTrue();
   }
 
   @Test
@@ -125,7 +125,7 @@ class LogFormatTest {
     FaultyFiles files = bootstrapped();
     append(open(files).log(), write(hardState(3, 1), List.of(entry(3, 2, "abc"))));
 
-    int from = frameOffsets(files, 1).get(1);
+    int from = LogFixture.position(frameOffsets(files, 1).get(1));
     ByteBuffer bytes = ByteBuffer.wrap(files.contents(LogFileNames.segment(1)));
 
     assertThat(hex(bytes, from, from + 28))
@@ -141,7 +141,7 @@ class LogFormatTest {
                 + "0000000000007777"
                 + "0000000000000001"
                 + "0000000000");
-    assertThat(frameOffsets(files, 1).getLast()).isEqualTo(from + 104);
+    assertThat(LogFixture.position(frameOffsets(files, 1).getLast())).isEqualTo(from + 104);
     assertThat(bytes.get(from + 103)).isNotZero();
   }
 
@@ -152,8 +152,9 @@ class LogFormatTest {
     byte[] segment = files.contents(LogFileNames.segment(1));
 
     assertThat(hex(ByteBuffer.wrap(segment), 512, 512 + 128)).isEqualTo(SEGMENT_PREAMBLE);
-    byte[] rest = Arrays.copyOfRange(segment, 512 + 128, segment.length);
-    assertThat(rest).containsOnly(0);
+    assertThat(Arrays.copyOfRange(segment, 512 + 128, 1016)).containsOnly(0);
+    assertThat(hex(ByteBuffer.wrap(segment), 1016, 1024)).isEqualTo("bba46924bba46924");
+    assertThat(Arrays.copyOfRange(segment, 1024, segment.length)).containsOnly(0);
   }
 
   @Test

@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 
 /// Simulates the loss of a synced sector, which then reads as zeros.
 public final class SectorLossInjector {
-  private static final int SECTOR_BYTES = FaultyFiles.SECTOR_BYTES;
+  private static final int SECTOR_BYTES = Sectors.DATA_BYTES;
 
   private record Frame(int offset, int end, long sequence, long syncedSequence) {}
 
@@ -33,8 +33,9 @@ public final class SectorLossInjector {
                 .anyMatch(
                     later ->
                         later.offset() >= sectorEnd && later.syncedSequence() >= frame.sequence());
-        if (isProven && !isZero(bytes, at, Math.min(sectorEnd, frame.end()))) {
-          candidates.add(at);
+        if (isProven
+            && !isZero(bytes, LogFixture.position(at), Math.min(SECTOR_BYTES, frame.end() - at))) {
+          candidates.add(LogFixture.position(at));
         }
       }
     }
@@ -42,7 +43,7 @@ public final class SectorLossInjector {
       return false;
     }
     int lost = candidates.get(random.nextInt(candidates.size()));
-    Arrays.fill(bytes, lost, lost + SECTOR_BYTES, (byte) 0);
+    Arrays.fill(bytes, lost, lost + Sectors.BYTES, (byte) 0);
     return true;
   }
 
@@ -58,8 +59,8 @@ public final class SectorLossInjector {
     return frames;
   }
 
-  private static boolean isZero(byte[] bytes, int from, int to) {
-    for (int i = from; i < to; i++) {
+  private static boolean isZero(byte[] bytes, int from, int length) {
+    for (int i = from; i < from + length; i++) {
       if (bytes[i] != 0) {
         return false;
       }

@@ -35,7 +35,7 @@ class SegmentPreallocatorTest {
     assertThat(files.contents(SPARE_TEMP_FILE)).hasSize(2 * MIB);
 
     preallocator.preallocateAhead(0.5);
-    assertThat(files.contents(LogFileNames.SPARE)).hasSize(4 * MIB).containsOnly(0);
+    assertThat(files.contents(SPARE_TEMP_FILE)).hasSize(4 * MIB).containsOnly(0);
     assertThat(spareSyncs).isEqualTo(4);
   }
 
