@@ -180,22 +180,13 @@ public final class BackupFile implements AutoCloseable {
     return rows(bucketName(Bucket.KEY));
   }
 
-  /// Returns a cursor over every `step`th page of the `key` bucket.
-  BoltCursor sampleChanges(int step) throws CorruptBackupException {
-    return rows(bucketName(Bucket.KEY), step);
-  }
-
   /// Returns a cursor over an existing bucket.
   BoltCursor rows(String bucket) throws CorruptBackupException {
-    return rows(bucket, 1);
-  }
-
-  private BoltCursor rows(String bucket, int step) throws CorruptBackupException {
     byte[] bucketHeader = buckets.get(bucket);
     if (bucketHeader == null) {
       throw new CorruptBackupException("missing bucket " + bucket);
     }
-    return BoltCursor.forBucket(database, bucketHeader, step);
+    return BoltCursor.forBucket(database, bucketHeader);
   }
 
   /// Receives the rows of a bucket.

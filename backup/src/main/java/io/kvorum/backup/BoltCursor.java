@@ -18,7 +18,6 @@ final class BoltCursor {
   private static final int MAX_DEPTH = 64;
 
   private final BoltFile file;
-  private final int step;
   private final BitSet visited = new BitSet();
   private final Deque<Frame> stack = new ArrayDeque<>();
   private byte[] key = EMPTY;
@@ -36,24 +35,20 @@ final class BoltCursor {
     }
   }
 
-  private BoltCursor(BoltFile file, int step) {
+  private BoltCursor(BoltFile file) {
     this.file = file;
-    this.step = step;
   }
 
   /// Returns a cursor over the root bucket, which maps bucket names to bucket headers.
   static BoltCursor forRoot(BoltFile file) throws CorruptBackupException {
-    BoltCursor rows = new BoltCursor(file, 1);
+    BoltCursor rows = new BoltCursor(file);
     rows.descend(file.root());
     return rows;
   }
 
   /// Returns a cursor over a bucket. An inline bucket stores its single page in the value.
-  ///
-  /// @param step 1 to visit all rows, or `n` to visit only every `n`th page
-  static BoltCursor forBucket(BoltFile file, byte[] bucket, int step)
-      throws CorruptBackupException {
-    BoltCursor rows = new BoltCursor(file, step);
+  static BoltCursor forBucket(BoltFile file, byte[] bucket) throws CorruptBackupException {
+    BoltCursor rows = new BoltCursor(file);
     if (bucket.length < BoltFormat.BUCKET_HEADER_BYTES) {
       throw new CorruptBackupException("truncated bucket header: " + bucket.length + " bytes");
     }
@@ -91,7 +86,6 @@ final class BoltCursor {
       Frame frame = stack.getLast();
       if (frame.next == frame.page.count()) {
         stack.removeLast();
-        skipSiblings(frame.page);
       } else if (frame.page.isLeaf()) {
         loadRow(frame.page, frame.next++);
         return true;
@@ -100,13 +94,6 @@ final class BoltCursor {
       }
     }
     return false;
-  }
-
-  private void skipSiblings(BoltPage page) {
-    if (page.isLeaf() && !stack.isEmpty()) {
-      Frame parent = stack.getLast();
-      parent.next = Math.min(parent.next + step - 1, parent.page.count());
-    }
   }
 
   /// Returns the bucket's last key, or an empty array if it has no rows. Must be called before

@@ -19,9 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongConsumer;
 
 /// Builds a store from a backup (decision 33): first the keys as of the compacted revision, then
@@ -30,8 +28,6 @@ import java.util.function.LongConsumer;
 /// Changes take the same code path as those applied from the log, so the store has the same hash as
 /// any other with the same history. Not thread-safe.
 public final class StoreRestorer {
-  private static final int PAGE_SAMPLE_INTERVAL = 64;
-  private static final int KEY_SAMPLE_INTERVAL = 8;
   private static final byte[] ENABLED = {1};
   private static final Parser<UnknownFieldSet> ANY_MESSAGE =
       UnknownFieldSet.getDefaultInstance().getParserForType();
@@ -62,13 +58,9 @@ public final class StoreRestorer {
       long grantIndex,
       LongConsumer progress)
       throws CorruptBackupException {
-    MvccStore store;
-    try (BulkLoader loader =
-        new BulkLoader(directory, options, compactedRevision, sampleKeys(file))) {
-      restoreKeys(file, loader, compactedRevision, progress);
-      store = loader.finish();
-    }
+    MvccStore store = MvccStore.open(directory, options);
     try {
+      restoreKeys(file, new BulkLoader(store, compactedRevision), compactedRevision, progress);
       StoreRestorer restorer = new StoreRestorer(file, store);
       restorer.restoreLeases(grantIndex);
       restorer.restoreUsers();
@@ -78,24 +70,6 @@ public final class StoreRestorer {
       store.close();
       throw failure;
     }
-  }
-
-  /// Samples about one key in 500. Adjacent keys can share a page, so it reads many pages and takes
-  /// few keys from each.
-  private static NavigableSet<byte[]> sampleKeys(BackupFile file) throws CorruptBackupException {
-    NavigableSet<byte[]> candidates = new TreeSet<>(Arrays::compareUnsigned);
-    BoltCursor rows = file.sampleChanges(PAGE_SAMPLE_INTERVAL);
-    while (rows.next()) {
-      candidates.add(StoredChange.decode(rows.key(), rows.value()).kv().key().toByteArray());
-    }
-    NavigableSet<byte[]> samples = new TreeSet<>(Arrays::compareUnsigned);
-    int position = 0;
-    for (byte[] key : candidates) {
-      if (++position % KEY_SAMPLE_INTERVAL == 0) {
-        samples.add(key);
-      }
-    }
-    return samples;
   }
 
   private static void restoreKeys(
@@ -117,6 +91,7 @@ public final class StoreRestorer {
         progress.accept(bytes);
       }
     }
+    loader.finish();
   }
 
   /// Replays a change and verifies that it produces the recorded result.

@@ -2,69 +2,29 @@ package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
-import io.kvorum.mvcc.rocks.BulkRowWriter;
-import io.kvorum.mvcc.rocks.FixedBlockCounter;
-import io.kvorum.mvcc.rocks.MetaTable;
-import io.kvorum.mvcc.rocks.StateDb;
-import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import java.nio.file.Path;
-import java.util.NavigableSet;
 
-/// Bulk-loads a new store from another store's data: first the key-values at its compacted
-/// revision, then all later changes in order (spec/mvcc.md §11.6).
+/// Loads an empty store with another store's data: first the key-values at its compacted revision,
+/// then all later changes in order (spec/mvcc.md §11.6).
 ///
-/// Changes go through the same code as regular commands, so the counters and hashes match those of
-/// a store that applied the same history. Only the write path into RocksDB differs. Not
-/// thread-safe.
-public final class BulkLoader implements AutoCloseable {
-  private static final long RESERVED_HEAP_BYTES = 32 << 20; // heap reserved for other uses
-  private static final long MIN_BUFFER_BYTES = 1 << 20;
+/// Changes take the same write path as regular commands, so the counters and hashes match those of
+/// a store that applied the same history. Batches can end in the middle of a revision, so the store
+/// must not be read until [#finish] returns. Confined to the `apply` thread.
+public final class BulkLoader {
   private static final long FIRST_HISTORY_REVISION = 2;
 
-  private final StateDb db;
-  private final StoreOptions options;
-  private final FixedBlockCounter blocks;
-  private final BulkRowWriter rows;
-  private final StoreCounters counters = new StoreCounters(StateRecord.EMPTY);
+  private final MvccStore store;
+  private final StoreCounters counters;
   private final KeyWriter keyWriter;
-  private boolean isFinished;
+  private ApplyBatch batch;
 
-  /// @param directory must not contain a store
   /// @param compactedRevision the initial compacted revision, or −1 for none
-  /// @param sampleKeys a sample of about one in 500 keys, used as the boundaries of the key count
-  ///   blocks
-  public BulkLoader(
-      Path directory,
-      StoreOptions options,
-      long compactedRevision,
-      NavigableSet<byte[]> sampleKeys) {
-    this(
-        directory,
-        options,
-        compactedRevision,
-        sampleKeys,
-        Math.max(MIN_BUFFER_BYTES, (Runtime.getRuntime().maxMemory() - RESERVED_HEAP_BYTES) / 2));
-  }
-
-  BulkLoader(
-      Path directory,
-      StoreOptions options,
-      long compactedRevision,
-      NavigableSet<byte[]> sampleKeys,
-      long memoryBytes) {
-    this.options = options;
-    this.db = MvccStore.database(directory, options);
-    this.rows = new BulkRowWriter(db, memoryBytes);
-    this.blocks = new FixedBlockCounter(sampleKeys);
-    RecordHasher hasher = new RecordHasher();
-    this.keyWriter =
-        new KeyWriter(
-            rows,
-            blocks,
-            new LatestRecordLookup(rows, hasher, new RecordCache(0)), // `rows` already caches them
-            hasher,
-            counters);
+  public BulkLoader(MvccStore store, long compactedRevision) {
+    Invariant.check(store.currentRevision() == 1, "the store is not empty");
+    this.store = store;
+    this.batch = store.newBatch();
+    this.counters = store.view().counters;
+    this.keyWriter = store.view().keyWriter;
     counters.compactedRevision = compactedRevision;
     counters.currentRevision = Math.max(counters.currentRevision, compactedRevision);
     if (compactedRevision >= FIRST_HISTORY_REVISION) {
@@ -78,6 +38,7 @@ public final class BulkLoader implements AutoCloseable {
   /// version. A later call for the same key overwrites it.
   public void restore(KeyValue kv) {
     checkRestorable(kv.modRevision());
+    commitIfFull();
     keyWriter.restore(kv);
   }
 
@@ -85,6 +46,7 @@ public final class BulkLoader implements AutoCloseable {
   /// revision.
   public void restoreDelete(ByteString key, long revision) {
     checkRestorable(revision);
+    commitIfFull();
     keyWriter.restoreDelete(key, revision);
   }
 
@@ -102,6 +64,7 @@ public final class BulkLoader implements AutoCloseable {
   /// @param revision the revision of the put, which must immediately follow that of the previous
   ///   change
   public KeyValue put(Revision revision, ByteString key, ByteString value, long lease) {
+    commitIfFull();
     counters.currentRevision = revision.main();
     return KeyValue.of(key, keyWriter.put(key.toByteArray(), value, lease, revision).newRecord());
   }
@@ -110,6 +73,7 @@ public final class BulkLoader implements AutoCloseable {
   ///
   /// @param revision see [#put]
   public boolean delete(Revision revision, ByteString key) {
+    commitIfFull();
     counters.currentRevision = revision.main();
     StoredRecord liveRecord = keyWriter.getLive(key);
     if (liveRecord != null) {
@@ -118,23 +82,15 @@ public final class BulkLoader implements AutoCloseable {
     return liveRecord != null;
   }
 
-  /// Makes the store durable and opens it, with no log entries applied.
-  public MvccStore finish() {
-    MetaTable.putState(rows, counters.toRecord(0, 0));
-    blocks.writeTo(rows);
-    rows.finish();
-    rows.close();
-    MvccStore store = new MvccStore(db, options);
-    isFinished = true;
-    return store;
+  private void commitIfFull() {
+    if (batch.isFull()) {
+      batch.commit(0, 0);
+      batch = store.newBatch();
+    }
   }
 
-  /// Closes the database, unless [#finish] has transferred it to a store.
-  @Override
-  public void close() {
-    if (!isFinished) {
-      rows.close();
-      db.close();
-    }
+  /// Commits the remaining changes. The store's applied index is still 0.
+  public void finish() {
+    batch.commit(0, 0);
   }
 }

@@ -4,24 +4,24 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.LatestRecordLookup.LatestRecord;
+import io.kvorum.mvcc.rocks.BlockCountTracker;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryTable;
-import io.kvorum.mvcc.rocks.KeyCounter;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.RecordEncoder;
 import io.kvorum.mvcc.rocks.RecordEncoder.Generation;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import io.kvorum.mvcc.rocks.WritableView;
 import org.jspecify.annotations.Nullable;
 
 /// Applies single-key puts and deletes, updating all affected rows and counters (spec/mvcc.md §4).
 /// Confined to the `apply` thread.
 final class KeyWriter {
-  private final WritableView rows;
-  private final KeyCounter keyCounter;
+  private final StateBatch rows;
+  private final BlockCountTracker blocks;
   private final LatestRecordLookup latestRecords;
   private final RecordHasher hasher;
   private final StoreCounters counters;
@@ -30,13 +30,13 @@ final class KeyWriter {
   private int restoredEvents; // the number of events restored at the compacted revision
 
   KeyWriter(
-      WritableView rows,
-      KeyCounter keyCounter,
+      StateBatch rows,
+      BlockCountTracker blocks,
       LatestRecordLookup latestRecords,
       RecordHasher hasher,
       StoreCounters counters) {
     this.rows = rows;
-    this.keyCounter = keyCounter;
+    this.blocks = blocks;
     this.latestRecords = latestRecords;
     this.hasher = hasher;
     this.counters = counters;
@@ -85,10 +85,10 @@ final class KeyWriter {
       }
       counters.liveKeyCount++;
       counters.liveBytes += liveSize(key, newRecord);
-      keyCounter.onKeyCreated(key, newRecord.valueSize());
+      blocks.onKeyCreated(key, newRecord.valueSize());
     } else if (newRecord.valueSize() != liveRecord.valueSize()) {
       counters.liveBytes += newRecord.valueSize() - liveRecord.valueSize();
-      keyCounter.onValueResized(key, newRecord.valueSize() - liveRecord.valueSize());
+      blocks.onValueResized(key, newRecord.valueSize() - liveRecord.valueSize());
     }
     updateLeaseAttachment(key, liveRecord == null ? 0 : liveRecord.lease(), newRecord.lease());
     updateLatest(key, newRecord, previous.hash());
@@ -123,7 +123,7 @@ final class KeyWriter {
   private void onKeyRemoved(byte[] key, StoredRecord liveRecord) {
     counters.liveKeyCount--;
     counters.liveBytes -= liveSize(key, liveRecord);
-    keyCounter.onKeyRemoved(key, liveRecord.valueSize());
+    blocks.onKeyRemoved(key, liveRecord.valueSize());
     updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
 

@@ -57,7 +57,7 @@ public final class MvccStore implements AutoCloseable {
   // Completes once all replaced databases have been closed.
   private CompletableFuture<Void> replacedDbsClosed = CompletableFuture.completedFuture(null);
 
-  MvccStore(StateDb db, StoreOptions options) {
+  private MvccStore(StateDb db, StoreOptions options) {
     this.options = options;
     StateRecord state = readState(db);
     this.view = new ApplierView(db, options, state);
@@ -77,7 +77,10 @@ public final class MvccStore implements AutoCloseable {
   /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException] on
   /// failure.
   public static MvccStore open(Path directory, StoreOptions options) {
-    StateDb db = database(directory, options);
+    StateDb db =
+        StateDb.open(
+            directory,
+            new StateDbOptions(options.nativeBudgetBytes(), options.nativeLibraryDirectory()));
     try {
       return new MvccStore(db, options);
     } catch (Throwable failure) {
@@ -86,14 +89,12 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  static StateDb database(Path directory, StoreOptions options) {
-    return StateDb.open(
-        directory,
-        new StateDbOptions(options.nativeBudgetBytes(), options.nativeLibraryDirectory()));
-  }
-
   StoreOptions options() {
     return options;
+  }
+
+  ApplierView view() {
+    return view;
   }
 
   StateDb database() {
@@ -250,7 +251,9 @@ public final class MvccStore implements AutoCloseable {
     Invariant.check(openBatch == null, "a batch is already open");
     Optional<Throwable> failure = failureLatch.failure();
     if (failure.isPresent()) {
-      throw new IllegalStateException("the store has already failed", failure.get());
+      throw failure.get() instanceof StorageException storageFailure
+          ? storageFailure
+          : new IllegalStateException("the store has already failed", failure.get());
     }
     ApplyBatch batch = new ApplyBatch(this, view, yieldHook);
     openBatch = batch;

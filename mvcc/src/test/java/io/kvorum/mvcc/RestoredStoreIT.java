@@ -6,10 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RestoredStoreIT {
   private static final int SEEDS = 12;
   private static final int ENTRIES = 600;
-  private static final int MEMORY_BYTES = 1600; // so that RocksDB has to merge files
   private static final StoreOptions OPTIONS =
       TestStore.SMALL.withTargetBlockKeys(4).withSpillThresholdBytes(300);
 
@@ -51,12 +47,10 @@ class RestoredStoreIT {
 
   /// Loads a store in many small batches.
   private static void load(Path directory, long compacted, Consumer<BulkLoader> content) {
-    NavigableSet<byte[]> spread = new TreeSet<>(Arrays::compareUnsigned);
-    spread.add(new byte[] {'b'});
-    spread.add(new byte[] {'d'});
-    try (BulkLoader load = new BulkLoader(directory, OPTIONS, compacted, spread, MEMORY_BYTES)) {
+    try (MvccStore store = MvccStore.open(directory, OPTIONS)) {
+      BulkLoader load = new BulkLoader(store, compacted);
       content.accept(load);
-      load.finish().close();
+      load.finish();
     }
   }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Splits and merges depend only on the sequence of creates and deletes, so all members have the
 /// same fence keys.
-public final class BlockCountTracker implements KeyCounter {
+public final class BlockCountTracker {
   /// The target number of keys per block. Part of the format: all members must use the same value.
   public static final int TARGET_BLOCK_KEYS = 512;
 
@@ -63,7 +63,6 @@ public final class BlockCountTracker implements KeyCounter {
     return chunks;
   }
 
-  @Override
   public void onKeyCreated(byte[] key, int valueSize) {
     int chunk = findChunk(key);
     BlockChunk blocks = mutableChunk(chunk);
@@ -76,7 +75,6 @@ public final class BlockCountTracker implements KeyCounter {
     }
   }
 
-  @Override
   public void onValueResized(byte[] key, int deltaBytes) {
     BlockChunk blocks = mutableChunk(findChunk(key));
     int block = blocks.findBlock(key);
@@ -84,7 +82,6 @@ public final class BlockCountTracker implements KeyCounter {
     markDirty(blocks, block);
   }
 
-  @Override
   public void onKeyRemoved(byte[] key, int valueSize) {
     int chunk = findChunk(key);
     BlockChunk blocks = mutableChunk(chunk);
@@ -162,7 +159,7 @@ public final class BlockCountTracker implements KeyCounter {
     }
   }
 
-  static byte[] encode(int count, long bytes) {
+  private static byte[] encode(int count, long bytes) {
     ByteWriter out = new ByteWriter(ByteWriter.varintSize(count) + ByteWriter.varintSize(bytes));
     out.writeVarint(count);
     out.writeVarint(bytes);

@@ -64,11 +64,11 @@ public final class LeaseTable {
     return parse(KeyLayout.leaseId(rows.key()), rows.value());
   }
 
-  public static void attach(WritableView batch, long leaseId, byte[] userKey) {
+  public static void attach(StateBatch batch, long leaseId, byte[] userKey) {
     batch.put(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHMENT_VALUE);
   }
 
-  public static void detach(WritableView batch, long leaseId, byte[] userKey) {
+  public static void detach(StateBatch batch, long leaseId, byte[] userKey) {
     batch.remove(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey));
   }
 

@@ -14,7 +14,7 @@ public final class MetaTable {
     return bytes == null ? StateRecord.EMPTY : StateRecord.parse(bytes);
   }
 
-  public static void putState(WritableView rows, StateRecord state) {
+  public static void putState(StateBatch rows, StateRecord state) {
     rows.put(ColumnFamily.META, KeyLayout.stateKey(), state.encode());
   }
 

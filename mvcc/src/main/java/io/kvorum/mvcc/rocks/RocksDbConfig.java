@@ -1,14 +1,10 @@
 package io.kvorum.mvcc.rocks;
 
-import static java.util.Objects.requireNonNull;
-
 import io.kvorum.invariant.Invariant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
@@ -19,7 +15,6 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileManager;
@@ -54,8 +49,6 @@ final class RocksDbConfig implements AutoCloseable {
   private final NativeMemory memory;
   private final BloomFilter bloomFilter;
   private final DBOptions options;
-  private final Map<ColumnFamily, ColumnFamilyOptions> optionsByFamily =
-      new EnumMap<>(ColumnFamily.class);
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
   private final long memtableBytes;
 
@@ -90,7 +83,6 @@ final class RocksDbConfig implements AutoCloseable {
             case HISTORY -> appendOnlyOptions();
             case META, LEASE, COUNT, AUTH -> smallFamilyOptions();
           };
-      optionsByFamily.put(columnFamily, familyOptions);
       families.add(
           new ColumnFamilyDescriptor(KeyLayout.metaKey(columnFamily.dbName()), familyOptions));
     }
@@ -169,13 +161,6 @@ final class RocksDbConfig implements AutoCloseable {
         .setWriteBufferSize(memtableBytes)
         .setNumLevels(LEVELS)
         .setCompressionPerLevel(compressionPerLevel);
-  }
-
-  /// Returns the options for writing an external SST file for ingestion. The caller must close
-  /// them.
-  Options sstWriterOptions(ColumnFamily columnFamily) {
-    return new Options(options, requireNonNull(optionsByFamily.get(columnFamily)))
-        .setBottommostCompressionType(CompressionType.NO_COMPRESSION);
   }
 
   long cachedBytes() {

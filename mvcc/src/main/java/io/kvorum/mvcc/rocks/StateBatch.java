@@ -20,7 +20,7 @@ import org.rocksdb.WriteBatch;
 /// A large command's changes may not fit in memory. Rows that stay invisible until the batch is
 /// published are therefore spilled to the database, and adjacent deletes are coalesced into range
 /// tombstones (decision 19).
-public final class StateBatch implements WritableView, AutoCloseable {
+public final class StateBatch implements StateView, AutoCloseable {
   /// The minimum number of adjacent deletes to coalesce. Range tombstones slow down all reads until
   /// RocksDB has compacted the files they cover.
   public static final int MIN_RANGE_DELETE_KEYS = 128;
@@ -130,7 +130,7 @@ public final class StateBatch implements WritableView, AutoCloseable {
     }
   }
 
-  @Override
+  /// Puts a row. The arrays must not be modified afterward.
   public void put(ColumnFamily columnFamily, byte[] key, byte[] value) {
     pending(columnFamily).put(key, value);
     int bytes = key.length + value.length;
@@ -140,13 +140,12 @@ public final class StateBatch implements WritableView, AutoCloseable {
     }
   }
 
-  @Override
   public void remove(ColumnFamily columnFamily, byte[] key) {
     pending(columnFamily).put(key, REMOVED);
     changedBytes += key.length;
   }
 
-  @Override
+  /// Deletes a key from the `latest` column family and writes its tombstone to `deleted`.
   public void putTombstone(byte[] key, byte[] tombstone) {
     if (pending(ColumnFamily.LATEST).put(key, REMOVED)) {
       unspillableKeys.add(key);

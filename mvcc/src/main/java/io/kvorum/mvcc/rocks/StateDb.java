@@ -28,7 +28,6 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -53,8 +52,6 @@ public final class StateDb implements AutoCloseable {
   /// The file that marks a directory as a RocksDB database.
   private static final String CURRENT = "CURRENT";
 
-  private static final int BULK_LOAD_L0_TRIGGER = 16;
-
   /// Directory permissions. RocksDB has no option for file permissions (decision 41).
   static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
@@ -65,7 +62,6 @@ public final class StateDb implements AutoCloseable {
   private final FailureLatch failureLatch;
   private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
   private final AtomicLong refCount = new AtomicLong(1);
-  private final AtomicLong externalFileCount = new AtomicLong();
   private final AtomicLong startedWrites = new AtomicLong();
   private final AtomicLong finishedWrites = new AtomicLong();
   private final CompletableFuture<Void> releaseFuture = new CompletableFuture<>();
@@ -255,7 +251,9 @@ public final class StateDb implements AutoCloseable {
         throw backgroundError();
       }
     } catch (RocksDBException e) {
-      throw reportFailure("background flush or compaction", e);
+      StorageException failure = reportFailure("background flush or compaction", e);
+      db.cancelAllBackgroundWork(false); // fails a stalled write, which would wait for disk space
+      throw failure;
     }
   }
 
@@ -383,34 +381,6 @@ public final class StateDb implements AutoCloseable {
     return startedWrites.get() > finishedCount
         ? OptionalLong.of(finishedCount)
         : OptionalLong.empty();
-  }
-
-  /// Raises the L0 compaction trigger to reduce write amplification. The setting lasts until the
-  /// database is closed.
-  void prepareForBulkLoad() {
-    MutableColumnFamilyOptions options =
-        MutableColumnFamilyOptions.builder()
-            .setLevel0FileNumCompactionTrigger(BULK_LOAD_L0_TRIGGER)
-            .build();
-    try {
-      for (ColumnFamily columnFamily :
-          List.of(
-              ColumnFamily.LATEST,
-              ColumnFamily.DELETED,
-              ColumnFamily.HISTORY,
-              ColumnFamily.LEASE)) {
-        db.setOptions(handle(columnFamily), options);
-      }
-    } catch (RocksDBException e) {
-      throw reportFailure("set options", e);
-    }
-  }
-
-  /// Creates an external SST file for ingestion.
-  ExternalSstFile newExternalFile(ColumnFamily columnFamily) {
-    String path = db.getName() + "/new-" + externalFileCount.incrementAndGet();
-    return new ExternalSstFile(
-        db, handle(columnFamily), config.sstWriterOptions(columnFamily), path);
   }
 
   /// Makes all prior writes durable, atomically across column families and at a batch boundary.
