@@ -1,40 +1,23 @@
 package io.kvorum.cli.server;
 
-import io.grpc.Channel;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.snapshot.SnapshotCommand;
-import io.kvorum.proto.etcd.ClusterGrpc;
-import io.kvorum.proto.etcd.MaintenanceGrpc;
-import io.kvorum.proto.etcd.MemberAddRequest;
-import io.kvorum.proto.etcd.SnapshotRequest;
-import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.server.KvorumServer;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 
 /// The training run that populates the JVM's startup cache when the launcher is built. It
-/// bootstraps a cluster in the given directory and serves clients for a few seconds, then restores
-/// a backup, adds a learner and sends it a snapshot. The JVM records the loaded classes and the hot
+/// bootstraps a cluster in the given directory and serves [TrainingLoad], then restores a backup,
+/// starts a learner and sends it a snapshot. The JVM records the loaded classes and the hot
 /// methods.
 ///
 /// The first argument is the directory. The remaining ones are a client command line, run with
@@ -56,50 +39,25 @@ public final class StartupTraining {
     flags.add("--auto-tls");
     ServerCommand.main(flags.toArray(String[]::new));
     var _ = ServerFlags.defaultHost(); // also called when a member is started without flags
-    requestHttpEndpoints(first.url());
-    trustAllCertificates();
-    requestHttpEndpoints(httpsUrl);
-    String authority = URI.create(first.url()).getAuthority();
-    run(TrainingLoad.command(authority), authority);
     if (args.length > 1) {
-      run(List.of(args).subList(1, args.length), authority);
+      run(List.of(args).subList(1, args.length), first.url());
     }
-    ManagedChannel channel =
-        Grpc.newChannelBuilder(authority, InsecureChannelCredentials.create()).build();
-    restore(backup(channel, directory), directory);
+    Path backup = directory.resolve("backup.db");
     MemberSpec second = MemberSpec.create(directory, "second");
-    MemberAddRequest learner =
-        MemberAddRequest.newBuilder().addPeerURLs(second.peerUrl()).setIsLearner(true).build();
-    var _ = ClusterGrpc.newBlockingStub(channel).memberAdd(learner);
-    try (KvorumServer _ =
-        start(
-            second.flags(
-                "existing", first.initialClusterEntry() + "," + second.initialClusterEntry()))) {
-      requestHttpEndpoints(second.url());
-    }
-    channel.shutdownNow();
+    run(TrainingLoad.command(first.url(), httpsUrl, backup, second.peerUrl()), first.url());
+    restore(backup, directory);
+    String members = first.initialClusterEntry() + "," + second.initialClusterEntry();
+    start(second.flags("existing", members)).close();
     System.exit(0);
   }
 
-  private static void run(List<String> clientCommand, String authority)
+  private static void run(List<String> clientCommand, String url)
       throws IOException, InterruptedException {
     ProcessBuilder builder = new ProcessBuilder(clientCommand).inheritIO().redirectInput(DEV_NULL);
-    builder.environment().put("ETCDCTL_ENDPOINTS", authority);
+    builder.environment().put("ETCDCTL_ENDPOINTS", URI.create(url).getAuthority());
     if (builder.start().waitFor() != 0) {
       throw new IllegalStateException("command failed: " + clientCommand);
     }
-  }
-
-  private static Path backup(Channel channel, Path directory) throws IOException {
-    Path file = directory.resolve("backup.db");
-    try (OutputStream output = Files.newOutputStream(file)) {
-      Iterator<SnapshotResponse> chunks =
-          MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
-      while (chunks.hasNext()) {
-        chunks.next().getBlob().writeTo(output);
-      }
-    }
-    return file;
   }
 
   private static void restore(Path backup, Path directory) {
@@ -149,20 +107,5 @@ public final class StartupTraining {
       return run.builder().onFailure(FatalErrorHandler.forProcess()::stop).start();
     }
     throw new IllegalStateException("invalid flags: " + flags);
-  }
-
-  private static void trustAllCertificates() throws GeneralSecurityException {
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
-    HttpsURLConnection.setDefaultSSLSocketFactory(context.getSocketFactory());
-  }
-
-  /// Sends a request to each HTTP endpoint. Status codes are ignored because a learner reports that
-  /// it is not ready.
-  private static void requestHttpEndpoints(String url) throws IOException {
-    for (String path : List.of("/health", "/readyz", "/version", "/metrics")) {
-      var _ =
-          ((HttpURLConnection) URI.create(url + path).toURL().openConnection()).getResponseCode();
-    }
   }
 }

@@ -4,29 +4,60 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.SnapshotRequest;
+import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.WatchCreateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 
-/// The client workload for [StartupTraining]: concurrent puts, reads and compare-and-swap
-/// transactions, followed by revoking a lease with many keys. It runs in a separate process so that
-/// client-side gRPC usage does not pollute the server's profile.
+/// The client workload for [StartupTraining]. It runs in a separate process, which keeps the client
+/// side of gRPC, HTTP and TLS out of the server's cache and profile.
+///
+/// Most clients put and get small values. The others behave like Kubernetes: they update larger
+/// objects with guarded transactions, watch them with previous values, list them, and compact.
 final class TrainingLoad {
   private static final long DURATION_NANOS = 5_000_000_000L;
   private static final int CONNECTIONS = 4;
-  private static final int CLIENTS_PER_CONNECTION = 16;
+  private static final int SMALL_CLIENTS_PER_CONNECTION = 10;
+  private static final int OBJECT_CLIENTS_PER_CONNECTION = 6;
   private static final int KEYS_PER_CLIENT = 1000;
+  private static final int OBJECTS_PER_CLIENT = 20;
   private static final int VALUE_BYTES = 256;
+
+  /// The sizes of a Kubernetes lease, pod and node, in roughly their proportions.
+  private static final int[] OBJECT_BYTES = {900, 900, 900, 900, 900, 10_000, 30_000};
+
+  private static final int UPDATES_PER_LIST = 50;
   private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;
   private static final int REVOKE_ITERATIONS = 3;
@@ -34,8 +65,9 @@ final class TrainingLoad {
 
   private TrainingLoad() {}
 
-  /// Returns the command line that runs this workload against the member at `authority`.
-  static List<String> command(String authority) {
+  /// Returns the command line that runs this workload against a member, then saves a backup and
+  /// adds a learner.
+  static List<String> command(String url, String httpsUrl, Path backup, String learnerPeerUrl) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "-XX:TieredStopAtLevel=1",
@@ -43,28 +75,52 @@ final class TrainingLoad {
         "-cp",
         System.getProperty("java.class.path"),
         TrainingLoad.class.getName(),
-        authority);
+        url,
+        httpsUrl,
+        backup.toString(),
+        learnerPeerUrl);
   }
 
-  public static void main(String[] args) throws InterruptedException {
+  public static void main(String[] args) throws Exception {
     Thread.setDefaultUncaughtExceptionHandler(FatalErrorHandler.forProcess());
-    putAndGet(args[0]);
-    ManagedChannel channel =
-        Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();
+    String url = args[0];
+    requestHttpEndpoints(url);
+    trustAllCertificates();
+    requestHttpEndpoints(args[1]);
+    runClients(url);
+    Channel channel = connect(url);
+    compact(KVGrpc.newBlockingStub(channel));
     for (int i = 0; i < REVOKE_ITERATIONS; i++) {
       revoke(channel);
     }
+    saveBackup(channel, Path.of(args[2]));
+    MemberAddRequest learner =
+        MemberAddRequest.newBuilder().addPeerURLs(args[3]).setIsLearner(true).build();
+    var _ = ClusterGrpc.newBlockingStub(channel).memberAdd(learner);
   }
 
-  private static void putAndGet(String authority) throws InterruptedException {
+  private static Channel connect(String url) {
+    return Grpc.newChannelBuilder(
+            URI.create(url).getAuthority(), InsecureChannelCredentials.create())
+        .maxInboundMessageSize(Integer.MAX_VALUE)
+        .build();
+  }
+
+  private static void runClients(String url) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + DURATION_NANOS;
     List<Thread> clients = new ArrayList<>();
     for (int connection = 0; connection < CONNECTIONS; connection++) {
-      ManagedChannel channel =
-          Grpc.newChannelBuilder(authority, InsecureChannelCredentials.create()).build();
-      for (int client = 0; client < CLIENTS_PER_CONNECTION; client++) {
+      Channel channel = connect(url);
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+      for (int client = 0; client < SMALL_CLIENTS_PER_CONNECTION; client++) {
         String prefix = "training/" + connection + "/" + client + "/";
-        clients.add(Thread.startVirtualThread(() -> runClient(channel, prefix, deadlineNanos)));
+        clients.add(Thread.startVirtualThread(() -> putAndGet(kv, prefix, deadlineNanos)));
+      }
+      String resource = "registry/" + connection + "/";
+      watch(channel, resource);
+      for (int client = 0; client < OBJECT_CLIENTS_PER_CONNECTION; client++) {
+        String prefix = resource + client + "/";
+        clients.add(Thread.startVirtualThread(() -> updateAndList(kv, prefix, deadlineNanos)));
       }
     }
     for (Thread client : clients) {
@@ -72,31 +128,94 @@ final class TrainingLoad {
     }
   }
 
-  private static void runClient(Channel channel, String prefix, long deadlineNanos) {
-    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-    ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
+  private static void putAndGet(KVGrpc.KVBlockingStub kv, String prefix, long deadlineNanos) {
     for (int i = 0; System.nanoTime() < deadlineNanos; i++) {
       ByteString key = ByteString.copyFromUtf8(prefix + i % KEYS_PER_CLIENT);
-      PutRequest put = PutRequest.newBuilder().setKey(key).setValue(value).build();
-      RangeRequest get = RangeRequest.newBuilder().setKey(key).build();
-      var _ = kv.put(put);
+      var _ = kv.put(PutRequest.newBuilder().setKey(key).setValue(value(VALUE_BYTES)).build());
       if (i % 4 == 0) {
-        var _ = kv.range(get);
-        var _ = kv.txn(putIfUnchanged(put, get, i));
+        var _ = kv.range(RangeRequest.newBuilder().setKey(key).build());
       }
     }
   }
 
-  private static TxnRequest putIfUnchanged(PutRequest put, RangeRequest get, long modRevision) {
+  private static void updateAndList(KVGrpc.KVBlockingStub kv, String prefix, long deadlineNanos) {
+    long[] modRevisions = new long[OBJECTS_PER_CLIENT];
+    for (int i = 1; System.nanoTime() < deadlineNanos; i++) {
+      int object = i % OBJECTS_PER_CLIENT;
+      ByteString key = ByteString.copyFromUtf8(prefix + object);
+      ByteString value = value(OBJECT_BYTES[i % OBJECT_BYTES.length]);
+      modRevisions[object] =
+          kv.txn(putIfUnchanged(key, value, modRevisions[object])).getHeader().getRevision();
+      if (i % UPDATES_PER_LIST == 0) {
+        var _ = kv.txn(putIfUnchanged(key, value, 0)); // a conflict
+        var _ =
+            kv.range(
+                RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(prefix))
+                    .setRangeEnd(prefixEnd(prefix))
+                    .setLimit(OBJECTS_PER_CLIENT / 2)
+                    .build());
+        var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(true).build());
+        modRevisions[object] = 0;
+      }
+    }
+  }
+
+  private static ByteString value(int size) {
+    byte[] bytes = new byte[size];
+    ThreadLocalRandom.current().nextBytes(bytes);
+    return ByteString.copyFrom(bytes);
+  }
+
+  /// Returns the range end for a prefix that ends with a slash.
+  private static ByteString prefixEnd(String prefix) {
+    return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
+  }
+
+  private static TxnRequest putIfUnchanged(ByteString key, ByteString value, long modRevision) {
     return TxnRequest.newBuilder()
         .addCompare(
             Compare.newBuilder()
-                .setKey(put.getKey())
+                .setKey(key)
                 .setTarget(Compare.CompareTarget.MOD)
                 .setModRevision(modRevision))
-        .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-        .addFailure(RequestOp.newBuilder().setRequestRange(get))
+        .addSuccess(
+            RequestOp.newBuilder()
+                .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value)))
+        .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
         .build();
+  }
+
+  /// Watches a prefix until the process exits, and discards the events.
+  private static void watch(Channel channel, String prefix) {
+    WatchCreateRequest.Builder create =
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(prefix))
+            .setRangeEnd(prefixEnd(prefix))
+            .setPrevKv(true);
+    WatchGrpc.newStub(channel)
+        .watch(
+            new StreamObserver<>() {
+              @Override
+              public void onNext(WatchResponse response) {}
+
+              @Override
+              public void onError(Throwable error) {
+                throw new IllegalStateException("the watch failed", error);
+              }
+
+              @Override
+              public void onCompleted() {}
+            })
+        .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+  }
+
+  private static void compact(KVGrpc.KVBlockingStub kv) {
+    RangeRequest get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("any")).build();
+    long revision = kv.range(get).getHeader().getRevision();
+    var _ =
+        kv.compact(
+            CompactionRequest.newBuilder().setRevision(revision / 2).setPhysical(true).build());
   }
 
   private static void revoke(Channel channel) {
@@ -113,5 +232,29 @@ final class TrainingLoad {
       var _ = KVGrpc.newBlockingStub(channel).txn(txn.build());
     }
     var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE_ID).build());
+  }
+
+  private static void saveBackup(Channel channel, Path file) throws IOException {
+    try (OutputStream output = Files.newOutputStream(file)) {
+      Iterator<SnapshotResponse> chunks =
+          MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
+      while (chunks.hasNext()) {
+        chunks.next().getBlob().writeTo(output);
+      }
+    }
+  }
+
+  private static void trustAllCertificates() throws GeneralSecurityException {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+    HttpsURLConnection.setDefaultSSLSocketFactory(context.getSocketFactory());
+  }
+
+  /// Sends a request to each HTTP endpoint.
+  private static void requestHttpEndpoints(String url) throws IOException {
+    for (String path : List.of("/health", "/readyz", "/version", "/metrics")) {
+      var _ =
+          ((HttpURLConnection) URI.create(url + path).toURL().openConnection()).getResponseCode();
+    }
   }
 }
