@@ -66,6 +66,7 @@ public final class ServerCommand {
   private static void run(KvorumServerBuilder builder) {
     NettyProperties.apply(builder.directMemoryBytes());
     GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
+    HeapTrimmer.start(System::nanoTime);
     KvorumServer server;
     AtomicBoolean isRemoved = new AtomicBoolean();
     try {
