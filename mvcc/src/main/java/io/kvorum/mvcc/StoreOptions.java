@@ -24,7 +24,7 @@ public record StoreOptions(
     int targetBlockKeys) {
   private static final long DEFAULT_NATIVE_BUDGET_BYTES = 256L << 20;
   private static final long DEFAULT_FLUSH_BYTES = 24L << 20;
-  private static final long DEFAULT_RECORD_CACHE_BYTES = 16L << 20;
+  private static final long DEFAULT_RECORD_CACHE_BYTES = 4L << 20;
   private static final long DEFAULT_SPILL_THRESHOLD_BYTES = 1L << 20;
 
   /// Returns the minimum number of adjacent deletes to coalesce into a range tombstone. It is lower

@@ -15,6 +15,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileManager;
@@ -33,6 +34,7 @@ final class RocksDbConfig implements AutoCloseable {
   private static final long SMALL_ARENA_BLOCK_BYTES = 16 << 10;
   private static final long BLOCK_BYTES = 16 << 10;
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
+  private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
   private static final int LEVELS = 7;
   private static final int BACKGROUND_JOBS = 2;
   private static final int MAX_INFO_LOGS = 2;
@@ -120,16 +122,13 @@ final class RocksDbConfig implements AutoCloseable {
 
   /// Options for append-only keys. Lookups always hit, so a Bloom filter would not help.
   private ColumnFamilyOptions appendOnlyOptions() {
-    ColumnFamilyOptions base =
-        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(noBottommostCompaction());
-    Invariant.check(base != null, "unknown RocksDB option %s", BOTTOMMOST_COMPACTION_DELAY);
-    return commonOptions(base, tableConfig()).setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES);
+    return commonOptions(noBottommostCompaction(), tableConfig())
+        .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES);
   }
 
   /// Disables bottommost file compaction. By default, RocksDB rewrites a trivially moved file as
   /// soon as an old snapshot is released, which here happens on every batch. All history would be
-  /// written twice, and a file cannot be dropped while it is being compacted. RocksJava has no
-  /// setter for this option.
+  /// written twice, and a file cannot be dropped while it is being compacted.
   private static Properties noBottommostCompaction() {
     Properties properties = new Properties();
     properties.setProperty(BOTTOMMOST_COMPACTION_DELAY, Integer.toString(Integer.MAX_VALUE));
@@ -146,11 +145,15 @@ final class RocksDbConfig implements AutoCloseable {
   }
 
   private ColumnFamilyOptions commonOptions(BlockBasedTableConfig table) {
-    return commonOptions(new ColumnFamilyOptions(), table);
+    return commonOptions(new Properties(), table);
   }
 
-  private ColumnFamilyOptions commonOptions(
-      ColumnFamilyOptions options, BlockBasedTableConfig table) {
+  /// @param properties options for which RocksJava has no setter
+  private ColumnFamilyOptions commonOptions(Properties properties, BlockBasedTableConfig table) {
+    // Evicts the blocks of deleted files, which would otherwise fill the cache of a small database.
+    properties.setProperty(UNCACHE_AGGRESSIVENESS, Integer.toString(Integer.MAX_VALUE));
+    ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
+    Invariant.check(options != null, "unknown RocksDB option in %s", properties);
     List<CompressionType> compressionPerLevel = new ArrayList<>();
     for (int level = 0; level < LEVELS; level++) {
       compressionPerLevel.add(

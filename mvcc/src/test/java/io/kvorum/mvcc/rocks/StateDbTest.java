@@ -199,6 +199,33 @@ class StateDbTest {
     }
   }
 
+  @Test
+  void cachedBlocks_fileReplacedByCompaction_areEvicted() throws InterruptedException {
+    try (StateDb db = open("db");
+        StateBatch batch = new StateBatch(db)) {
+      for (int key = 0; key < 64; key++) {
+        batch.put(ColumnFamily.LATEST, new byte[] {(byte) key}, new byte[64 << 10]);
+      }
+      batch.write(StateRecord.EMPTY);
+      db.flush();
+      try (SnapshotView view = db.newSnapshotView()) {
+        assertThat(rowCount(view)).isEqualTo(64);
+      }
+      long cached = db.cachedBytes();
+      batch.put(ColumnFamily.LATEST, new byte[] {17}, new byte[1]);
+      batch.write(StateRecord.EMPTY);
+      db.flush();
+
+      db.compactAll();
+
+      long limit = cached - 60L * (64 << 10);
+      for (int i = 0; i < 3000 && db.cachedBytes() >= limit; i++) {
+        Thread.sleep(10); // RocksDB deletes the file in the background
+      }
+      assertThat(db.cachedBytes()).isLessThan(limit);
+    }
+  }
+
   private static int rowCount(StateView view) {
     int count = 0;
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, new byte[0], null)) {
