@@ -10,12 +10,13 @@ import java.lang.management.ManagementFactory;
 ///
 /// @param totalBytes the machine's physical memory, or the container's memory limit
 /// @param maxDirectBytes the JVM's direct memory limit
-public record MemoryDefaults(long totalBytes, long maxDirectBytes) {
+/// @param cores the number of processors available to the JVM
+public record MemoryDefaults(long totalBytes, long maxDirectBytes, int cores) {
   /// The minimum budget that a member needs to operate.
   public static final long MIN_BUDGET_BYTES = 16L << 20;
 
   private static final long FALLBACK_TOTAL_BYTES = 2L << 30;
-  private static final long MAX_STORAGE_BYTES = 256L << 20;
+  private static final long STORAGE_BYTES_PER_CORE = 64L << 20;
   private static final long MAX_NETWORK_BYTES = 128L << 20;
   private static final long DEFAULT_READ_BYTES = 128L << 20;
 
@@ -24,7 +25,8 @@ public record MemoryDefaults(long totalBytes, long maxDirectBytes) {
         ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
             ? system.getTotalMemorySize()
             : FALLBACK_TOTAL_BYTES,
-        maxDirectMemory());
+        maxDirectMemory(),
+        Runtime.getRuntime().availableProcessors());
   }
 
   /// Reads `-XX:MaxDirectMemorySize`, which defaults to the maximum heap size.
@@ -34,8 +36,11 @@ public record MemoryDefaults(long totalBytes, long maxDirectBytes) {
     return bytes > 0 ? bytes : Runtime.getRuntime().maxMemory();
   }
 
+  /// One eighth of total memory, but no more than the cores can put to use. The page cache holds
+  /// the rest of the working set, and the kernel can reclaim it.
   public long storageBytes() {
-    return Math.clamp(totalBytes / 8, MIN_BUDGET_BYTES, MAX_STORAGE_BYTES);
+    long maxBytes = Math.max(2, cores) * STORAGE_BYTES_PER_CORE;
+    return Math.clamp(totalBytes / 8, MIN_BUDGET_BYTES, maxBytes);
   }
 
   public long networkBytes() {
