@@ -129,7 +129,8 @@ final class Testbed implements AutoCloseable {
         "env",
         "KVORUM_HOME=" + root.resolve("cli/target/dist"),
         "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
-        "KVORUM_JAVA_OPTS=-Xmx%dm %s".formatted(options.memoryMib() / 4, options.jvmOptions()),
+        "KVORUM_JAVA_OPTS=-XX:+UseSerialGC -Xmx%dm %s"
+            .formatted(options.memoryMib() / 4, options.jvmOptions()),
         root.resolve("deploy/distribution/kvorum").toString(),
         "server");
   }
