@@ -110,8 +110,7 @@ final class HandshakeCodec {
     }
   }
 
-  /// The identity of the replying member. Empty for protocol version 1, where that member sends no
-  /// messages on this connection.
+  /// The identity of the replying member, or empty if the reply has no valid one.
   static Optional<PeerIdentity> extractIdentity(HandshakeReply reply) {
     return toIdentity(
         reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch(), 0);

@@ -13,13 +13,13 @@ import java.util.function.Predicate;
 final class HandshakeValidator {
   /// The oldest supported protocol version. If the sender supports a newer version than this
   /// member, the two use the lower of their maximum versions.
-  static final int MIN_VERSION = 1;
-
-  /// The first protocol version in which a member also reads messages on its outbound connections.
-  static final int BIDIRECTIONAL_VERSION = 2;
+  ///
+  /// Members with an older version cannot read this version's log entries. They would stop at the
+  /// first one that this member proposes, so the two must never connect.
+  static final int MIN_VERSION = 3;
 
   /// The latest supported protocol version.
-  static final int MAX_VERSION = BIDIRECTIONAL_VERSION;
+  static final int MAX_VERSION = 3;
 
   private final PeerIdentity self;
   private final Predicate<MemberId> isRemoved;

@@ -112,10 +112,8 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     switch (handshakeRequest.purpose()) {
       case MESSAGES -> {
         decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
-        boolean isBidirectional =
-            handshakeRequest.version() >= HandshakeValidator.BIDIRECTIONAL_VERSION;
         MessageConnection handler =
-            new MessageConnection(links, peer, channel, decoder, Optional.empty(), isBidirectional);
+            new MessageConnection(links, peer, channel, decoder, Optional.empty(), true);
         channel.pipeline().replace(this, null, handler);
         links.onAccepted(handler);
       }

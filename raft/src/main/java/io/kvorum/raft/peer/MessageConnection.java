@@ -37,7 +37,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private final MemberId peer;
   private final Channel channel;
   private final Optional<PeerAddress> dialedAddress;
-  private final boolean isBidirectional;
+  private final boolean isVerified;
   private final FrameDecoder decoder;
   private final MessageReassembler reassembler;
   private long receivedBytes;
@@ -48,20 +48,20 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private boolean isClosed;
 
   /// @param dialedAddress the dialed address, or empty for an inbound connection
-  /// @param isBidirectional whether the accepting member can also send on this connection
+  /// @param isVerified whether the peer's identity was accepted; if not, its messages are dropped
   MessageConnection(
       PeerLinks links,
       MemberId peer,
       Channel channel,
       FrameDecoder decoder,
       Optional<PeerAddress> dialedAddress,
-      boolean isBidirectional) {
+      boolean isVerified) {
     this.links = links;
     this.peer = peer;
     this.channel = channel;
     this.decoder = decoder;
     this.dialedAddress = dialedAddress;
-    this.isBidirectional = isBidirectional;
+    this.isVerified = isVerified;
     this.reassembler = new MessageReassembler(links.sockets().limits().messageBytes());
   }
 
@@ -80,7 +80,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
 
   /// Whether this member can send on the connection.
   boolean isWritable() {
-    return !isClosed && (dialedAddress.isPresent() || isBidirectional);
+    return !isClosed;
   }
 
   /// Whether any message has been received from the peer.
@@ -174,7 +174,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       reject(badFrame.reason());
     } else if (message instanceof byte[] frame) {
       receivedBytes += FrameDecoder.LENGTH_BYTES + frame.length;
-      if (dialedAddress.isEmpty() || isBidirectional) {
+      if (isVerified) {
         markReceived();
         receive(WireCodec.decode(frame));
       } else {

@@ -249,8 +249,7 @@ final class PeerDialer {
       Optional<String> error = HandshakeCodec.validateReply(reply, links.self(), peer);
       if (error.isEmpty()) {
         cancelDeadline();
-        links.verifyIdentity(
-            reply, isBidirectional -> onHandshakeAccepted(replyChannel, isBidirectional));
+        links.verifyIdentity(reply, isVerified -> onHandshakeAccepted(replyChannel, isVerified));
         return;
       }
       if (HandshakeCodec.remediationHint(reply.getResult()).isPresent()) {
@@ -266,7 +265,7 @@ final class PeerDialer {
       }
     }
 
-    private void onHandshakeAccepted(Channel acceptedChannel, boolean isBidirectional) {
+    private void onHandshakeAccepted(Channel acceptedChannel, boolean isVerified) {
       if (attempt != this) {
         return;
       }
@@ -283,7 +282,7 @@ final class PeerDialer {
       decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
       MessageConnection connection =
           new MessageConnection(
-              links, peer, acceptedChannel, decoder, Optional.of(address), isBidirectional);
+              links, peer, acceptedChannel, decoder, Optional.of(address), isVerified);
       acceptedChannel.pipeline().replace(this, null, connection);
       LOG.atInfo()
           .addKeyValue("peer", peer)

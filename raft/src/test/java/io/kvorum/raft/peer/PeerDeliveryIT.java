@@ -429,7 +429,7 @@ class PeerDeliveryIT {
     in.readFully(new byte[in.readInt()]);
     byte[] reply =
         HandshakeReply.newBuilder()
-            .setProtocolVersion(1)
+            .setProtocolVersion(HandshakeValidator.MAX_VERSION)
             .setClusterId(FIRST_IDENTITY.clusterId())
             .setMemberId(FIRST.value())
             .setResult(HandshakeReply.Result.ACCEPTED)

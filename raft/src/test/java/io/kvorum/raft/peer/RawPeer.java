@@ -54,7 +54,7 @@ final class RawPeer implements Closeable {
   }
 
   RawPeer sendHandshake(PeerIdentity peerIdentity) throws IOException {
-    return writeFrame(handshakeBytes(1, peerIdentity));
+    return writeFrame(handshakeBytes(HandshakeValidator.MAX_VERSION, peerIdentity));
   }
 
   static byte[] handshakeBytes(int version, PeerIdentity peerIdentity) {
@@ -62,7 +62,7 @@ final class RawPeer implements Closeable {
   }
 
   static byte[] requestedSnapshotHandshake(PeerIdentity peerIdentity) {
-    return handshake(2, peerIdentity)
+    return handshake(HandshakeValidator.MAX_VERSION, peerIdentity)
         .setPurpose(Handshake.Purpose.REVERSE_SNAPSHOT)
         .build()
         .toByteArray();

@@ -68,11 +68,11 @@ class UnreachablePeerIT {
     return second;
   }
 
-  private RawPeer dialManually(int version) throws IOException {
+  private RawPeer dialManually() throws IOException {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
-    raw.writeFrame(RawPeer.handshakeBytes(version, SECOND_IDENTITY));
-    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(2);
+    raw.sendHandshake(SECOND_IDENTITY);
+    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(3);
     return raw.writeFrame(WireCodec.encode(PeerFixture.numberedMessage(SECOND, 3)).toByteArray());
   }
 
@@ -149,24 +149,11 @@ class UnreachablePeerIT {
   }
 
   @Test
-  void peerOnProtocolVersion1_getsNothingOnItsConnection() throws Exception {
-    RawPeer old = dialManually(1);
-    assertThat(first.nextDelivered()).isEqualTo(3);
-    awaitTwoMoreFailures();
-    assertThat(first.send(SECOND, 17)).isFalse();
-    old.close();
-
-    RawPeer current = dialManually(2);
-
-    assertThat(WireCodec.decode(current.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
-  }
-
-  @Test
   void secondConnectionFromPeer_replacesFirst() throws Exception {
-    RawPeer before = dialManually(2);
+    RawPeer before = dialManually();
     assertThat(WireCodec.decode(before.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
 
-    RawPeer after = dialManually(2);
+    RawPeer after = dialManually();
 
     assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
     before.readToEof(); // until EOF
@@ -176,7 +163,7 @@ class UnreachablePeerIT {
   void tlsOnlyPeer_getsNothingInPlaintext() throws Exception {
     first.setPeer(SECOND, List.of(TransportNode.unreachableAddress(Security.TLS)));
 
-    RawPeer plain = dialManually(2);
+    RawPeer plain = dialManually();
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
     assertThat(first.send(SECOND, 17)).isFalse();
