@@ -128,8 +128,8 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
         }
         if (Files.isDirectory(entry)) {
           copy(entry, to.resolve(name));
-        } else if (name.endsWith(".sst")) {
-          linkOrCopy(entry, to.resolve(name)); // SST files are immutable
+        } else if (name.endsWith(".sst") || name.endsWith(".blob")) {
+          linkOrCopy(entry, to.resolve(name)); // these files are immutable
         } else {
           Files.copy(entry, to.resolve(name));
         }

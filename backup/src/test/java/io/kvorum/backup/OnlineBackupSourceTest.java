@@ -121,7 +121,7 @@ class OnlineBackupSourceTest {
     apply(batch -> batch.putLease(new LeaseRecord(7, 60, 0, 1)));
     write(txn -> txn.put(bytes("a"), bytes("1"), 7));
     write(txn -> txn.put(bytes("b"), bytes("2"), 0));
-    write(txn -> txn.deleteRange(KeyRange.single(bytes("b")), false));
+    write(txn -> txn.deleteRange(KeyRange.single(bytes("b"))));
     apply(batch -> batch.compact(4));
     write(txn -> txn.put(bytes("a"), bytes("3"), 0));
 

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.rocks.BlockCountTracker;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
 
 /// The writer state that outlives a batch: the applier's view of the database and its counters.
 /// Replaced along with the database. Confined to the `apply` thread.
@@ -18,6 +19,7 @@ final class ApplierView implements AutoCloseable {
 
   ApplierView(StateDb db, StoreOptions options, StateRecord state) {
     this.db = db;
+    ValueTable.removeUncommittedMarkers(db, state.currentRevision());
     RecordHasher hasher = new RecordHasher();
     this.rows = new StateBatch(db, options.minRangeDeleteKeys());
     this.blocks = new BlockCountTracker(rows, options.targetBlockKeys());
@@ -45,6 +47,7 @@ final class ApplierView implements AutoCloseable {
   /// Discards all changes since the last write.
   void revert(StateRecord committedState) {
     rows.rollback();
+    ValueTable.removeUncommittedMarkers(db, committedState.currentRevision());
     blocks.revert();
     latestRecords.clear();
     counters.reset(committedState);

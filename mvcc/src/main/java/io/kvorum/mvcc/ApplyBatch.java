@@ -29,7 +29,7 @@ public final class ApplyBatch {
   private final MvccStore store;
   private final ApplierView view;
   private final Runnable yieldHook;
-  private final ChangeCollector collector = new ChangeCollector();
+  private final ChangeCollector collector;
   private @Nullable WriteTxn openTxn;
   private boolean finished;
 
@@ -37,6 +37,7 @@ public final class ApplyBatch {
     this.store = store;
     this.view = view;
     this.yieldHook = yieldHook;
+    this.collector = new ChangeCollector(view.rows);
   }
 
   /// Returns the current revision, including this batch's writes.
@@ -74,8 +75,8 @@ public final class ApplyBatch {
   }
 
   /// Records a change made by the open transaction.
-  void onChange(Change change) {
-    collector.add(change);
+  void onChange(KeyWriter.Update update) {
+    collector.add(update);
     if (view.rows.spillableBytes() > store.options().spillThresholdBytes()) {
       view.rows.spill();
     }

@@ -66,7 +66,8 @@ public final class BulkLoader {
   public KeyValue put(Revision revision, ByteString key, ByteString value, long lease) {
     commitIfFull();
     counters.currentRevision = revision.main();
-    return KeyValue.of(key, keyWriter.put(key.toByteArray(), value, lease, revision).newRecord());
+    KeyWriter.Update update = keyWriter.put(key.toByteArray(), value, lease, revision);
+    return KeyValue.of(update.key(), update.newRecord(), value);
   }
 
   /// Replays a delete and returns whether the key was live.

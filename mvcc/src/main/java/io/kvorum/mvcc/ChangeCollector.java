@@ -1,7 +1,11 @@
 package io.kvorum.mvcc;
 
+import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.StateView;
+import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Buffers a batch's changes for watchers, up to a memory limit. Revisions that do not fit are
 /// omitted, and watchers read them from history.
@@ -13,16 +17,28 @@ final class ChangeCollector {
   /// The heap overhead per change.
   private static final long CHANGE_OVERHEAD_BYTES = 250;
 
+  private final StateView view;
+  private final HistoryTable history;
   private final List<ChangeSet> changeSets = new ArrayList<>();
   private List<Change> currentChanges = new ArrayList<>();
   private long retainedBytes;
   private long currentBytes;
 
-  /// Adds a change to the current revision.
-  void add(Change change) {
-    currentBytes += sizeOf(change);
+  /// @param view the applier's view
+  ChangeCollector(StateView view) {
+    this.view = view;
+    this.history = new HistoryTable(view);
+  }
+
+  /// Adds a change to the current revision. Its values are loaded only if it fits.
+  void add(KeyWriter.Update update) {
+    StoredRecord previous = PrevKvResolver.resolve(history, update.newRecord(), update.oldRecord());
+    currentBytes +=
+        CHANGE_OVERHEAD_BYTES
+            + sizeOf(update.key(), update.newRecord())
+            + sizeOf(update.key(), previous);
     if (fits()) {
-      currentChanges.add(change);
+      currentChanges.add(Change.load(view, update.key(), update.newRecord(), previous));
     } else {
       currentChanges = new ArrayList<>();
     }
@@ -47,13 +63,7 @@ final class ChangeCollector {
     return List.copyOf(changeSets);
   }
 
-  private static long sizeOf(Change change) {
-    return CHANGE_OVERHEAD_BYTES
-        + sizeOf(change.keyValue())
-        + change.previous().map(ChangeCollector::sizeOf).orElse(0L);
-  }
-
-  private static long sizeOf(KeyValue kv) {
-    return (long) kv.key().size() + kv.value().size();
+  private static long sizeOf(byte[] key, @Nullable StoredRecord record) {
+    return record == null ? 0 : (long) key.length + record.valueSize();
   }
 }

@@ -2,19 +2,24 @@ package io.kvorum.mvcc;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.mvcc.PurgeQueue.Task;
+import io.kvorum.mvcc.rocks.BlobGarbageCollector;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueRef;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,9 +28,9 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs background database maintenance: flushes, dropping compacted history, and purging
-/// tombstones (spec/mvcc.md §11). All fields except the listeners are confined to the `state-files`
-/// thread.
+/// Runs background database maintenance: flushes, dropping compacted history and values, and
+/// purging tombstones (spec/mvcc.md §11). All fields except the listeners are confined to the
+/// `state-files` thread.
 ///
 /// Any step can be delayed, partial or repeated. The only ordering constraint is that history is
 /// dropped after a flush has made the compacted revision durable. Each task retains the database
@@ -52,6 +57,7 @@ final class DbMaintenance implements AutoCloseable {
   private final AtomicBoolean flushRequested = new AtomicBoolean();
   private volatile long durableIndex;
   private long purgedRevision;
+  private boolean blobCollectionScheduled;
   // Serializes purges. Never completes exceptionally.
   private CompletableFuture<Void> lastPurge = CompletableFuture.completedFuture(null);
 
@@ -110,7 +116,7 @@ final class DbMaintenance implements AutoCloseable {
     return future;
   }
 
-  /// Drops history files and purges tombstones below the compacted revision.
+  /// Drops history files and purges values and tombstones below the compacted revision.
   CompletableFuture<Void> compact() {
     CompletableFuture<Void> future = new CompletableFuture<>();
     executor.execute(() -> runGuarded(() -> compactNow(future), future));
@@ -156,34 +162,41 @@ final class DbMaintenance implements AutoCloseable {
       rewriteAfterCommit(future);
       return;
     }
-    List<byte[]> rows = events.stream().map(HistoryEntry::encodeWithoutOldRecord).toList();
-    Task task =
-        new Task(
-            view -> {
-              for (int i = 0; i < rows.size(); i++) {
-                byte[] key =
-                    KeyLayout.historyKey(durableState.compactedRevision(), subRevision + i);
-                view.rows.put(ColumnFamily.HISTORY, key, rows.get(i));
-              }
-            });
+    Task task = new Task(view -> events.forEach(event -> stripPrevValue(event, view.rows)));
     runAfter(
         task.completion(),
         future,
-        () -> stripPrevValues(subRevision + rows.size(), durableState, future));
+        () -> stripPrevValues(subRevision + events.size(), durableState, future));
     purgeQueue.offer(task);
   }
 
-  /// Rewrites all files after the next commit. RocksDB retains everything visible to the published
-  /// snapshot, so rows deleted earlier can only be dropped after that commit.
+  private static void stripPrevValue(HistoryEntry event, StateBatch rows) {
+    byte[] key = KeyLayout.historyKey(event.mainRevision(), event.subRevision());
+    rows.put(ColumnFamily.HISTORY, key, event.encodeWithoutOldRecord());
+    StoredRecord oldRecord = event.oldRecord();
+    // A value that was written in the same revision still belongs to an earlier event.
+    if (oldRecord != null && oldRecord.modRevision() < event.mainRevision()) {
+      ValueRef ref = oldRecord.valueRef();
+      if (ref != null) {
+        ValueTable.remove(rows, ref);
+      }
+    }
+  }
+
   private void rewriteAfterCommit(CompletableFuture<Void> future) {
-    Task noop = new Task(ignored -> {});
-    runAfter(
-        noop.completion(),
+    runAfterCommit(
         future,
         () -> {
           withCurrentDb((db, ignored) -> db.compactAll());
           future.complete(null);
         });
+  }
+
+  /// Runs `next` after the applier's next commit. RocksDB retains everything visible to the
+  /// published snapshot, so rows deleted earlier can only be dropped after that commit.
+  private void runAfterCommit(CompletableFuture<Void> future, Runnable next) {
+    Task noop = new Task(ignored -> {});
+    runAfter(noop.completion(), future, next);
     purgeQueue.offer(noop);
   }
 
@@ -201,7 +214,7 @@ final class DbMaintenance implements AutoCloseable {
       while (events.size() < limit && bytes < MAX_BATCH_BYTES && rows.isValid()) {
         HistoryEntry event = HistoryEntry.parse(rows.key(), rows.value());
         events.add(event);
-        bytes += event.newRecord().encodedSize();
+        bytes += event.loadedBytes();
         rows.next();
       }
     } finally {
@@ -261,7 +274,31 @@ final class DbMaintenance implements AutoCloseable {
     for (LongConsumer listener : durableListeners) {
       listener.accept(durableIndex);
     }
+    scheduleBlobCollection();
     return state;
+  }
+
+  /// Collects blob files in steps, so that flushes and [#close] wait for one step at most.
+  private void scheduleBlobCollection() {
+    if (blobCollectionScheduled) {
+      return;
+    }
+    blobCollectionScheduled = true;
+    try {
+      executor.execute(() -> runGuarded(this::collectBlobs, new CompletableFuture<>()));
+    } catch (RejectedExecutionException closing) {
+      // Collection resumes with the first flush after the next start.
+    }
+  }
+
+  private void collectBlobs() {
+    blobCollectionScheduled = false;
+    withCurrentDb(
+        (db, ignored) -> {
+          if (BlobGarbageCollector.step(db)) {
+            scheduleBlobCollection();
+          }
+        });
   }
 
   private void compactNow(CompletableFuture<Void> future) {
@@ -275,12 +312,30 @@ final class DbMaintenance implements AutoCloseable {
     }
     db.dropHistoryFilesBelow(durableState.compactedRevision());
     lastPurge
-        .thenRunAsync(() -> runGuarded(() -> startPurge(durableState, future), future), executor)
+        .thenRunAsync(() -> runGuarded(() -> purgeValues(durableState, future), future), executor)
         .exceptionally(cause -> fail(future, cause));
     lastPurge = future.handle((result, failure) -> null);
   }
 
-  private void startPurge(StateRecord durableState, CompletableFuture<Void> future) {
+  private void purgeValues(StateRecord durableState, CompletableFuture<Void> future) {
+    withCurrentDb(
+        (db, ignored) -> {
+          if (!ValueTable.purge(db, durableState.compactedRevision())) {
+            purgeTombstones(durableState, future);
+            return;
+          }
+          runAfterCommit(
+              future,
+              () -> {
+                withCurrentDb(
+                    (latestDb, state) -> BlobGarbageCollector.dropUnreferencedFiles(latestDb));
+                scheduleBlobCollection();
+                purgeTombstones(durableState, future);
+              });
+        });
+  }
+
+  private void purgeTombstones(StateRecord durableState, CompletableFuture<Void> future) {
     if (durableState.lastDeleteRevision() < purgedRevision) {
       future.complete(null);
     } else {

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,11 @@ record HistoricalKeySpace(
       value = current.view().get(ColumnFamily.DELETED, key);
     }
     return value == null ? null : StoredRecord.parse(value);
+  }
+
+  @Override
+  public StateView view() {
+    return current.view();
   }
 
   private HistoryTable history() {

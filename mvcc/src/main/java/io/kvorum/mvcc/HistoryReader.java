@@ -1,22 +1,22 @@
 package io.kvorum.mvcc;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;
+import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /// Converts history rows into watch events (spec/mvcc.md §6). Throws
 /// [io.kvorum.mvcc.rocks.HistoryGapException] rather than skip a missing row.
 final class HistoryReader {
+  private final StateView view;
   private final HistoryTable history;
   private final long currentRevision;
 
   HistoryReader(StateView view, long currentRevision) {
+    this.view = view;
     this.history = new HistoryTable(view);
     this.currentRevision = currentRevision;
   }
@@ -41,12 +41,12 @@ final class HistoryReader {
             return new HistorySlice(changeSets, revision);
           }
         }
-        long cost = HistoryEntry.logicalSize(entry.key(), entry.newRecord(), entry.oldRecord());
+        long cost = entry.loadedBytes();
         currentBytes += cost;
         if (currentBytes > HistorySlice.MAX_REVISION_BYTES) {
           return new HistorySlice(changeSets, revision);
         }
-        currentChanges.add(toChange(history, entry));
+        currentChanges.add(toChange(view, history, entry));
         rows++;
         bytes += cost;
       }
@@ -63,20 +63,8 @@ final class HistoryReader {
   }
 
   /// Converts an entry to a change, including the previous key-value.
-  static Change toChange(HistoryTable history, HistoryEntry entry) {
-    ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
-    return toChange(
-        entry, key, PrevKvResolver.resolve(history, key, entry.newRecord(), entry.oldRecord()));
-  }
-
-  /// Converts an entry to a change, without the previous key-value.
-  static Change toChangeWithoutPrevKv(HistoryEntry entry) {
-    return toChange(entry, UnsafeByteOperations.unsafeWrap(entry.key()), Optional.empty());
-  }
-
-  private static Change toChange(HistoryEntry entry, ByteString key, Optional<KeyValue> previous) {
-    return entry.newRecord().isLive()
-        ? new Change(Change.Kind.PUT, KeyValue.of(key, entry.newRecord()), previous)
-        : new Change(Change.Kind.DELETE, KeyValue.tombstone(key, entry.mainRevision()), previous);
+  static Change toChange(StateView view, HistoryTable history, HistoryEntry entry) {
+    StoredRecord previous = PrevKvResolver.resolve(history, entry.newRecord(), entry.oldRecord());
+    return Change.load(view, entry.key(), entry.newRecord(), previous);
   }
 }

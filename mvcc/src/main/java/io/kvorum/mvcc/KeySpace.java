@@ -1,5 +1,7 @@
 package io.kvorum.mvcc;
 
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
 
@@ -12,4 +14,17 @@ sealed interface KeySpace permits CurrentKeySpace, HistoricalKeySpace {
   LiveKeyIterator iterator(KeyRange range);
 
   long count(KeyRange range);
+
+  /// Returns the view that holds the records' large values.
+  StateView view();
+
+  /// Returns the key-value for a record of this key space. Loads the value only if the projection
+  /// includes it.
+  default KeyValue project(byte[] key, StoredRecord record, Projection projection) {
+    return switch (projection) {
+      case FULL -> KeyValue.load(view(), key, record);
+      case METADATA -> KeyValue.of(key, record, ByteString.EMPTY);
+      case KEYS_ONLY, COUNT_ONLY -> KeyValue.of(key, record, ByteString.EMPTY).keyOnly();
+    };
+  }
 }

@@ -2,7 +2,9 @@ package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
 
 /// A key-value at a given revision, as seen by clients.
 ///
@@ -18,16 +20,14 @@ public record KeyValue(
     long version,
     long lease) {
 
-  /// Wraps a live record without copying its bytes.
-  public static KeyValue of(byte[] key, StoredRecord record) {
-    return of(UnsafeByteOperations.unsafeWrap(key), record);
+  /// Returns the key-value of a live record, loading a large value from `view`.
+  public static KeyValue load(StateView view, byte[] key, StoredRecord record) {
+    return of(key, record, ValueTable.get(view, record));
   }
 
-  static KeyValue of(ByteString key, StoredRecord record) {
-    ByteString value =
-        UnsafeByteOperations.unsafeWrap(record.bytes(), record.valueOffset(), record.valueSize());
+  static KeyValue of(byte[] key, StoredRecord record, ByteString value) {
     return new KeyValue(
-        key,
+        UnsafeByteOperations.unsafeWrap(key),
         value,
         record.createRevision(),
         record.modRevision(),

@@ -1,20 +1,22 @@
 package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.LatestRecordLookup.LatestRecord;
 import io.kvorum.mvcc.rocks.BlockCountTracker;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.HistoryEntry;
-import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.RecordEncoder;
 import io.kvorum.mvcc.rocks.RecordEncoder.Generation;
+import io.kvorum.mvcc.rocks.RecordEncoder.ValueField;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StateBatch;
+import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueRef;
+import io.kvorum.mvcc.rocks.ValueTable;
 import org.jspecify.annotations.Nullable;
 
 /// Applies single-key puts and deletes, updating all affected rows and counters (spec/mvcc.md §4).
@@ -25,7 +27,6 @@ final class KeyWriter {
   private final LatestRecordLookup latestRecords;
   private final RecordHasher hasher;
   private final StoreCounters counters;
-  private final HistoryTable history;
   private @Nullable RevisionMetadata metadata; // null if unknown
   private int restoredEvents; // the number of events restored at the compacted revision
 
@@ -40,7 +41,6 @@ final class KeyWriter {
     this.latestRecords = latestRecords;
     this.hasher = hasher;
     this.counters = counters;
-    this.history = new HistoryTable(rows);
   }
 
   /// Sets the metadata of the next revision, whose time cannot precede that of the current one
@@ -49,31 +49,38 @@ final class KeyWriter {
     metadata = proposed == null ? null : proposed.notBefore(counters.revisionTimeMillis);
   }
 
-  /// The result of a put.
+  /// A put or delete that has been applied.
   ///
-  /// @param predecessor the record that `newRecord` links to; if it is live, the put overwrote it
-  record PutResult(StoredRecord newRecord, @Nullable StoredRecord predecessor) {}
+  /// @param oldRecord the record that `newRecord` links to (mvcc-K1)
+  @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
+  record Update(byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {}
 
   /// Puts a key at the given revision.
-  PutResult put(byte[] key, ByteString value, long lease, Revision revision) {
+  Update put(byte[] key, ByteString value, long lease, Revision revision) {
     LatestRecord previous = latestRecords.get(key);
     StoredRecord predecessor = predecessor(previous.record());
     StoredRecord newRecord =
         RecordEncoder.forRevision(revision.main(), revision.sub(), counters.compactedRevision)
-            .encodePut(predecessor, value, lease);
+            .encodePut(predecessor, store(value), lease);
 
     appendHistory(key, newRecord, predecessor);
     putLiveRecord(key, newRecord, previous);
-    return new PutResult(newRecord, predecessor);
+    return new Update(key, newRecord, predecessor);
   }
 
-  /// Returns the watch event for a put.
-  Change toChange(byte[] key, PutResult putResult) {
-    ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
-    return new Change(
-        Change.Kind.PUT,
-        KeyValue.of(sharedKey, putResult.newRecord()),
-        PrevKvResolver.resolve(history, sharedKey, putResult.newRecord(), putResult.predecessor()));
+  /// Writes a large value to the value table, and returns what the record holds in its place.
+  private ValueField store(ByteString value) {
+    return value.size() < ValueTable.MIN_VALUE_BYTES
+        ? ValueField.inline(value)
+        : ValueField.of(ValueTable.put(rows, ++counters.lastValueId, value));
+  }
+
+  /// Lets a compaction past `revision` delete the value of a record that is no longer live.
+  private void releaseValue(StoredRecord record, long revision) {
+    ValueRef ref = record.valueRef();
+    if (ref != null) {
+      ValueTable.release(rows, ref, revision);
+    }
   }
 
   private void putLiveRecord(byte[] key, StoredRecord newRecord, LatestRecord previous) {
@@ -84,11 +91,15 @@ final class KeyWriter {
         rows.remove(ColumnFamily.DELETED, key);
       }
       counters.liveKeyCount++;
-      counters.liveBytes += liveSize(key, newRecord);
+      counters.liveBytes += StateRecord.versionBytes(key, newRecord);
       blocks.onKeyCreated(key, newRecord.valueSize());
-    } else if (newRecord.valueSize() != liveRecord.valueSize()) {
-      counters.liveBytes += newRecord.valueSize() - liveRecord.valueSize();
-      blocks.onValueResized(key, newRecord.valueSize() - liveRecord.valueSize());
+    } else {
+      releaseValue(liveRecord, newRecord.modRevision());
+      int growth = newRecord.valueSize() - liveRecord.valueSize();
+      if (growth != 0) {
+        counters.liveBytes += growth;
+        blocks.onValueResized(key, growth);
+      }
     }
     updateLeaseAttachment(key, liveRecord == null ? 0 : liveRecord.lease(), newRecord.lease());
     updateLatest(key, newRecord, previous.hash());
@@ -100,8 +111,7 @@ final class KeyWriter {
   }
 
   /// Deletes a live key at the given revision, given its current record.
-  Change delete(byte[] key, StoredRecord liveRecord, Revision revision) {
-    ByteString sharedKey = UnsafeByteOperations.unsafeWrap(key);
+  Update delete(byte[] key, StoredRecord liveRecord, Revision revision) {
     long oldHash = hasher.hash(key, liveRecord);
     StoredRecord tombstone =
         RecordEncoder.forRevision(revision.main(), revision.sub(), counters.compactedRevision)
@@ -110,19 +120,17 @@ final class KeyWriter {
     appendHistory(key, tombstone, liveRecord);
     rows.putTombstone(key, tombstone.bytes());
     counters.lastDeleteRevision = revision.main();
-    onKeyRemoved(key, liveRecord);
+    onKeyRemoved(key, liveRecord, revision.main());
     updateLatest(key, tombstone, oldHash);
-    return new Change(
-        Change.Kind.DELETE,
-        KeyValue.tombstone(sharedKey, revision.main()),
-        PrevKvResolver.resolve(history, sharedKey, tombstone, liveRecord));
+    return new Update(key, tombstone, liveRecord);
   }
 
-  /// Updates the counters and lease attachment after a key is removed from the `latest` column
-  /// family.
-  private void onKeyRemoved(byte[] key, StoredRecord liveRecord) {
+  /// Updates the value, counters and lease attachment after a key is removed from the `latest`
+  /// column family.
+  private void onKeyRemoved(byte[] key, StoredRecord liveRecord, long revision) {
+    releaseValue(liveRecord, revision);
     counters.liveKeyCount--;
-    counters.liveBytes -= liveSize(key, liveRecord);
+    counters.liveBytes -= StateRecord.versionBytes(key, liveRecord);
     blocks.onKeyRemoved(key, liveRecord.valueSize());
     updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
@@ -140,9 +148,9 @@ final class KeyWriter {
             kv.version());
     StoredRecord newRecord =
         RecordEncoder.forRevision(modRevision, subRevision, counters.compactedRevision)
-            .encodeRestoredPut(generation, kv.value(), kv.lease());
+            .encodeRestoredPut(generation, store(kv.value()), kv.lease());
     if (modRevision == counters.compactedRevision) {
-      appendCompactedEvent(key, newRecord);
+      appendHistory(key, newRecord, null);
     }
     putLiveRecord(key, newRecord, latestRecords.get(key));
   }
@@ -155,7 +163,7 @@ final class KeyWriter {
     StoredRecord liveRecord = previous.liveRecord();
     if (liveRecord != null) {
       rows.remove(ColumnFamily.LATEST, key);
-      onKeyRemoved(key, liveRecord);
+      onKeyRemoved(key, liveRecord, revision);
       counters.liveHashSum -= previous.hash();
       latestRecords.invalidate(key);
     }
@@ -163,17 +171,11 @@ final class KeyWriter {
       StoredRecord tombstone =
           RecordEncoder.forRevision(revision, restoredEvents++, counters.compactedRevision)
               .encodeDelete(null);
-      appendCompactedEvent(key, tombstone);
+      appendHistory(key, tombstone, null);
       rows.put(ColumnFamily.DELETED, key, tombstone.bytes());
       counters.lastDeleteRevision = revision;
       updateLatest(key, tombstone, 0);
     }
-  }
-
-  /// Appends an event at the compacted revision. It does not count toward the history size.
-  private void appendCompactedEvent(byte[] key, StoredRecord newRecord) {
-    appendHistory(key, newRecord, null);
-    counters.compactedHistoryBytes = counters.cumulativeHistoryBytes;
   }
 
   /// Removes a key's tombstone if it is below the compacted revision. Rereads the row, because the
@@ -206,7 +208,9 @@ final class KeyWriter {
         "change %d.%d would overwrite a newer record",
         newRecord.modRevision(),
         newRecord.modSubRevision());
-    counters.cumulativeHistoryBytes += HistoryEntry.logicalSize(key, newRecord, oldRecord);
+    if (oldRecord != null && oldRecord.isLive()) {
+      counters.cumulativeHistoryBytes += StateRecord.versionBytes(key, oldRecord);
+    }
     RevisionMetadata entryMetadata = newRecord.modSubRevision() == 0 ? metadata : null;
     if (entryMetadata != null) {
       counters.revisionTimeMillis = entryMetadata.timeMillis();
@@ -216,10 +220,6 @@ final class KeyWriter {
         KeyLayout.historyKey(newRecord.modRevision(), newRecord.modSubRevision()),
         HistoryEntry.encode(
             counters.cumulativeHistoryBytes, entryMetadata, key, newRecord, oldRecord));
-  }
-
-  private static long liveSize(byte[] key, StoredRecord liveRecord) {
-    return HistoryEntry.logicalSize(key, liveRecord, null);
   }
 
   private void updateLeaseAttachment(byte[] key, long oldLease, long newLease) {

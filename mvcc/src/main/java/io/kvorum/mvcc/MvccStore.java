@@ -165,12 +165,12 @@ public final class MvccStore implements AutoCloseable {
 
   /// Returns the size counted against the quota, which approximates etcd's size for the same data.
   /// It is identical on all members at the same applied index (decision 22) and cheap enough to
-  /// check on every write.
+  /// check on every write. The minimum is 1, because clients treat 0 as unknown.
   public long sizeBytes() {
-    return publishedState.state().quotaUsageBytes();
+    return Math.max(1, publishedState.state().logicalBytes());
   }
 
-  /// Returns the size of this member's SST files, at most about twice [#sizeBytes()].
+  /// Returns the size of this member's SST and blob files.
   public long fileBytes() {
     return withPinnedState(pinnedState -> pinnedState.database().fileBytes());
   }
@@ -383,8 +383,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Reclaims the data compacted at `revision`: flushes the state, drops history files, and purges
-  /// tombstones as part of the applier's next commits. The future completes when all three are
-  /// done.
+  /// large values and tombstones, which takes some of the applier's next commits. The future
+  /// completes when all of that is done; blob files with survivors are collected afterward.
   @CanIgnoreReturnValue
   public CompletableFuture<Void> compactPhysically(long revision) {
     Invariant.check(

@@ -1,10 +1,8 @@
 package io.kvorum.mvcc;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Resolves the `prev_kv` of a watch event: the key's live key-value before the revision
@@ -12,16 +10,15 @@ import org.jspecify.annotations.Nullable;
 final class PrevKvResolver {
   private PrevKvResolver() {}
 
+  /// Returns the live record, or `null` if there is none.
+  ///
   /// @param newRecord the new record; a newly created key has no previous key-value
   /// @param oldRecord the record it replaced. Records written in the same revision are skipped,
   ///   because watchers see a revision atomically
-  static Optional<KeyValue> resolve(
-      HistoryTable history,
-      ByteString key,
-      StoredRecord newRecord,
-      @Nullable StoredRecord oldRecord) {
+  static @Nullable StoredRecord resolve(
+      HistoryTable history, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
     if (newRecord.version() == 1) {
-      return Optional.empty();
+      return null;
     }
     StoredRecord previous = oldRecord;
     int subRevision = newRecord.modSubRevision();
@@ -35,8 +32,6 @@ final class PrevKvResolver {
       subRevision = previous.modSubRevision();
       previous = history.entry(previous.modRevision(), previous.modSubRevision()).oldRecord();
     }
-    return previous != null && previous.isLive()
-        ? Optional.of(KeyValue.of(key, previous))
-        : Optional.empty();
+    return previous != null && previous.isLive() ? previous : null;
   }
 }

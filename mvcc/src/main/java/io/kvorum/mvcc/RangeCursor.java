@@ -92,7 +92,7 @@ public final class RangeCursor {
         // it again.
         StoredRecord record = rows.record();
         lastKey = rows.key();
-        chunk.add(project(lastKey, record));
+        chunk.add(keys.project(lastKey, record, query.projection()));
         long size = lastKey.length + (long) record.valueSize();
         bytes += size;
         bytesRead += size;
@@ -101,10 +101,5 @@ public final class RangeCursor {
     }
     exhausted = true;
     return chunk;
-  }
-
-  private KeyValue project(byte[] key, StoredRecord record) {
-    KeyValue kv = KeyValue.of(key, record);
-    return query.projection() == Projection.KEYS_ONLY ? kv.keyOnly() : kv;
   }
 }

@@ -57,7 +57,7 @@ final class RangeReader {
     if (!query.matches(record.get())) {
       return new RangeResult(List.of(), false, 1);
     }
-    return new RangeResult(List.of(project(KeyValue.of(key, record.get()))), false, 1);
+    return new RangeResult(List.of(finish(read(key, record.get()))), false, 1);
   }
 
   private RangeResult readInKeyOrder() {
@@ -73,7 +73,7 @@ final class RangeReader {
         if (kvs.size() == limit()) {
           return new RangeResult(kvs, true, keys.count(query.range()));
         }
-        kvs.add(project(KeyValue.of(rows.key(), record)));
+        kvs.add(read(rows.key(), record));
       }
     }
     return new RangeResult(kvs, false, scannedCount);
@@ -98,7 +98,7 @@ final class RangeReader {
           continue;
         }
         matchCount++;
-        heap.add(KeyValue.of(rows.key(), record));
+        heap.add(read(rows.key(), record));
         if (heap.size() > limit()) {
           heap.poll();
         }
@@ -111,7 +111,7 @@ final class RangeReader {
     KeyValue[] kvs = heap.toArray(KeyValue[]::new);
     Arrays.sort(kvs, order);
     for (int i = 0; i < kvs.length; i++) {
-      kvs[i] = project(kvs[i]);
+      kvs[i] = finish(kvs[i]);
     }
     long count = scannedAll ? scannedCount : keys.count(query.range());
     return new RangeResult(List.of(kvs), matchCount > limit(), count);
@@ -138,10 +138,13 @@ final class RangeReader {
     return primary.thenComparing(KeyValue::key, KEY_ORDER);
   }
 
-  private KeyValue project(KeyValue record) {
-    if (query.projection() == Projection.FULL) {
-      return record;
-    }
-    return query.target() == SortTarget.VALUE ? record.withoutValue() : record.keyOnly();
+  /// Applies the projection, except that sorting by value needs the values until [#finish].
+  private KeyValue read(byte[] key, StoredRecord record) {
+    boolean sortsByValue = query.target() == SortTarget.VALUE;
+    return keys.project(key, record, sortsByValue ? Projection.FULL : query.projection());
+  }
+
+  private KeyValue finish(KeyValue kv) {
+    return query.projection() == Projection.FULL ? kv : kv.withoutValue();
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueRef;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -20,7 +21,7 @@ final class RecordHasher {
   private static final int LIVE = 1;
   private static final int DELETE = 3;
   private static final int MAX_VARINT_BYTES = 5;
-  private static final int FIXED_BYTES = 1 + MAX_VARINT_BYTES + 4 * Long.BYTES;
+  private static final int FIXED_BYTES = 1 + MAX_VARINT_BYTES + 5 * Long.BYTES;
 
   private final CRC32C crc32c = new CRC32C();
   private final CRC32 crc32 = new CRC32();
@@ -45,6 +46,13 @@ final class RecordHasher {
     size = appendFixed64(size, record.modRevision());
     size = appendFixed64(size, record.version());
     size = appendFixed64(size, record.lease());
+    ValueRef ref = record.valueRef();
+    if (ref != null) {
+      size =
+          appendFixed64(
+              size, (long) ref.size() << Integer.SIZE | Integer.toUnsignedLong(ref.checksum()));
+      return hash64(size, key, 0, 0);
+    }
     return hash64(size, record.bytes(), record.valueOffset(), record.valueSize());
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.RevisionEntries;
+import io.kvorum.mvcc.rocks.StateView;
 import java.util.Optional;
 
 /// Iterates over the changes in a single revision, which can be arbitrarily large, in sub revision
@@ -58,10 +59,11 @@ public final class RevisionCursor implements AutoCloseable {
     if (entry == null) {
       return Optional.empty();
     }
+    StateView view = txn.pinnedState().view();
     return Optional.of(
         switch (prevKvMode) {
-          case INCLUDE -> HistoryReader.toChange(entries.table(), entry);
-          case OMIT -> HistoryReader.toChangeWithoutPrevKv(entry);
+          case INCLUDE -> HistoryReader.toChange(view, entries.table(), entry);
+          case OMIT -> Change.load(view, entry.key(), entry.newRecord(), null);
         });
   }
 

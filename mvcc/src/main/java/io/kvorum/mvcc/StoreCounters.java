@@ -14,6 +14,7 @@ final class StoreCounters {
   long cumulativeHistoryBytes;
   long compactedHistoryBytes;
   long liveHashSum;
+  long lastValueId;
   long lastDeleteRevision;
   long revisionTimeMillis;
 
@@ -31,6 +32,7 @@ final class StoreCounters {
     cumulativeHistoryBytes = state.cumulativeHistoryBytes();
     compactedHistoryBytes = state.compactedHistoryBytes();
     liveHashSum = state.liveHashSum();
+    lastValueId = state.lastValueId();
     lastDeleteRevision = state.lastDeleteRevision();
     revisionTimeMillis = state.revisionTimeMillis();
   }
@@ -53,6 +55,7 @@ final class StoreCounters {
         cumulativeHistoryBytes,
         compactedHistoryBytes,
         liveHashSum,
+        lastValueId,
         lastDeleteRevision,
         revisionTimeMillis);
   }

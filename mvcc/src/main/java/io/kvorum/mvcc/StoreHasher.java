@@ -9,6 +9,8 @@ import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueRef;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -64,6 +66,7 @@ final class StoreHasher {
         new HistoryTable(view).scan(Math.max(compactedRevision, 0) + 1, revision)) {
       for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
         checkInterrupted();
+        verifyValue(entry.newRecord());
         eventHashSum += hasher.hashEvent(entry);
       }
     }
@@ -92,11 +95,21 @@ final class StoreHasher {
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, MIN_KEY, null)) {
       while (rows.isValid()) {
         checkInterrupted();
-        sum += hasher.hash(rows.key(), StoredRecord.parse(rows.value()));
+        StoredRecord record = StoredRecord.parse(rows.value());
+        verifyValue(record);
+        sum += hasher.hash(rows.key(), record);
         rows.next();
       }
     }
     return sum;
+  }
+
+  /// Hashes cover a large value through its checksum, so the value itself is checked here.
+  private void verifyValue(StoredRecord record) {
+    ValueRef ref = record.valueRef();
+    if (ref != null) {
+      ValueTable.verify(view, ref);
+    }
   }
 
   private long rowHashSum(ColumnFamily columnFamily, int kind) {

@@ -4,11 +4,8 @@ import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.LiveKeyScanner.LiveKey;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// The write transaction for one command. Its changes share a main revision and keep the order in
 /// which they were made.
@@ -67,10 +64,12 @@ public final class WriteTxn {
   }
 
   /// Returns a key's live key-value, including this transaction's own writes.
-  public Optional<KeyValue> get(ByteString key) {
+  public Optional<KeyValue> get(ByteString key, Projection projection) {
     checkOpen();
     StoredRecord record = keyWriter.getLive(key);
-    return record == null ? Optional.empty() : Optional.of(KeyValue.of(key, record));
+    return record == null
+        ? Optional.empty()
+        : Optional.of(batch.currentKeys().project(key.toByteArray(), record, projection));
   }
 
   /// Returns the main revision of this transaction's changes.
@@ -82,67 +81,55 @@ public final class WriteTxn {
     return changeCount > 0;
   }
 
-  /// Puts a key and attaches it to `lease`, where 0 means no lease. Returns the previous key-value,
-  /// if any.
-  public Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
+  /// Puts a key and attaches it to `lease`, where 0 means no lease.
+  public void put(ByteString key, ByteString value, long lease) {
     checkOpen();
-    byte[] keyBytes = key.toByteArray();
-    KeyWriter.PutResult putResult = keyWriter.put(keyBytes, value, lease, nextRevision());
-    recordChange(keyWriter.toChange(keyBytes, putResult));
-    StoredRecord before = putResult.predecessor();
-    return before != null && before.isLive()
-        ? Optional.of(KeyValue.of(key, before))
-        : Optional.empty();
+    recordChange(keyWriter.put(key.toByteArray(), value, lease, nextRevision()));
   }
 
-  /// Deletes the live keys in a range, in ascending order. The result includes the deleted
-  /// key-values if `withPrevKv` is set.
-  public DeleteResult deleteRange(KeyRange range, boolean withPrevKv) {
+  /// Deletes the live keys in a range, in ascending order, and returns their number.
+  public int deleteRange(KeyRange range) {
     checkOpen();
-    List<KeyValue> prevKvs = new ArrayList<>();
     int before = changeCount;
     if (range.isSingleKey()) {
       StoredRecord record = keyWriter.getLive(range.start());
       if (record != null) {
-        delete(new LiveKey(range.startBytes(), record), withPrevKv ? prevKvs : null);
+        delete(new LiveKey(range.startBytes(), record));
       }
     } else if (!range.isEmpty()) {
-      deleteAll(LiveKeyScanner.forRange(range), withPrevKv ? prevKvs : null);
+      deleteAll(LiveKeyScanner.forRange(range));
     }
-    return new DeleteResult(changeCount - before, prevKvs);
+    return changeCount - before;
   }
 
   /// Deletes the keys attached to a lease, in ascending order.
   public void deleteAttachedKeys(long lease) {
     checkOpen();
-    deleteAll(LiveKeyScanner.forLease(lease), null);
+    deleteAll(LiveKeyScanner.forLease(lease));
   }
 
-  private void deleteAll(LiveKeyScanner.Source source, @Nullable List<KeyValue> prevKvs) {
+  private void deleteAll(LiveKeyScanner.Source source) {
     LiveKeyScanner scanner = batch.liveKeys(source);
     LiveKeyScanner.Batch keyBatch = scanner.next();
     while (!keyBatch.keys().isEmpty()) {
-      keyBatch.keys().forEach(key -> delete(key, prevKvs));
+      keyBatch.keys().forEach(this::delete);
       batch.yieldNow();
       batch.onRangesDeleted(keyBatch.deletedRanges());
       keyBatch = scanner.next();
     }
   }
 
-  private void delete(LiveKey key, @Nullable List<KeyValue> prevKvs) {
+  private void delete(LiveKey key) {
     recordChange(keyWriter.delete(key.key(), key.record(), nextRevision()));
-    if (prevKvs != null) {
-      prevKvs.add(KeyValue.of(key.key(), key.record()));
-    }
   }
 
   private Revision nextRevision() {
     return new Revision(revision, changeCount);
   }
 
-  private void recordChange(Change change) {
+  private void recordChange(KeyWriter.Update update) {
     changeCount++;
-    batch.onChange(change);
+    batch.onChange(update);
   }
 
   /// Ends the transaction and returns the current revision, which has advanced if anything was

@@ -94,10 +94,10 @@ class CheckpointReaderTest {
       store.put("b", "kept");
       store.write(
           txn -> {
-            txn.deleteRange(TestStore.single("a"), false);
+            txn.deleteRange(TestStore.single("a"));
             txn.put(TestStore.bytes("a"), TestStore.bytes("new"), 0);
             txn.put(TestStore.bytes("c"), TestStore.bytes("short-lived"), 0);
-            txn.deleteRange(TestStore.single("c"), false);
+            txn.deleteRange(TestStore.single("c"));
           });
       store.compact(4);
       store.put("b", "after");

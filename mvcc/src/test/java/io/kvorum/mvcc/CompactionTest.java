@@ -101,7 +101,7 @@ class CompactionTest {
     // n is 3 because the delete at C = 3 is still a link of the chain (mvcc-K1: main ≥ C).
     assertThat(RowDump.of(store.store(), ColumnFamily.LATEST)).contains("61=0104000000030133");
     assertThat(RowDump.of(store.store(), ColumnFamily.HISTORY))
-        .contains("000000000000000400000000=01c6010161080104000000030133020300010002");
+        .contains("000000000000000400000000=01320161080104000000030133020300010002");
   }
 
   @Test
@@ -304,10 +304,9 @@ class CompactionTest {
 
     store.compact(3);
 
-    // Entries 2 and 3 cost 64 + 1 + 5 and 64 + 1 + 7 + 5, and the live key 64 + 1 + 7. The size is
-    // half the sum, but at least the live cost, minus 16 per live key.
-    assertThat(full).isEqualTo((72 + 70 + 77) / 2 - 16);
-    assertThat(store.store().sizeBytes()).isEqualTo(72 - 16);
+    // Each retained version counts 48 bytes, plus its key and value.
+    assertThat(full).isEqualTo((48 + 1 + 5) + (48 + 1 + 7));
+    assertThat(store.store().sizeBytes()).isEqualTo(48 + 1 + 7);
   }
 
   /// The events of the compacted revision are retained for watchers that start there. Here they
@@ -315,7 +314,7 @@ class CompactionTest {
   @Test
   void everythingDeletedAndCompacted_defragmentedOnce_takesNoSpace() {
     putLargeValues("a-%d"::formatted);
-    store.write(txn -> txn.deleteRange(KeyRange.all(), false));
+    store.write(txn -> txn.deleteRange(KeyRange.all()));
     store.compact(store.store().currentRevision());
 
     store.defragment();
@@ -355,7 +354,7 @@ class CompactionTest {
   void fewKeysDeletedAndCompacted_defragmented_watcherAtCompactedRevisionSeesDeletes() {
     store.put("a", "1");
     store.put("b", "2");
-    store.write(txn -> txn.deleteRange(KeyRange.all(), false));
+    store.write(txn -> txn.deleteRange(KeyRange.all()));
     store.compact(4);
     HashResult before = store.hashKv(4);
 

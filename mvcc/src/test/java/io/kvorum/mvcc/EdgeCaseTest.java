@@ -56,7 +56,7 @@ class EdgeCaseTest {
           batch -> {
             for (int i = 0; i < 100; i++) {
               TestStore.write(batch, txn -> txn.put(bytes("lock"), bytes("x"), 0));
-              TestStore.write(batch, txn -> txn.deleteRange(single("lock"), false));
+              TestStore.write(batch, txn -> txn.deleteRange(single("lock")));
             }
           });
     }
@@ -90,8 +90,8 @@ class EdgeCaseTest {
             txn -> {
               txn.put(bytes("a"), bytes("new"), 0);
               txn.put(bytes("b"), bytes("short"), 0);
-              txn.deleteRange(single("a"), false);
-              txn.deleteRange(single("b"), false);
+              txn.deleteRange(single("a"));
+              txn.deleteRange(single("b"));
             });
 
     List<Change> changes = live.getFirst().changes();
@@ -110,7 +110,7 @@ class EdgeCaseTest {
     List<ChangeSet> live =
         store.write(
             txn -> {
-              txn.deleteRange(KeyRange.of(bytes("a"), ByteString.copyFrom(new byte[] {0})), false);
+              txn.deleteRange(KeyRange.of(bytes("a"), ByteString.copyFrom(new byte[] {0})));
               txn.put(bytes("a"), bytes("3"), 0);
               txn.put(bytes("a"), bytes("4"), 0);
             });
@@ -168,7 +168,7 @@ class EdgeCaseTest {
   void case16_transactionWithoutChanges_createsNoRevision() {
     store.put("a", "1");
 
-    List<ChangeSet> changes = store.write(txn -> txn.deleteRange(single("none"), true));
+    List<ChangeSet> changes = store.write(txn -> txn.deleteRange(single("none")));
 
     assertThat(changes).isEmpty();
     assertThat(store.store().currentRevision()).isEqualTo(2);
@@ -208,7 +208,7 @@ class EdgeCaseTest {
               txn -> {
                 txn.put(bytes("moved"), bytes("1"), 8);
                 txn.put(bytes("detached"), bytes("2"), 0);
-                txn.deleteRange(single("recreated"), false);
+                txn.deleteRange(single("recreated"));
                 txn.put(bytes("other"), bytes("5"), 7);
               });
           TestStore.write(batch, txn -> txn.put(bytes("recreated"), bytes("6"), 0));

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.RecordEncoder;
+import io.kvorum.mvcc.rocks.RecordEncoder.ValueField;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RevisionMetadata.Cause;
 import io.kvorum.mvcc.rocks.SnapshotView;
@@ -44,7 +45,7 @@ class GoldenBytesTest {
   void firstPut_matchesRevision2Bytes() {
     try (SnapshotView view = closeAndView()) {
       assertThat(hex(view.get(ColumnFamily.LATEST, A))).isEqualTo("0102000000010178");
-      assertThat(entry(view, 2)).isEqualTo("00420161080102000000010178");
+      assertThat(entry(view, 2)).isEqualTo("00000161080102000000010178");
     }
   }
 
@@ -56,7 +57,7 @@ class GoldenBytesTest {
       assertThat(hex(view.get(ColumnFamily.LATEST, A)))
           .isEqualTo("0503000100020200000000000000077979");
       assertThat(entry(view, 3))
-          .isEqualTo("01860101611105030001000202000000000000000779790102000000010178");
+          .isEqualTo("013201611105030001000202000000000000000779790102000000010178");
       assertThat(hex(view.get(ColumnFamily.LEASE, ATTACHMENT))).isEqualTo("01");
     }
   }
@@ -70,7 +71,7 @@ class GoldenBytesTest {
       assertThat(view.get(ColumnFamily.LATEST, A)).isNull();
       assertThat(hex(view.get(ColumnFamily.DELETED, A))).isEqualTo("020400020003");
       assertThat(entry(view, 4))
-          .isEqualTo("01c9010161060204000200030503000100020200000000000000077979");
+          .isEqualTo("01650161060204000200030503000100020200000000000000077979");
       assertThat(view.get(ColumnFamily.LEASE, ATTACHMENT)).isNull();
     }
   }
@@ -84,7 +85,7 @@ class GoldenBytesTest {
     try (SnapshotView view = closeAndView()) {
       assertThat(hex(view.get(ColumnFamily.LATEST, A))).isEqualTo("010500000004017a");
       assertThat(view.get(ColumnFamily.DELETED, A)).isNull();
-      assertThat(entry(view, 5)).isEqualTo("018b02016108010500000004017a020400020003");
+      assertThat(entry(view, 5)).isEqualTo("0165016108010500000004017a020400020003");
     }
   }
 
@@ -103,16 +104,17 @@ class GoldenBytesTest {
                   + fixed64(3) // applied term
                   + fixed64(5) // current revision
                   + fixed64(-1) // compacted
-                  + fixed64(66) // live bytes
+                  + fixed64(50) // live bytes
                   + fixed64(1) // live keys
                   + fixed64(1) // leases
-                  + fixed64(267) // cumulative history bytes
+                  + fixed64(101) // cumulative history bytes
                   + fixed64(0) // history base
                   + fixed64(
                       new RecordHasher()
                           .hash(
                               A,
                               StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, A)))))
+                  + fixed64(0) // latest value ID
                   + fixed64(4) // latest delete
                   + fixed64(0)); // revision time
       assertThat(hex(view.get(ColumnFamily.COUNT, new byte[0]))).isEqualTo("0102");
@@ -131,9 +133,9 @@ class GoldenBytesTest {
 
     try (SnapshotView view = closeAndView()) {
       assertThat(entry(view, 3))
-          .isEqualTo("028301" + "80a0f1c2b13403626f62" + "01620701030000000101");
+          .isEqualTo("0200" + "80a0f1c2b13403626f62" + "01620701030000000101");
       assertThat(hex(view.get(ColumnFamily.HISTORY, KeyLayout.historyKey(3, 1))))
-          .isEqualTo("00c401" + "01630701030100010101");
+          .isEqualTo("0000" + "01630701030100010101");
       assertThat(hex(view.get(ColumnFamily.META, KeyLayout.stateKey()))).endsWith(fixed64(TIME));
     }
   }
@@ -143,21 +145,41 @@ class GoldenBytesTest {
     store.apply(
         batch -> {
           WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "", Cause.LEASE_EXPIRY));
-          txn.deleteRange(TestStore.single("a"), false);
+          txn.deleteRange(TestStore.single("a"));
           txn.end();
         });
 
     try (SnapshotView view = closeAndView()) {
       assertThat(entry(view, 3))
-          .isEqualTo("078401" + "80a0f1c2b13400" + "016106020300010002" + "0102000000010178");
+          .isEqualTo("0732" + "80a0f1c2b13400" + "016106020300010002" + "0102000000010178");
+    }
+  }
+
+  @Test
+  void largeValue_overwritten_isStoredByReferenceAndReleased() {
+    store.put("b", "\0".repeat(2048));
+    store.put("b", "\0".repeat(2047));
+
+    try (SnapshotView view = closeAndView()) {
+      // ID 1, size 2,048, and the CRC-32C of as many zeros.
+      assertThat(entry(view, 3)).isEqualTo("000001620e" + "09030000000101" + "018010" + "a489834f");
+      assertThat(view.get(ColumnFamily.VALUE, HexFormat.of().parseHex("00" + fixed64(1))))
+          .isEqualTo(new byte[2048]);
+      assertThat(
+              view.get(ColumnFamily.VALUE, HexFormat.of().parseHex("01" + fixed64(4) + fixed64(1))))
+          .isEmpty();
+      assertThat(view.get(ColumnFamily.VALUE, HexFormat.of().parseHex("00" + fixed64(2)))).isNull();
     }
   }
 
   @Test
   void sixtyFourthRecordOfAChain_encoded_pointsAtItselfTwice() {
-    StoredRecord record = RecordEncoder.forRevision(2, 0, -1).encodePut(null, ByteString.EMPTY, 0);
+    StoredRecord record =
+        RecordEncoder.forRevision(2, 0, -1).encodePut(null, ValueField.inline(ByteString.EMPTY), 0);
     for (long main = 3; main <= 65; main++) {
-      record = RecordEncoder.forRevision(main, 0, -1).encodePut(record, ByteString.EMPTY, 0);
+      record =
+          RecordEncoder.forRevision(main, 0, -1)
+              .encodePut(record, ValueField.inline(ByteString.EMPTY), 0);
     }
 
     assertThat(hex(record.bytes())).isEqualTo("0141003f00404000000000");

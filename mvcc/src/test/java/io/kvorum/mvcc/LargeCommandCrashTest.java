@@ -24,7 +24,7 @@ class LargeCommandCrashTest {
 
   @Test
   void prefixDelete_crashMidCommand_replayYieldsSameState() {
-    assertReplayYieldsSameState(txn -> txn.deleteRange(TestStore.range("k", "l"), false));
+    assertReplayYieldsSameState(txn -> txn.deleteRange(TestStore.range("k", "l")));
   }
 
   @Test
@@ -40,10 +40,10 @@ class LargeCommandCrashTest {
         txn -> {
           txn.put(bytes("k01500"), bytes("changed"), 0);
           txn.put(bytes("gone"), bytes("again"), 0);
-          txn.deleteRange(KeyRange.all(), false);
+          txn.deleteRange(KeyRange.all());
           txn.put(bytes("k00700"), bytes("kept"), LEASE_7);
           txn.put(bytes("k00900"), bytes("not kept"), 0);
-          txn.deleteRange(TestStore.range("k008", "l"), false);
+          txn.deleteRange(TestStore.range("k008", "l"));
         });
   }
 

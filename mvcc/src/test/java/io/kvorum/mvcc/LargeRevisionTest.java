@@ -42,7 +42,7 @@ class LargeRevisionTest {
     small.put(ByteString.copyFromUtf8("small"), ByteString.EMPTY, 0);
     long before = small.end();
     WriteTxn txn = batch.beginWrite();
-    assertThat(txn.deleteRange(KeyRange.all(), false).count()).isEqualTo(21);
+    assertThat(txn.deleteRange(KeyRange.all())).isEqualTo(21);
     long revision = txn.end();
     WriteTxn after = batch.beginWrite();
     after.put(ByteString.copyFromUtf8("after"), ByteString.EMPTY, 0);
@@ -106,7 +106,7 @@ class LargeRevisionTest {
     ApplyBatch batch = store.newBatch();
     WriteTxn txn = batch.beginWrite();
     txn.put(key(0), ByteString.EMPTY, 0);
-    assertThat(txn.deleteRange(KeyRange.all(), false).count()).isEqualTo(KEYS);
+    assertThat(txn.deleteRange(KeyRange.all())).isEqualTo(KEYS);
     long revision = txn.end();
     var _ = batch.commit(++index, 1);
     return revision;
@@ -130,10 +130,13 @@ class LargeRevisionTest {
   }
 
   @Test
-  void keysToDelete_largeValues_areReadInSmallBatches() {
+  void keysToDelete_largeKeys_areReadInSmallBatches() {
+    ApplyBatch puts = store.newBatch();
     for (int key = 0; key < KEYS + 1; key++) {
-      put(key(key), 7);
+      ByteString largeKey = TestStore.bytes(key + "k".repeat(MIB));
+      TestStore.write(puts, txn -> txn.put(largeKey, ByteString.EMPTY, 7));
     }
+    puts.commit(++index, 3);
     ApplyBatch batch = store.newBatch();
     for (LiveKeyScanner.Source source :
         List.of(LiveKeyScanner.forRange(KeyRange.all()), LiveKeyScanner.forLease(7))) {

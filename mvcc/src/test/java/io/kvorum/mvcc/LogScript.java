@@ -3,6 +3,8 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RevisionMetadata.Cause;
+import io.kvorum.mvcc.rocks.ValueTable;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -119,8 +121,17 @@ final class LogScript {
       boolean many = allowDuplicateKeys && random.nextInt(8) == 0;
       return new Op.Delete(many ? range(random) : KeyRange.single(key));
     }
-    ByteString value = ByteString.copyFromUtf8("v".repeat(random.nextInt(12)));
-    return new Op.Put(key, value, random.nextInt(4) == 0 ? lease(random) : 0);
+    return new Op.Put(key, value(random), random.nextInt(4) == 0 ? lease(random) : 0);
+  }
+
+  /// Returns a short value, or a unique one just below, at or above the size that is stored by
+  /// reference.
+  private static ByteString value(SplittableRandom random) {
+    if (random.nextInt(4) != 0) {
+      return ByteString.copyFromUtf8("v".repeat(random.nextInt(12)));
+    }
+    ByteBuffer value = ByteBuffer.allocate(ValueTable.MIN_VALUE_BYTES + random.nextInt(-1, 3));
+    return ByteString.copyFrom(value.putLong(0, random.nextLong()));
   }
 
   ByteString key(SplittableRandom random) {

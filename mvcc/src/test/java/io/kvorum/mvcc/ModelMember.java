@@ -12,6 +12,7 @@ import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,9 +103,11 @@ final class ModelMember implements AutoCloseable {
     WriteTxn txn = batch.beginWrite(metadata);
     for (Op op : ops) {
       switch (op) {
-        case Op.Put(ByteString key, ByteString value, long lease) ->
-            results.add(txn.put(key, value, lease));
-        case Op.Delete(KeyRange range) -> results.add(txn.deleteRange(range, true));
+        case Op.Put(ByteString key, ByteString value, long lease) -> {
+          results.add(txn.get(key, Projection.FULL));
+          txn.put(key, value, lease);
+        }
+        case Op.Delete(KeyRange range) -> results.add(txn.deleteRange(range));
         case Op.CurrentRead(RangeQuery query) -> {
           RangeResult result = txn.range(query, 0);
           results.add(result);
@@ -185,6 +188,11 @@ final class ModelMember implements AutoCloseable {
       }
       rows.spill();
     }
+  }
+
+  /// Deletes some of the unreachable large values, as an interrupted compaction would.
+  void purgeSomeValues(SplittableRandom random) {
+    var _ = ValueTable.purge(store.database(), store.compactedRevision() - random.nextInt(10));
   }
 
   /// Runs a physical compaction, after moving the history into a separate SST file so that whole

@@ -124,6 +124,7 @@ final class ModelRun implements AutoCloseable {
       case 1, 2, 3, 4 -> member.offerPurge(randomKeys());
       case 5 -> member.abandonBatch(index + 3);
       case 6, 7 -> acquirePin();
+      case 8 -> member.purgeSomeValues(random);
       default -> {}
     }
   }
@@ -303,6 +304,8 @@ final class ModelRun implements AutoCloseable {
     releasePins();
     member.restart();
     checkCounters();
+    member.compactPhysically();
+    assertThat(RowDump.largeValueCount(member.store())).isEqualTo(model.reachableLargeValues());
     compareWithReference();
     for (long revision = Math.max(1, model.compacted());
         revision <= model.currentRevision();
@@ -323,6 +326,7 @@ final class ModelRun implements AutoCloseable {
         reference.applyThrough(
             Math.min(last, reference.store().appliedIndex() + REFERENCE_BATCH_ENTRIES));
       }
+      reference.compactPhysically();
       assertThat(RowDump.deterministic(member.store()))
           .isEqualTo(RowDump.deterministic(reference.store()));
     }

@@ -101,7 +101,7 @@ class MvccStoreTest {
     store.put("b", "2");
     store.put("c", "3");
 
-    List<ChangeSet> changes = store.write(txn -> txn.deleteRange(range("a", "c"), true));
+    List<ChangeSet> changes = store.write(txn -> txn.deleteRange(range("a", "c")));
 
     assertThat(changes).hasSize(1);
     assertThat(changes.getFirst().changes())

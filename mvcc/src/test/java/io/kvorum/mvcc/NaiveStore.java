@@ -25,7 +25,7 @@ final class NaiveStore {
       ByteString.unsignedLexicographicalComparator();
 
   /// A change and its history cost (spec/mvcc.md §8).
-  record Event(Change change, long cost) {}
+  record Event(Change change, long cost, boolean replacedLargeValue) {}
 
   private final NavigableMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
   private final NavigableMap<Long, List<Event>> events = new TreeMap<>();
@@ -156,7 +156,7 @@ final class NaiveStore {
       return Optional.ofNullable(old);
     }
 
-    private DeleteResult delete(KeyRange range) {
+    private int delete(KeyRange range) {
       List<KeyValue> deleted = new ArrayList<>();
       for (KeyValue kv : List.copyOf(now.values())) {
         if (range.contains(kv.key())) {
@@ -167,16 +167,15 @@ final class NaiveStore {
           latestDelete = main;
         }
       }
-      return new DeleteResult(deleted.size(), deleted);
+      return deleted.size();
     }
 
     private void recordEvent(
         Change.Kind kind, KeyValue next, @Nullable KeyValue old, boolean creation) {
       Optional<KeyValue> previous =
           creation ? Optional.empty() : Optional.ofNullable(before.get(next.key()));
-      long cost =
-          64L + next.key().size() + next.value().size() + (old == null ? 0 : old.value().size());
-      txnEvents.add(new Event(new Change(kind, next, previous), cost));
+      long cost = old == null ? 0 : 48L + old.key().size() + old.value().size();
+      txnEvents.add(new Event(new Change(kind, next, previous), cost, old != null && isLarge(old)));
     }
 
     private void commit(List<Object> results) {
@@ -234,7 +233,10 @@ final class NaiveStore {
     if (query.projection() == Projection.FULL) {
       return kv;
     }
-    long lease = query.target() == SortTarget.VALUE ? kv.lease() : 0;
+    long lease =
+        query.projection() == Projection.METADATA || query.target() == SortTarget.VALUE
+            ? kv.lease()
+            : 0;
     return new KeyValue(
         kv.key(), ByteString.EMPTY, kv.createRevision(), kv.modRevision(), kv.version(), lease);
   }
@@ -271,6 +273,17 @@ final class NaiveStore {
     return txnEvents.stream().map(Event::change).toList();
   }
 
+  /// Returns the number of large values that a read or a watcher can still see.
+  long reachableLargeValues() {
+    long live = stateAt(currentRevision).values().stream().filter(NaiveStore::isLarge).count();
+    return live
+        + events.values().stream().flatMap(List::stream).filter(Event::replacedLargeValue).count();
+  }
+
+  private static boolean isLarge(KeyValue kv) {
+    return kv.value().size() >= 2048;
+  }
+
   long liveKeys() {
     return stateAt(currentRevision).size();
   }
@@ -278,9 +291,9 @@ final class NaiveStore {
   long logicalBytes(int leases) {
     long live = 0;
     for (KeyValue kv : stateAt(currentRevision).values()) {
-      live += 64 + kv.key().size() + kv.value().size();
+      live += 48 + kv.key().size() + kv.value().size();
     }
-    return live + historyBytes + 64L * leases;
+    return live + historyBytes + 32L * leases;
   }
 
   int hashKv(long revision) {
@@ -318,7 +331,14 @@ final class NaiveStore {
           out.writeLong(kv.modRevision());
           out.writeLong(kv.version());
           out.writeLong(kv.lease());
-          kv.value().writeTo(out);
+          if (isLarge(kv)) {
+            CRC32C checksum = new CRC32C();
+            checksum.update(kv.value().toByteArray());
+            out.writeInt(kv.value().size());
+            out.writeInt((int) checksum.getValue());
+          } else {
+            kv.value().writeTo(out);
+          }
         });
   }
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.RecordEncoder;
+import io.kvorum.mvcc.rocks.RecordEncoder.ValueField;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -161,6 +162,7 @@ class RecordCacheTest {
   }
 
   private static StoredRecord put(long revision, byte[] value) {
-    return RecordEncoder.forRevision(revision, 0, 0).encodePut(null, ByteString.copyFrom(value), 0);
+    return RecordEncoder.forRevision(revision, 0, 0)
+        .encodePut(null, ValueField.inline(ByteString.copyFrom(value)), 0);
   }
 }

@@ -98,7 +98,7 @@ class RestoredStoreIT {
     KeyValue keyValue = change.keyValue();
     switch (change.kind()) {
       case PUT -> txn.put(keyValue.key(), keyValue.value(), keyValue.lease());
-      case DELETE -> txn.deleteRange(KeyRange.single(keyValue.key()), false);
+      case DELETE -> txn.deleteRange(KeyRange.single(keyValue.key()));
     }
   }
 

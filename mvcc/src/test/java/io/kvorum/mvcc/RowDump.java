@@ -58,6 +58,11 @@ final class RowDump {
     return rows;
   }
 
+  /// Returns the number of values in the value table, excluding release markers.
+  static long largeValueCount(MvccStore store) {
+    return of(store, ColumnFamily.VALUE).stream().filter(row -> row.startsWith("00")).count();
+  }
+
   static String hex(byte[] bytes) {
     return HexFormat.of().formatHex(bytes);
   }

@@ -39,7 +39,10 @@ class SstCorruptionTest {
       intact.put("z", "last");
       intact.defragment();
       corruptRevision = intact.put("m", VALUE).getFirst().revision();
-      intact.put("large", "v".repeat(100_000)); // keeps the rows read at startup in other blocks
+      for (int key = 0; key < 20; key++) { // keeps the other rows in other blocks
+        intact.put("filler/" + key, "v".repeat(2000));
+        intact.put("more filler/" + key, "v".repeat(2000));
+      }
       intact.put("z", "last");
       intact.defragment();
     }

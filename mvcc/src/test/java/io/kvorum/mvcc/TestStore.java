@@ -59,7 +59,7 @@ final class TestStore implements AutoCloseable {
   }
 
   List<ChangeSet> delete(String key) {
-    return write(txn -> txn.deleteRange(single(key), false));
+    return write(txn -> txn.deleteRange(single(key)));
   }
 
   CompactResult compact(long revision) {

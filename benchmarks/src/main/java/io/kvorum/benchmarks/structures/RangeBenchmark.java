@@ -65,7 +65,7 @@ public class RangeBenchmark {
       ApplyBatch batch = store.newBatch();
       for (int number = from; number < from + LOAD_BATCH_SIZE; number++) {
         WriteTxn txn = batch.beginWrite();
-        var _ = txn.put(BenchmarkData.key(number), BenchmarkData.value(random), 0);
+        txn.put(BenchmarkData.key(number), BenchmarkData.value(random), 0);
         var _ = txn.end();
       }
       var _ = batch.commit(store.appliedIndex() + 1, 1);

@@ -68,7 +68,7 @@ public class WriteBatchBenchmark {
     for (int i = 0; i < puts; i++) {
       int next = (int) (index++ % KEYS);
       WriteTxn txn = applyBatch.beginWrite();
-      var _ = txn.put(keys.get(next), values.get(next), 0);
+      txn.put(keys.get(next), values.get(next), 0);
       var _ = txn.end();
     }
     if (applyBatch.commit(index, 1).size() != puts) {

@@ -45,9 +45,7 @@ class RangeResponseConsistencyIT {
       String key = key(random.nextInt(600));
       if (random.nextInt(10) == 0) {
         fixture.write(
-            txn ->
-                txn.deleteRange(
-                    io.kvorum.mvcc.KeyRange.single(ByteString.copyFromUtf8(key)), false));
+            txn -> txn.deleteRange(io.kvorum.mvcc.KeyRange.single(ByteString.copyFromUtf8(key))));
       } else {
         fixture.put(key, value());
       }

@@ -66,7 +66,7 @@ class LargeRevisionStreamingIT {
   }
 
   private long deleteAll() {
-    return member.write(txn -> txn.deleteRange(KeyRange.of(bytes("k"), bytes("l")), false));
+    return member.write(txn -> txn.deleteRange(KeyRange.of(bytes("k"), bytes("l"))));
   }
 
   private WatchTestClient openWatch(WatchCreateRequest.Builder create, int initialDemand)

@@ -195,7 +195,7 @@ class WatchServiceIT {
         txn -> {
           txn.put(ByteString.copyFromUtf8("k2"), ByteString.EMPTY, 0);
           txn.put(ByteString.copyFromUtf8("k1"), ByteString.EMPTY, 0);
-          txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8("k2")), false);
+          txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8("k2")));
         });
     WatchTestClient late = openWatch(range("k", "l").setStartRevision(2));
 

@@ -148,7 +148,7 @@ final class WatchTestMember implements AutoCloseable {
   }
 
   long delete(String key) {
-    return write(txn -> txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8(key)), false));
+    return write(txn -> txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8(key))));
   }
 
   long write(Consumer<WriteTxn> command) {

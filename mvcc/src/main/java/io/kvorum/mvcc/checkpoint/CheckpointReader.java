@@ -17,6 +17,7 @@ import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.IOException;
@@ -57,14 +58,10 @@ public final class CheckpointReader implements AutoCloseable {
   ///
   /// @param keyValue the key-value; for a delete, only the key and revision are set
   public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {
-    static Version of(byte[] key, StoredRecord record) {
+    static Version load(StateView view, byte[] key, StoredRecord record) {
       Revision revision = new Revision(record.modRevision(), record.modSubRevision());
-      return record.isLive()
-          ? new Version(revision, Change.Kind.PUT, KeyValue.of(key, record))
-          : new Version(
-              revision,
-              Change.Kind.DELETE,
-              KeyValue.tombstone(UnsafeByteOperations.unsafeWrap(key), record.modRevision()));
+      Change change = Change.load(view, key, record, null);
+      return new Version(revision, change.kind(), change.keyValue());
     }
   }
 
@@ -125,12 +122,13 @@ public final class CheckpointReader implements AutoCloseable {
           compactedVersions = new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES);
           addCompactedVersions(compactedRevision, history, compactedVersions);
         }
-        compactedVersions.forEach(consumer);
+        compactedVersions.forEach(
+            entry -> consumer.accept(Version.load(view, entry.key(), entry.record())));
       }
       try (HistoryIterator changes =
           history.scan(compactedRevision + 1, metadata.currentRevision())) {
         for (HistoryEntry entry = changes.next(); entry != null; entry = changes.next()) {
-          consumer.accept(Version.of(entry.key(), entry.newRecord()));
+          consumer.accept(Version.load(view, entry.key(), entry.newRecord()));
         }
       }
     } catch (HistoryGapException e) {

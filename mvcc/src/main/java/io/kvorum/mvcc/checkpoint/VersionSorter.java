@@ -1,7 +1,6 @@
 package io.kvorum.mvcc.checkpoint;
 
 import io.kvorum.mvcc.checkpoint.CheckpointReader.IoConsumer;
-import io.kvorum.mvcc.checkpoint.CheckpointReader.Version;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -22,7 +21,7 @@ import java.util.Set;
 ///
 /// Versions are buffered in memory, and each full buffer is sorted and spilled to a file as a run.
 /// The runs are then combined in a k-way merge, each through a small buffer. The merge reads only
-/// the revision of each run's next version until it is selected, because one large value per run
+/// the revision of each run's next version until it is selected, because one large key per run
 /// might not fit on the heap. Rows have the same layout in memory and on disk:
 ///
 /// ```
@@ -45,6 +44,10 @@ final class VersionSorter implements Closeable {
   /// The location of a version in the buffer. The revision is duplicated here to avoid random
   /// memory access while sorting.
   private record Row(long mainRevision, int subRevision, int start, int size) {}
+
+  /// A key and one of its records.
+  @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
+  record Entry(byte[] key, StoredRecord record) {}
 
   /// A sorted run in the spill file.
   private record Run(long fileOffset, int count) {}
@@ -112,7 +115,7 @@ final class VersionSorter implements Closeable {
 
   /// Streams all versions in revision order. Can be called repeatedly, but no versions can be added
   /// afterward.
-  void forEach(IoConsumer<Version> consumer) throws IOException {
+  void forEach(IoConsumer<Entry> consumer) throws IOException {
     spillRun();
     out.flush();
     ensureCapacity(runs.size() * MIN_BUFFER_BYTES);
@@ -155,7 +158,7 @@ final class VersionSorter implements Closeable {
       subRevision = buffer.getInt();
     }
 
-    Version next() throws IOException {
+    Entry next() throws IOException {
       byte[] key = new byte[buffer.getInt()];
       byte[] record = new byte[buffer.getInt()];
       readFully(key);
@@ -164,7 +167,7 @@ final class VersionSorter implements Closeable {
       if (remaining > 0) {
         readRevision();
       }
-      return Version.of(key, StoredRecord.parse(record));
+      return new Entry(key, StoredRecord.parse(record));
     }
 
     private void readFully(byte[] target) throws IOException {

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
+import java.nio.ByteBuffer;
+
 /// A sequential, bounds-checked decoder for a stored value (spec/mvcc.md §2).
 ///
 /// All bytes read from disk are validated here and trusted afterward.
@@ -51,6 +53,10 @@ final class ByteReader {
       throw StorageException.corruption("varint %d does not fit in 31 bits", value);
     }
     return (int) value;
+  }
+
+  int readFixed32() {
+    return ByteBuffer.wrap(bytes).getInt(skip(Integer.BYTES));
   }
 
   long readFixed64() {

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.rocks;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
+import java.nio.ByteBuffer;
 
 /// Encodes values sequentially into an array of precomputed size (spec/mvcc.md §2).
 final class ByteWriter {
@@ -27,6 +28,11 @@ final class ByteWriter {
       remaining >>>= 7;
     }
     bytes[position++] = (byte) remaining;
+  }
+
+  void writeFixed32(int value) {
+    ByteBuffer.wrap(bytes).putInt(position, value);
+    position += Integer.BYTES;
   }
 
   void writeFixed64(long value) {

@@ -81,12 +81,19 @@ public final class CheckpointView implements StateView, AutoCloseable {
     }
   }
 
-  /// Reads every block of every SST file. Throws [StorageException] on a checksum mismatch.
+  /// Reads every block of every SST file, and every large value. Throws [StorageException] on a
+  /// checksum mismatch.
   public void verifyChecksums() {
     try {
       db.verifyChecksum();
     } catch (RocksDBException e) {
       throw StorageException.of("verify", e);
+    }
+    // RocksDB verifies blobs only when it reads them, which an iterator does on every step.
+    try (RowCursor values = scan(ColumnFamily.VALUE, MIN_KEY, null)) {
+      while (values.isValid()) {
+        values.next();
+      }
     }
   }
 

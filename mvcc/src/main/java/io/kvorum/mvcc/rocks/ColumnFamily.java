@@ -9,6 +9,7 @@ package io.kvorum.mvcc.rocks;
 /// | `LATEST` | raw user key | live [StoredRecord] |
 /// | `DELETED` | raw user key | tombstone [StoredRecord] of a deleted key |
 /// | `HISTORY` | main 8 B, sub 4 B, big-endian | [HistoryEntry] |
+/// | `VALUE` | see [ValueTable] | a large value, which records refer to |
 /// | `LEASE` | `L` id 8 B; `A` id 8 B user key | lease record; `01` |
 /// | `COUNT` | fence key | varint: live keys from this fence to the next |
 /// | `AUTH` | opaque | opaque |
@@ -19,6 +20,7 @@ public enum ColumnFamily {
   LATEST("latest"),
   DELETED("deleted"),
   HISTORY("history"),
+  VALUE("value"),
   LEASE("lease"),
   COUNT("count"),
   AUTH("auth");

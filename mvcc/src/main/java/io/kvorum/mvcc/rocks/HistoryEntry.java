@@ -25,9 +25,8 @@ public final class HistoryEntry {
   private static final int CAUSE_LEASE_EXPIRY = 3 << 1;
   private static final byte[] NO_USER = {};
 
-  /// The fixed overhead charged per history entry and per live key (spec/mvcc.md §8). Part of the
-  /// format.
-  static final int ROW_OVERHEAD_BYTES = 64;
+  /// The approximate memory overhead of an entry that has been read.
+  private static final int OVERHEAD_BYTES = 64;
 
   private final long mainRevision;
   private final int subRevision;
@@ -140,11 +139,9 @@ public final class HistoryEntry {
     return encode(cumulativeSize, metadata, key, newRecord, null);
   }
 
-  /// Returns an entry's contribution to the history size (spec/mvcc.md §8), based on logical rather
-  /// than encoded lengths.
-  public static long logicalSize(
-      byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {
-    return ROW_OVERHEAD_BYTES
+  /// Returns the approximate size of this entry in memory, once its values have been loaded.
+  public long loadedBytes() {
+    return OVERHEAD_BYTES
         + (long) key.length
         + newRecord.valueSize()
         + (oldRecord == null ? 0 : oldRecord.valueSize());

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.StoredRecord.SkipPointers;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +31,21 @@ public final class RecordEncoder {
   /// @param version starts at 1
   public record Generation(long createRevision, int createSubRevision, long version) {}
 
+  /// The value field of a record: either the value itself or a reference to it.
+  public record ValueField(int flags, ByteString bytes) {
+    public static ValueField inline(ByteString value) {
+      return new ValueField(0, value);
+    }
+
+    public static ValueField of(ValueRef ref) {
+      return new ValueField(
+          StoredRecord.VALUE_REF_FLAG, UnsafeByteOperations.unsafeWrap(ref.encode()));
+    }
+  }
+
   /// Encodes a put. `predecessor` is defined by mvcc-K1; if it is live, the new record continues
   /// its generation.
-  public StoredRecord encodePut(@Nullable StoredRecord predecessor, ByteString value, long lease) {
+  public StoredRecord encodePut(@Nullable StoredRecord predecessor, ValueField value, long lease) {
     Generation generation =
         predecessor != null && predecessor.isLive()
             ? new Generation(
@@ -44,12 +57,12 @@ public final class RecordEncoder {
   }
 
   /// Encodes a put whose predecessors have been compacted, starting a new version chain.
-  public StoredRecord encodeRestoredPut(Generation generation, ByteString value, long lease) {
+  public StoredRecord encodeRestoredPut(Generation generation, ValueField value, long lease) {
     return encodeLive(generation, null, value, lease);
   }
 
   private StoredRecord encodeLive(
-      Generation generation, @Nullable StoredRecord predecessor, ByteString value, long lease) {
+      Generation generation, @Nullable StoredRecord predecessor, ValueField value, long lease) {
     long ordinal = nextOrdinal(predecessor);
     SkipPointers previous = skipPointers(predecessor);
     int size =
@@ -58,16 +71,16 @@ public final class RecordEncoder {
             + ByteWriter.varintSize(generation.version())
             + (lease != 0 ? Long.BYTES : 0)
             + pointersSize(previous, ordinal)
-            + value.size();
+            + value.bytes().size();
     ByteWriter out = new ByteWriter(size);
-    out.writeByte(StoredRecord.LIVE | (lease != 0 ? StoredRecord.LEASE_FLAG : 0));
+    out.writeByte(StoredRecord.LIVE | value.flags() | (lease != 0 ? StoredRecord.LEASE_FLAG : 0));
     writeCommon(out, generation.createRevision(), generation.createSubRevision(), ordinal);
     out.writeVarint(generation.version());
     if (lease != 0) {
       out.writeFixed64(lease);
     }
     writePointers(out, previous, ordinal);
-    out.writeBytes(value);
+    out.writeBytes(value.bytes());
     return StoredRecord.parse(out.finish());
   }
 

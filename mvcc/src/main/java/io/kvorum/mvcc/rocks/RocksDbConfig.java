@@ -32,6 +32,8 @@ final class RocksDbConfig implements AutoCloseable {
   private static final long LARGE_ARENA_BLOCK_BYTES = 256 << 10;
   private static final long SMALL_ARENA_BLOCK_BYTES = 16 << 10;
   private static final long BLOCK_BYTES = 16 << 10;
+  private static final long BLOB_INDEX_BLOCK_BYTES = 4 << 10;
+  private static final long BLOB_FILE_BYTES = 32L << 20;
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
   private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
   private static final int LEVELS = 7;
@@ -82,6 +84,7 @@ final class RocksDbConfig implements AutoCloseable {
           switch (columnFamily) {
             case LATEST, DELETED -> userKeyOptions();
             case HISTORY -> appendOnlyOptions();
+            case VALUE -> blobOptions();
             case META, LEASE, COUNT, AUTH -> smallFamilyOptions();
           };
       families.add(
@@ -123,6 +126,18 @@ final class RocksDbConfig implements AutoCloseable {
   private ColumnFamilyOptions appendOnlyOptions() {
     return commonOptions(noBottommostCompaction(), tableConfig())
         .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES);
+  }
+
+  /// Options that move every nonempty value to a compressed blob file when it is flushed, so that
+  /// compactions rewrite only keys and pointers. [BlobGarbageCollector] reclaims the space.
+  private ColumnFamilyOptions blobOptions() {
+    return commonOptions(
+            tableConfig().setFilterPolicy(bloomFilter).setBlockSize(BLOB_INDEX_BLOCK_BYTES))
+        .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES)
+        .setEnableBlobFiles(true)
+        .setMinBlobSize(1)
+        .setBlobFileSize(BLOB_FILE_BYTES)
+        .setBlobCompressionType(CompressionType.LZ4_COMPRESSION);
   }
 
   /// Disables bottommost file compaction. By default, RocksDB rewrites a trivially moved file as

@@ -73,7 +73,9 @@ public final class StateBatch implements StateView, AutoCloseable {
   }
 
   private static boolean isSpillable(ColumnFamily columnFamily) {
-    return columnFamily == ColumnFamily.HISTORY || columnFamily == ColumnFamily.DELETED;
+    return columnFamily == ColumnFamily.HISTORY
+        || columnFamily == ColumnFamily.VALUE
+        || columnFamily == ColumnFamily.DELETED;
   }
 
   private PendingRows pending(ColumnFamily columnFamily) {
@@ -174,9 +176,9 @@ public final class StateBatch implements StateView, AutoCloseable {
   /// Spills the rows that stay invisible until [#write], and coalesces the deletes that cannot be
   /// spilled into range tombstones. This is crash-safe because replay rewrites the same rows.
   ///
-  /// Two kinds of rows are invisible: history rows, which are above every published revision, and
-  /// tombstones for keys still in the stored `latest` column family, which takes precedence over
-  /// `deleted`.
+  /// Three kinds of rows are invisible: history rows, which are above every published revision; the
+  /// large values and release markers that belong to them; and tombstones for keys still in the
+  /// stored `latest` column family, which takes precedence over `deleted`.
   public void spill() {
     PendingRows history = pending(ColumnFamily.HISTORY);
     if (!history.isEmpty()) {
@@ -185,7 +187,9 @@ public final class StateBatch implements StateView, AutoCloseable {
     }
     pending.put(ColumnFamily.HISTORY, new PendingRows());
     PendingRows tombstones = drainSpillableTombstones();
-    spills.submit(() -> write(history, tombstones));
+    PendingRows values = pending(ColumnFamily.VALUE);
+    pending.put(ColumnFamily.VALUE, new PendingRows());
+    spills.submit(() -> write(history, values, tombstones));
     spillableBytes = 0;
     coalesceDeletedRanges();
     coalesceDeletes(ColumnFamily.LATEST);
@@ -236,9 +240,10 @@ public final class StateBatch implements StateView, AutoCloseable {
     return spillable;
   }
 
-  private long write(PendingRows history, PendingRows tombstones) {
+  private long write(PendingRows history, PendingRows values, PendingRows tombstones) {
     try (WriteBatch batch = new WriteBatch()) {
       addToBatch(history, ColumnFamily.HISTORY, batch);
+      addToBatch(values, ColumnFamily.VALUE, batch);
       addToBatch(tombstones, ColumnFamily.DELETED, batch);
       db.write(batch);
       return batch.getDataSize();

@@ -26,8 +26,11 @@ import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -407,29 +410,45 @@ public final class StateDb implements AutoCloseable {
   /// Deletes the history below main revision `revision` with a range tombstone. The space is
   /// reclaimed once the files are compacted and no snapshot references the rows.
   public void removeHistoryBelow(long revision) {
-    if (revision <= 0) {
-      return;
+    if (revision > 0) {
+      removeRange(
+          ColumnFamily.HISTORY, KeyLayout.historyKey(0, 0), KeyLayout.historyKey(revision, 0));
     }
+  }
+
+  void removeRange(ColumnFamily columnFamily, byte[] from, byte[] end) {
     try {
-      db.deleteRange(
-          handle(ColumnFamily.HISTORY),
-          writeOptions,
-          KeyLayout.historyKey(0, 0),
-          KeyLayout.historyKey(revision, 0));
+      db.deleteRange(handle(columnFamily), writeOptions, from, end);
     } catch (RocksDBException e) {
-      throw reportFailure("remove history", e);
+      throw reportFailure("remove rows", e);
     }
   }
 
   /// Runs a full RocksDB compaction, dropping deleted rows that no snapshot references. Rewrites
   /// the entire database.
   public void compactAll() {
-    try {
-      for (ColumnFamily columnFamily : ColumnFamily.values()) {
-        db.compactRange(handle(columnFamily));
-      }
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      compact(columnFamily);
+    }
+    BlobGarbageCollector.collectAll(this);
+  }
+
+  /// Rewrites all SST files of a column family, including those at the bottommost level.
+  void compact(ColumnFamily columnFamily) {
+    try (CompactRangeOptions options = new CompactRangeOptions()) {
+      options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+      db.compactRange(handle(columnFamily), null, null, options);
     } catch (RocksDBException e) {
       throw reportFailure("rewrite files", e);
+    }
+  }
+
+  /// Changes options until the database is closed.
+  void setOptions(ColumnFamily columnFamily, MutableColumnFamilyOptions options) {
+    try {
+      db.setOptions(handle(columnFamily), options);
+    } catch (RocksDBException e) {
+      throw reportFailure("set options", e);
     }
   }
 
@@ -446,16 +465,26 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
-  /// Returns the total size of the SST files referenced by the current version or by readers.
+  /// Returns the total size of the SST and blob files referenced by the current version or by
+  /// readers.
   public long fileBytes() {
+    long bytes = property(ColumnFamily.VALUE, "rocksdb.total-blob-file-size");
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      bytes += property(columnFamily, "rocksdb.total-sst-files-size");
+    }
+    return bytes;
+  }
+
+  /// Returns the number of blob files in the current version.
+  public long blobFileCount() {
+    return property(ColumnFamily.VALUE, "rocksdb.num-blob-files");
+  }
+
+  long property(ColumnFamily columnFamily, String name) {
     try {
-      long bytes = 0;
-      for (ColumnFamilyHandle family : handles) {
-        bytes += db.getLongProperty(family, "rocksdb.total-sst-files-size");
-      }
-      return bytes;
+      return db.getLongProperty(handle(columnFamily), name);
     } catch (RocksDBException e) {
-      throw reportFailure("size", e);
+      throw reportFailure("read " + name, e);
     }
   }
 

@@ -6,10 +6,12 @@ package io.kvorum.mvcc.rocks;
 ///
 /// @param currentRevision the current main revision; 1 for an empty store
 /// @param compactedRevision the logical compacted revision; −1 before the first compaction
-/// @param liveBytes the sum of (64 + key + value) over all live keys
-/// @param cumulativeHistoryBytes the total logical size of all history entries ever written
+/// @param liveBytes the sum of [#versionBytes] over all live keys
+/// @param cumulativeHistoryBytes the sum of [#versionBytes] over all versions ever overwritten or
+///   deleted
 /// @param compactedHistoryBytes the portion of that total removed by compaction
 /// @param liveHashSum the sum of all live record hashes, modulo 2^64 (mvcc-H3)
+/// @param lastValueId the ID of the latest value in the [ValueTable], or 0 if there is none
 /// @param lastDeleteRevision the main revision of the latest delete, or 0 if there is none
 /// @param revisionTimeMillis the time of the latest revision that has one, or 0 (mvcc-T1)
 public record StateRecord(
@@ -23,18 +25,20 @@ public record StateRecord(
     long cumulativeHistoryBytes,
     long compactedHistoryBytes,
     long liveHashSum,
+    long lastValueId,
     long lastDeleteRevision,
     long revisionTimeMillis) {
   /// The state of a store that has not applied anything yet.
-  public static final StateRecord EMPTY = new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0);
+  public static final StateRecord EMPTY = new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
   static final int FORMAT_VERSION = 2;
 
-  /// The amount by which [HistoryEntry#ROW_OVERHEAD_BYTES] exceeds etcd's minimum overhead of 48
-  /// bytes per key-value.
-  private static final int EXCESS_OVERHEAD_BYTES = HistoryEntry.ROW_OVERHEAD_BYTES - 48;
+  /// The least that etcd spends on a key-value, in addition to its key and value.
+  private static final int VERSION_OVERHEAD_BYTES = 48;
 
-  private static final int FIELD_COUNT = 12;
+  private static final int LEASE_BYTES = 32;
+
+  private static final int FIELD_COUNT = 13;
 
   static StateRecord parse(byte[] bytes) {
     ByteReader in = new ByteReader(bytes, 0, bytes.length);
@@ -44,6 +48,7 @@ public record StateRecord(
     }
     StateRecord state =
         new StateRecord(
+            in.readFixed64(),
             in.readFixed64(),
             in.readFixed64(),
             in.readFixed64(),
@@ -73,27 +78,21 @@ public record StateRecord(
     out.writeFixed64(cumulativeHistoryBytes);
     out.writeFixed64(compactedHistoryBytes);
     out.writeFixed64(liveHashSum);
+    out.writeFixed64(lastValueId);
     out.writeFixed64(lastDeleteRevision);
     out.writeFixed64(revisionTimeMillis);
     return out.finish();
   }
 
-  /// Returns the size of the retained history (spec/mvcc.md §8).
-  public long historyBytes() {
-    return cumulativeHistoryBytes - compactedHistoryBytes;
+  /// Returns the logical size of one live version of a key (spec/mvcc.md §8).
+  public static long versionBytes(byte[] key, StoredRecord record) {
+    return VERSION_OVERHEAD_BYTES + (long) key.length + record.valueSize();
   }
 
-  /// Returns the logical size of the store, which is identical on all members at the same applied
-  /// index (spec/mvcc.md §8).
+  /// Returns the size counted against the quota: every retained version once, uncompressed
+  /// (decision 22). It is identical on all members at the same applied index, and drops as soon as
+  /// a compaction is applied.
   public long logicalBytes() {
-    return liveBytes + historyBytes() + HistoryEntry.ROW_OVERHEAD_BYTES * leaseCount;
-  }
-
-  /// Returns the size counted against the quota. It never exceeds etcd's size for the same data, is
-  /// never less than half of what is stored (decision 22), and drops as soon as a compaction is
-  /// applied. The minimum is 1, because clients treat 0 as unknown.
-  public long quotaUsageBytes() {
-    return Math.max(
-        1, Math.max(liveBytes, logicalBytes() / 2) - EXCESS_OVERHEAD_BYTES * liveKeyCount);
+    return liveBytes + cumulativeHistoryBytes - compactedHistoryBytes + LEASE_BYTES * leaseCount;
   }
 }

@@ -1,21 +1,24 @@
 package io.kvorum.mvcc.rocks;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// A version of a key, either a live record or a tombstone, decoded in place (spec/mvcc.md §2.1,
 /// §2.2).
 ///
 /// | field | encoding | |
 /// |---|---|---|
-/// | flags | 1 B | bits 0–1: 1 live, 2 tombstone; bit 2: lease present; others 0 |
+/// | flags | 1 B | bits 0–1: 1 live, 2 tombstone; bit 2: lease present; bit 3: value by reference; others 0 |
 /// | mod main, mod sub | varint, varint | |
 /// | create | varint (mod main − create main), varint create sub | first put of this generation |
 /// | ordinal | varint ≥ 1 | position in the chain (mvcc-K2), not the version |
 /// | version | varint | live only |
 /// | lease | 8 B | only if flagged, never 0 |
 /// | pointers | varint (mod main − pointer main), varint sub | per i ≥ 1 with 8^i ≤ ordinal (mvcc-K3) |
-/// | value | remaining bytes | live only |
+/// | value | remaining bytes | live only; if flagged, a [ValueRef]: varint ID, varint size, checksum 4 B |
 ///
 /// Immutable. The encoded bytes are retained because history entries copy them verbatim.
 public final class StoredRecord {
@@ -23,6 +26,7 @@ public final class StoredRecord {
   static final int TOMBSTONE = 2;
   static final int KIND_MASK = 3;
   static final int LEASE_FLAG = 4;
+  static final int VALUE_REF_FLAG = 8;
 
   private final byte[] bytes;
   private final int from;
@@ -37,6 +41,7 @@ public final class StoredRecord {
   private final long lease;
   private final int pointersOffset;
   private final int valueOffset;
+  private final @Nullable ValueRef valueRef;
 
   private StoredRecord(byte[] bytes, int from, int to) {
     this.bytes = bytes;
@@ -61,7 +66,8 @@ public final class StoredRecord {
       in.readVarint31();
     }
     this.valueOffset = in.position();
-    if (!live) {
+    this.valueRef = (flags & VALUE_REF_FLAG) != 0 ? ValueRef.readFrom(in) : null;
+    if (!live || valueRef != null) {
       in.expectEnd();
     }
   }
@@ -82,7 +88,7 @@ public final class StoredRecord {
 
   private static boolean isLive(int flags) {
     int kind = flags & KIND_MASK;
-    int validFlags = kind == LIVE ? KIND_MASK | LEASE_FLAG : KIND_MASK;
+    int validFlags = kind == LIVE ? KIND_MASK | LEASE_FLAG | VALUE_REF_FLAG : KIND_MASK;
     if ((kind != LIVE && kind != TOMBSTONE) || (flags & ~validFlags) != 0) {
       throw StorageException.corruption("invalid record flags: %02x", flags);
     }
@@ -211,12 +217,22 @@ public final class StoredRecord {
     target.put(bytes, from, to - from);
   }
 
-  /// Returns the offset of the value in [#bytes()]. Its length is [#valueSize()].
+  /// Returns the reference to the value, or `null` if the value is inline; see [ValueTable#get].
+  public @Nullable ValueRef valueRef() {
+    return valueRef;
+  }
+
+  ByteString inlineValue() {
+    return UnsafeByteOperations.unsafeWrap(bytes, valueOffset, to - valueOffset);
+  }
+
+  /// Returns the offset of an inline value in [#bytes()]. Its length is [#valueSize()].
   public int valueOffset() {
     return valueOffset;
   }
 
+  /// Returns the uncompressed length of the value, wherever it is stored; 0 for a tombstone.
   public int valueSize() {
-    return to - valueOffset;
+    return valueRef == null ? to - valueOffset : valueRef.size();
   }
 }

@@ -2,16 +2,16 @@ package io.kvorum.mvcc.checkpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.sun.management.ThreadMXBean;
 import io.kvorum.mvcc.Revision;
-import io.kvorum.mvcc.checkpoint.CheckpointReader.Version;
+import io.kvorum.mvcc.checkpoint.VersionSorter.Entry;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -36,8 +36,12 @@ class VersionSorterTest {
     return ("key of " + revision).getBytes(StandardCharsets.UTF_8);
   }
 
-  private List<Version> sorted(List<Revision> revisions, int memoryBytes) throws IOException {
-    List<Version> sorted = new ArrayList<>();
+  private static Revision revision(StoredRecord record) {
+    return new Revision(record.modRevision(), record.modSubRevision());
+  }
+
+  private List<Entry> sorted(List<Revision> revisions, int memoryBytes) throws IOException {
+    List<Entry> sorted = new ArrayList<>();
     try (VersionSorter sort = new VersionSorter(directory.resolve("spool"), memoryBytes)) {
       for (Revision revision : revisions) {
         String value = "v".repeat((int) revision.main() * 3);
@@ -60,14 +64,14 @@ class VersionSorterTest {
     Collections.shuffle(shuffled, new Random(7));
 
     for (int memoryBytes : new int[] {64, 700, 5_000, 1 << 20}) { // less than a row, and all rows
-      List<Version> sorted = sorted(shuffled, memoryBytes);
+      List<Entry> sorted = sorted(shuffled, memoryBytes);
 
-      assertThat(sorted).extracting(Version::revision).isEqualTo(revisions);
+      assertThat(sorted).extracting(entry -> revision(entry.record())).isEqualTo(revisions);
       assertThat(sorted)
           .allMatch(
-              version ->
-                  version.keyValue().key().equals(ByteString.copyFrom(key(version.revision())))
-                      && version.keyValue().value().size() == 3 * version.revision().main());
+              entry ->
+                  Arrays.equals(entry.key(), key(revision(entry.record())))
+                      && entry.record().valueSize() == 3 * entry.record().modRevision());
       assertThat(directory).isEmptyDirectory();
     }
   }

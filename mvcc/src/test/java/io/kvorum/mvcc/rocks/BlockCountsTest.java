@@ -3,6 +3,7 @@ package io.kvorum.mvcc.rocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.RecordEncoder.ValueField;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -161,7 +162,8 @@ class BlockCountsTest {
     if (isPut) {
       int size = puts++ % 23;
       ByteString value = ByteString.copyFrom(new byte[size]);
-      StoredRecord record = RecordEncoder.forRevision(2, 0, -1).encodePut(null, value, 0);
+      StoredRecord record =
+          RecordEncoder.forRevision(2, 0, -1).encodePut(null, ValueField.inline(value), 0);
       batch.put(ColumnFamily.LATEST, bytes, record.bytes());
       Integer oldSize = model.put(key, size);
       if (oldSize == null) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.RecordEncoder.ValueField;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -106,13 +107,17 @@ class RowDecodingTest {
   @Test
   void everyRecordOfLongChain_roundTrips() {
     StoredRecord record =
-        RecordEncoder.forRevision(2, 3, -1).encodePut(null, ByteString.copyFrom(new byte[] {7}), 9);
+        RecordEncoder.forRevision(2, 3, -1)
+            .encodePut(null, ValueField.inline(ByteString.copyFrom(new byte[] {7})), 9);
     for (int i = 3; i < 600; i++) {
       RecordEncoder at = RecordEncoder.forRevision(i, i % 5, -1);
       StoredRecord next =
           record.isLive() && i % 7 == 0
               ? at.encodeDelete(record)
-              : at.encodePut(record, ByteString.copyFrom(new byte[i % 4]), i % 3 == 0 ? -i : 0);
+              : at.encodePut(
+                  record,
+                  ValueField.inline(ByteString.copyFrom(new byte[i % 4])),
+                  i % 3 == 0 ? -i : 0);
       StoredRecord decoded = StoredRecord.parse(next.bytes());
 
       assertThat(decoded.ordinal()).isEqualTo(i - 1);
@@ -126,9 +131,11 @@ class RowDecodingTest {
 
   private static StoredRecord longChain(byte[] bytes) {
     ByteString value = ByteString.copyFrom(bytes);
-    StoredRecord record = RecordEncoder.forRevision(2, 0, -1).encodePut(null, value, -2);
+    StoredRecord record =
+        RecordEncoder.forRevision(2, 0, -1).encodePut(null, ValueField.inline(value), -2);
     for (long main = 3; main <= 65; main++) {
-      record = RecordEncoder.forRevision(main, 0, -1).encodePut(record, value, -2);
+      record =
+          RecordEncoder.forRevision(main, 0, -1).encodePut(record, ValueField.inline(value), -2);
     }
     return record;
   }

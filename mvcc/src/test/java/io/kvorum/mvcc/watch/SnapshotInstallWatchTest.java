@@ -52,7 +52,7 @@ class SnapshotInstallWatchTest {
   private static List<ChangeSet> put(MvccStore store, long revision) {
     ApplyBatch batch = store.newBatch();
     WriteTxn txn = batch.beginWrite();
-    var _ = txn.put(bytes("k" + revision), bytes("v"), 0);
+    txn.put(bytes("k" + revision), bytes("v"), 0);
     assertThat(txn.end()).isEqualTo(revision);
     return batch.commit(store.appliedIndex() + 1, 3);
   }

@@ -89,7 +89,7 @@ class StoreWatchTest {
             for (int op = random.nextInt(1, 4); op > 0; op--) {
               ByteString key = bytes("k" + random.nextInt(20));
               if (random.nextInt(3) == 0) {
-                txn.deleteRange(KeyRange.single(key), false);
+                txn.deleteRange(KeyRange.single(key));
               } else {
                 txn.put(key, bytes("v" + random.nextInt(100)), 0);
               }
@@ -113,7 +113,7 @@ class StoreWatchTest {
   void historyCompactedAndDropped_unsyncedWatchers_seeTheRestOrAreCanceled() {
     write(txn -> txn.put(bytes("k"), bytes("1"), 0));
     write(txn -> txn.put(bytes("k"), bytes("2"), 0));
-    write(txn -> txn.deleteRange(KeyRange.single(bytes("k")), false));
+    write(txn -> txn.deleteRange(KeyRange.single(bytes("k"))));
     write(txn -> txn.put(bytes("k"), bytes("3"), 0));
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);

@@ -1,10 +1,8 @@
 package io.kvorum.replica.kv;
 
-import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
-import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult.DeferredRead;
@@ -46,22 +44,6 @@ final class CommandReads {
       }
     }
     deferred.add(new DeferredRead(operationIndex, query, txn.readBound(revision)));
-    return Optional.empty();
-  }
-
-  /// Returns the key-value that the current operation overwrote, for use in the response. Returns
-  /// empty if it has to be reread later.
-  ///
-  /// @param end the revision of the overwriting change
-  Optional<KeyValue> capturePrevKv(Optional<KeyValue> previous, Revision end) {
-    if (responseMode == ApplyContext.ResponseMode.DISCARDED || previous.isEmpty()) {
-      return Optional.empty();
-    }
-    if (tryInline(previous.get())) {
-      return previous;
-    }
-    KeyRange key = KeyRange.single(previous.get().key());
-    deferred.add(new DeferredRead(operationIndex, RangeQuery.all(key), end));
     return Optional.empty();
   }
 

@@ -4,8 +4,10 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.Projection;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareTarget;
+import java.util.List;
 
 /// Evaluates a transaction compare against a single key-value (etcd API: Compare). Used both at
 /// apply time and for read-only transactions.
@@ -26,6 +28,16 @@ public final class CompareEvaluator {
           case UNRECOGNIZED -> 0;
         };
     return matches(compare, order);
+  }
+
+  /// Returns the fields needed to evaluate the compares. Only a value compare loads values.
+  static Projection projectionFor(List<Compare> compares) {
+    for (Compare compare : compares) {
+      if (compare.getTarget() == CompareTarget.VALUE) {
+        return Projection.FULL;
+      }
+    }
+    return Projection.METADATA;
   }
 
   /// Returns whether the compare succeeds for a missing key. All numeric fields are treated as 0,

@@ -5,6 +5,7 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.proto.etcd.Compare;
@@ -98,6 +99,7 @@ final class CompareSweep {
   static Set<Compare> findFailures(
       List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable yieldHook) {
     CompareSweep sweep = new CompareSweep();
+    Projection projection = CompareEvaluator.projectionFor(compares);
     List<RangeCompare> sorted = new ArrayList<>();
     for (Compare compare : compares) {
       sorted.add(new RangeCompare(compare, KeyRange.of(compare.getKey(), compare.getRangeEnd())));
@@ -114,7 +116,8 @@ final class CompareSweep {
           union = new KeyRange(union.start(), next.range().end());
         }
       } while (!remaining.isEmpty() && union.contains(remaining.element().range().start()));
-      sweep.scan(cursors.apply(RangeQuery.all(union)), overlapping, yieldHook);
+      sweep.scan(
+          cursors.apply(RangeQuery.all(union).withProjection(projection)), overlapping, yieldHook);
     }
     return sweep.failed;
   }

@@ -21,6 +21,7 @@ public final class DeferredReadMerger {
 
   public PutResponse mergeInto(PutResponse response) {
     return next()
+        .filter(range -> range.getKvsCount() > 0)
         .map(range -> response.toBuilder().setPrevKv(range.getKvs(0)).build())
         .orElse(response);
   }

@@ -6,9 +6,9 @@ import io.kvorum.lease.LeaseRegistry;
 import io.kvorum.mvcc.CompactResult;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
-import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.CompactionResponse;
@@ -77,7 +77,7 @@ public final class KvCommands {
       return Optional.of(new Rejection.LeaseNotFound(lease));
     }
     boolean needsExistingKey = request.getIgnoreValue() || request.getIgnoreLease();
-    return needsExistingKey && txn.get(request.getKey()).isEmpty()
+    return needsExistingKey && txn.get(request.getKey(), Projection.METADATA).isEmpty()
         ? Optional.of(new Rejection.KeyNotFound())
         : Optional.empty();
   }
@@ -88,7 +88,7 @@ public final class KvCommands {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
-      Optional<KeyValue> existing = txn.get(request.getKey());
+      Optional<KeyValue> existing = txn.get(request.getKey(), Projection.FULL);
       if (request.getIgnoreValue()) {
         value = existing.map(KeyValue::value).orElse(ByteString.EMPTY);
       }
@@ -96,15 +96,15 @@ public final class KvCommands {
         lease = existing.map(KeyValue::lease).orElse(0L);
       }
     }
-    Revision changeRevision = txn.readBound(0);
-    Optional<KeyValue> previous = txn.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder();
     if (request.getPrevKv()) {
       reads
-          .capturePrevKv(previous, changeRevision)
+          .read(RangeQuery.all(KeyRange.single(request.getKey())), 0)
+          .flatMap(result -> result.kvs().stream().findFirst())
           .ifPresent(kv -> response.setPrevKv(RangeConverter.toProto(kv)));
     }
     reads.nextOperation();
+    txn.put(request.getKey(), value, lease);
     return response;
   }
 
@@ -116,7 +116,7 @@ public final class KvCommands {
       reads.read(RangeQuery.all(range), 0).ifPresent(result -> addPrevKvs(result, response));
     }
     reads.nextOperation();
-    return response.setDeleted(txn.deleteRange(range, false).count());
+    return response.setDeleted(txn.deleteRange(range));
   }
 
   private static void addPrevKvs(RangeResult result, DeleteRangeResponse.Builder response) {

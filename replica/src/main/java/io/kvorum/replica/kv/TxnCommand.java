@@ -1,6 +1,7 @@
 package io.kvorum.replica.kv;
 
 import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
@@ -80,7 +81,7 @@ public final class TxnCommand {
       PutRequest put = operation.getRequestPut();
       if (put.getIgnoreValue()) {
         count++;
-        bytes += txn.get(put.getKey()).orElseThrow().value().size();
+        bytes += txn.get(put.getKey(), Projection.FULL).orElseThrow().value().size();
         if (count > 1 && bytes > MAX_RETAINED_VALUE_BYTES) {
           return Optional.of(new Rejection.RetainedValuesTooLarge());
         }

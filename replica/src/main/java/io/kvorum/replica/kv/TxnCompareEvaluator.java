@@ -3,6 +3,7 @@ package io.kvorum.replica.kv;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadView;
@@ -15,6 +16,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// each key at most once. Not thread-safe.
 public final class TxnCompareEvaluator {
   private final TxnRequest txn;
-  private final Function<ByteString, Optional<KeyValue>> lookup;
+  private final BiFunction<ByteString, Projection, Optional<KeyValue>> lookup;
   private final Function<RangeQuery, RangeCursor> cursors;
   private final Runnable yieldHook;
   private @Nullable Set<Compare> failedRanges; // null until the sweep has run
@@ -34,7 +36,7 @@ public final class TxnCompareEvaluator {
   ///   can throw to cancel the evaluation
   public TxnCompareEvaluator(
       TxnRequest txn,
-      Function<ByteString, Optional<KeyValue>> lookup,
+      BiFunction<ByteString, Projection, Optional<KeyValue>> lookup,
       Function<RangeQuery, RangeCursor> cursors,
       Runnable yieldHook) {
     this.txn = txn;
@@ -47,8 +49,13 @@ public final class TxnCompareEvaluator {
   ///
   /// @param yieldHook see the constructor
   public static boolean evaluateAt(ReadView view, TxnRequest txn, Runnable yieldHook) {
-    Function<ByteString, Optional<KeyValue>> lookup =
-        key -> view.range(RangeQuery.all(KeyRange.single(key))).kvs().stream().findFirst();
+    BiFunction<ByteString, Projection, Optional<KeyValue>> lookup =
+        (key, projection) ->
+            view
+                .range(RangeQuery.all(KeyRange.single(key)).withProjection(projection))
+                .kvs()
+                .stream()
+                .findFirst();
     return new TxnCompareEvaluator(txn, lookup, view::cursor, yieldHook)
         .allMatch(txn.getCompareList());
   }
@@ -72,7 +79,7 @@ public final class TxnCompareEvaluator {
     }
     yieldHook.run();
     return lookup
-        .apply(compare.getKey())
+        .apply(compare.getKey(), CompareEvaluator.projectionFor(List.of(compare)))
         .map(kv -> CompareEvaluator.matches(compare, kv))
         .orElseGet(() -> CompareEvaluator.matchesMissingKey(compare));
   }

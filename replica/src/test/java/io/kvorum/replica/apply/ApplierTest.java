@@ -157,7 +157,7 @@ class ApplierTest {
     try (MvccStore other = ApplyFixture.openBootstrapped(directory.resolve("other"))) {
       var batch = other.newBatch();
       var txn = batch.beginWrite();
-      var _ = txn.put(ByteString.copyFromUtf8("theirs"), ByteString.EMPTY, 0);
+      txn.put(ByteString.copyFromUtf8("theirs"), ByteString.EMPTY, 0);
       assertThat(txn.end()).isEqualTo(2);
       var _ = batch.commit(40, 6);
       other.checkpoint(directory.resolve("checkpoint"));

@@ -173,7 +173,7 @@ class BatchApplierTest {
     ApplyBatch filling = fixture.store.newBatch();
     WriteTxn txn = filling.beginWrite();
     for (int key = 1_000; key < 2_000; key++) {
-      var _ = txn.put(bytes("k" + key), ByteString.EMPTY, 7);
+      txn.put(bytes("k" + key), ByteString.EMPTY, 7);
     }
     var _ = txn.end();
     var _ = filling.commit(2, 3);

@@ -88,7 +88,7 @@ class SnapshotRecoveryTest {
       ApplyBatch batch = store.newBatch();
       ClusterState.bootstrap(batch, members);
       WriteTxn txn = batch.beginWrite();
-      var _ = txn.put(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("v"), 0);
+      txn.put(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("v"), 0);
       assertThat(txn.end()).isEqualTo(2);
       var _ = batch.commit(last.index(), last.term());
       store.checkpoint(dir);

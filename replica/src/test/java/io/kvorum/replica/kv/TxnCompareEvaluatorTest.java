@@ -40,7 +40,7 @@ class TxnCompareEvaluatorTest {
       WriteTxn txn = batch.beginWrite();
       for (int i = 0; i < KEYS; i++) {
         if (round == 0 || i / 7 % 4 == round) {
-          var _ = txn.put(key(2 * i), ByteString.copyFromUtf8("v" + i / 11 % 4), i / 13 % 4);
+          txn.put(key(2 * i), ByteString.copyFromUtf8("v" + i / 11 % 4), i / 13 % 4);
         }
       }
       var _ = txn.end();

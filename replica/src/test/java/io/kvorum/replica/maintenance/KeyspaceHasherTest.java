@@ -43,7 +43,7 @@ class KeyspaceHasherTest {
   private void put(String value) {
     ApplyBatch batch = store.newBatch();
     WriteTxn txn = batch.beginWrite();
-    var _ = txn.put(ByteString.copyFromUtf8("key"), ByteString.copyFromUtf8(value), 0);
+    txn.put(ByteString.copyFromUtf8("key"), ByteString.copyFromUtf8(value), 0);
     txn.end();
     var _ = batch.commit(store.appliedIndex() + 1, 1);
   }

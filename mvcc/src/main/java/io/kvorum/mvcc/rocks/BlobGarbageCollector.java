@@ -1,0 +1,77 @@
+package io.kvorum.mvcc.rocks;
+
+import org.rocksdb.MutableColumnFamilyOptions;
+
+/// Decides when RocksDB relocates the surviving values in the oldest blob files, so that those
+/// files can be deleted (decision 48). Calls for one database must not overlap.
+///
+/// RocksDB's own policy relocates the oldest quarter of the values in every compaction, whether or
+/// not there is any garbage. It is therefore enabled only for the duration of a step.
+public final class BlobGarbageCollector {
+  /// Garbage is tolerated up to this share of the blob files, which bounds the amortized cost to
+  /// two relocated bytes for each byte reclaimed.
+  private static final double MAX_GARBAGE_RATIO = 1.0 / 3;
+
+  /// Less garbage than this is not worth collecting.
+  private static final long MIN_GARBAGE_BYTES = 64L << 20;
+
+  /// Every flush creates a blob file, however small. They are merged once there are this many, plus
+  /// one for each [#MIN_AVERAGE_FILE_BYTES].
+  private static final long MAX_SMALL_FILES = 64;
+
+  private static final long MIN_AVERAGE_FILE_BYTES = 2L << 20;
+
+  /// The share of the files that a step covers. Older files hold fewer survivors.
+  private static final double MAX_STEP_RATIO = 0.25;
+
+  /// Bounds the time for which a step occupies RocksDB's compaction thread.
+  private static final long MAX_STEP_BYTES = 512L << 20;
+
+  private BlobGarbageCollector() {}
+
+  /// Compacts the rows that point into the blob files, but not the values themselves. This is how
+  /// RocksDB learns which values have been deleted. Files without survivors are then dropped.
+  public static void dropUnreferencedFiles(StateDb db) {
+    db.compact(ColumnFamily.VALUE);
+  }
+
+  /// Collects the oldest files if there is too much garbage or there are too many files. Returns
+  /// whether it did, in which case another step may be needed.
+  public static boolean step(StateDb db) {
+    long files = db.blobFileCount();
+    long bytes = db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-size");
+    if (garbageBytes(db) <= Math.max(MIN_GARBAGE_BYTES, bytes * MAX_GARBAGE_RATIO)
+        && files <= MAX_SMALL_FILES + bytes / MIN_AVERAGE_FILE_BYTES) {
+      return false;
+    }
+    // RocksDB rounds down to whole files, and a step must cover at least one.
+    double oneFile = Math.min(1, 1.5 / files);
+    relocate(db, Math.max(oneFile, Math.min(MAX_STEP_RATIO, (double) MAX_STEP_BYTES / bytes)));
+    return true;
+  }
+
+  /// Collects all garbage by rewriting every value.
+  static void collectAll(StateDb db) {
+    if (garbageBytes(db) > 0) {
+      relocate(db, 1);
+    }
+  }
+
+  private static long garbageBytes(StateDb db) {
+    return db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-garbage-size");
+  }
+
+  /// Rewrites the values in the oldest `fileRatio` of the blob files.
+  private static void relocate(StateDb db, double fileRatio) {
+    db.setOptions(
+        ColumnFamily.VALUE,
+        MutableColumnFamilyOptions.builder()
+            .setEnableBlobGarbageCollection(true)
+            .setBlobGarbageCollectionAgeCutoff(fileRatio)
+            .build());
+    db.compact(ColumnFamily.VALUE);
+    db.setOptions(
+        ColumnFamily.VALUE,
+        MutableColumnFamilyOptions.builder().setEnableBlobGarbageCollection(false).build());
+  }
+}

@@ -1,0 +1,115 @@
+package io.kvorum.mvcc.rocks;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.nio.ByteBuffer;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+
+/// Accessors for the `value` column family, which stores each large value once (spec/mvcc.md §10).
+/// RocksDB keeps these values in compressed blob files; see [BlobGarbageCollector].
+///
+/// | row | key | value |
+/// |---|---|---|
+/// | value | `00`, ID 8 B | the value |
+/// | release marker | `01`, main revision 8 B, ID 8 B | empty |
+///
+/// A release marker records the revision that overwrote or deleted a value, so that compaction can
+/// find unreachable values without reading history. Markers sort last, which keeps newly flushed
+/// files from overlapping the older values.
+public final class ValueTable {
+  /// The size from which a value is stored here rather than in its record. Part of the format.
+  public static final int MIN_VALUE_BYTES = 2 << 10;
+
+  private static final byte VALUE = 0;
+  private static final byte RELEASE_MARKER = 1;
+  private static final int MARKER_ID_OFFSET = 1 + Long.BYTES;
+  private static final int MAX_BATCH_ROWS = 2000;
+  private static final byte[] EMPTY = {};
+
+  private ValueTable() {}
+
+  /// Stores a value under an unused ID and returns the reference to it.
+  public static ValueRef put(StateBatch rows, long id, ByteString value) {
+    byte[] bytes = value.toByteArray();
+    rows.put(ColumnFamily.VALUE, valueKey(id), bytes);
+    return ValueRef.of(id, bytes);
+  }
+
+  /// Returns the value of a live record, whether it is inline or stored here. `record` must be
+  /// readable in `view`. Throws [StorageException] if the value is missing.
+  public static ByteString get(StateView view, StoredRecord record) {
+    ValueRef ref = record.valueRef();
+    return ref == null ? record.inlineValue() : UnsafeByteOperations.unsafeWrap(load(view, ref));
+  }
+
+  /// Reads a value and throws [StorageException] unless it matches the reference's checksum.
+  public static void verify(StateView view, ValueRef ref) {
+    if (!ValueRef.of(ref.id(), load(view, ref)).equals(ref)) {
+      throw StorageException.corruption("value %d does not match its checksum", ref.id());
+    }
+  }
+
+  private static byte[] load(StateView view, ValueRef ref) {
+    byte[] value = view.get(ColumnFamily.VALUE, valueKey(ref.id()));
+    if (value == null || value.length != ref.size()) {
+      throw StorageException.corruption("value %d is missing or has the wrong size", ref.id());
+    }
+    return value;
+  }
+
+  /// Records that main revision `revision` overwrote or deleted a value.
+  public static void release(StateBatch rows, ValueRef ref, long revision) {
+    rows.put(ColumnFamily.VALUE, markerKey(revision, ref.id()), EMPTY);
+  }
+
+  /// Deletes a value that no record refers to anymore.
+  public static void remove(StateBatch rows, ValueRef ref) {
+    rows.remove(ColumnFamily.VALUE, valueKey(ref.id()));
+  }
+
+  /// Deletes the values released below `compactedRevision`, which must have been written to `db`,
+  /// and returns whether there were any. Can run concurrently with the applier, which never touches
+  /// these rows again, and with readers, whose snapshots retain them (mvcc-V2).
+  public static boolean purge(StateDb db, long compactedRevision) {
+    byte[] end = markerKey(Math.max(0, compactedRevision), 0);
+    try (RowCursor markers = db.scan(ColumnFamily.VALUE, markerKey(0, 0), end, null);
+        WriteBatch batch = new WriteBatch()) {
+      boolean found = markers.isValid();
+      while (markers.isValid()) {
+        for (; markers.isValid() && batch.count() < MAX_BATCH_ROWS; markers.next()) {
+          byte[] marker = markers.key();
+          long id = KeyLayout.getFixed64(marker, MARKER_ID_OFFSET);
+          batch.delete(db.handle(ColumnFamily.VALUE), valueKey(id));
+          batch.delete(db.handle(ColumnFamily.VALUE), marker);
+        }
+        db.write(batch);
+        batch.clear();
+      }
+      return found;
+    } catch (RocksDBException e) {
+      throw db.reportFailure(StorageException.of("build write batch", e));
+    }
+  }
+
+  /// Deletes the markers above `currentRevision`, which were spilled by a batch that never
+  /// committed. If that batch were not replayed, they would release values that are still live.
+  public static void removeUncommittedMarkers(StateDb db, long currentRevision) {
+    byte[] from = markerKey(currentRevision + 1, 0);
+    byte[] end = {RELEASE_MARKER + 1};
+    try (RowCursor markers = db.scan(ColumnFamily.VALUE, from, end, null)) {
+      if (markers.isValid()) {
+        db.removeRange(ColumnFamily.VALUE, from, end);
+      }
+    }
+  }
+
+  private static byte[] valueKey(long id) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(VALUE).putLong(id).array();
+  }
+
+  private static byte[] markerKey(long revision, long id) {
+    ByteBuffer key = ByteBuffer.allocate(MARKER_ID_OFFSET + Long.BYTES);
+    return key.put(RELEASE_MARKER).putLong(revision).putLong(id).array();
+  }
+}
