@@ -12,7 +12,7 @@ import java.util.Locale;
 /// @param leader the leader's CPU time and memory during that period
 /// @param joiner the CPU time and memory of the member that caught up
 record CatchUpResult(Duration time, ProcessUsage leader, ProcessUsage joiner) {
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(20);
   private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
 
   /// Starts or resumes a member.

@@ -14,7 +14,7 @@ import java.util.function.Function;
 
 /// Maintenance operations used by the benchmarks.
 public final class MaintenanceOps {
-  private static final long TIMEOUT_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 600;
 
   private MaintenanceOps() {}
 

@@ -15,34 +15,40 @@ import java.util.List;
 /// receives a snapshot. Alternates between Kvorum and etcd. Each cluster has three members and is
 /// restarted after it is populated.
 public final class MemberJoinBenchmark {
-  private static final int PUTS_PER_TXN = 32;
-  private static final ValueGenerator VALUES = ValueGenerator.random(256);
+  /// So many log entries that both servers discard the early ones.
+  private static final int TRANSACTIONS = 30_000;
+
+  private static final String QUOTA = "--quota-backend-bytes=8589934592";
 
   /// By default, etcd retains much more of the log and would send that instead of a snapshot.
-  private static final List<String> ETCD_FLAGS = List.of("--snapshot-count=10000");
+  private static final List<String> ETCD_FLAGS = List.of(QUOTA, "--snapshot-count=10000");
 
   private MemberJoinBenchmark() {}
 
   /// Runs the benchmark, printing results as they arrive and appending them to the results file.
   ///
-  /// @param arguments the number of keys in thousands, and the number of rounds
+  /// @param arguments the number of keys in thousands, the number of rounds, and `pods` for values
+  ///   that resemble Kubernetes pods
   public static void main(String[] arguments) throws Exception {
     CatchUpRunner runner = new CatchUpRunner("newcomer", arguments);
-    runner.add("Kvorum", ServerKind.KVORUM, List.of());
+    runner.add("Kvorum", ServerKind.KVORUM, List.of(QUOTA));
     runner.add("etcd", ServerKind.ETCD, ETCD_FLAGS);
     int keys = runner.datasetSize();
+    boolean isPods = List.of(arguments).contains("pods");
+    ValueGenerator values = isPods ? ValueGenerator.pods() : ValueGenerator.random(256);
     runner.run(
-        "A new member; %,d keys (40 B keys, 256 B values).".formatted(keys),
-        candidate -> populate(candidate, keys),
+        "A new member; %,d keys (40 B keys, %s values)."
+            .formatted(keys, isPods ? "8 KiB pod" : "256 B"),
+        candidate -> populate(candidate, keys, values),
         MemberJoinBenchmark::measure);
   }
 
-  private static void populate(Candidate candidate, int keys)
+  private static void populate(Candidate candidate, int keys, ValueGenerator values)
       throws IOException, InterruptedException {
     Cluster cluster = candidate.cluster();
     cluster.start();
-    new BulkWriter(candidate.name(), cluster.leader().endpoint(), VALUES)
-        .write(BenchmarkKeys.of(keys), keys, PUTS_PER_TXN);
+    new BulkWriter(candidate.name(), cluster.leader().endpoint(), values)
+        .write(BenchmarkKeys.of(keys), keys, Math.clamp(keys / TRANSACTIONS, 1, 32));
     cluster.stop();
   }
 

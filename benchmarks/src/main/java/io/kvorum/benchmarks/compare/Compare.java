@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -40,8 +41,13 @@ public final class Compare implements Callable<Integer> {
   /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
   private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=34359738368"));
 
-  @Option(names = "--loads", description = "measure the pods, large, bulk and small loads")
+  @Option(
+      names = "--loads",
+      description = "measure the pods, large, bulk, small and kubernetes loads")
   private boolean loads;
+
+  @Option(names = "--slow-disk", description = "measure reads beside writes when syncs take 20 ms")
+  private boolean slowDisk;
 
   @Option(names = "--cold", description = "measure the first 30 s after a cold start")
   private boolean cold;
@@ -85,9 +91,9 @@ public final class Compare implements Callable<Integer> {
 
   @Option(
       names = "--only",
-      description = "run only cases whose names contain this text",
+      description = "run only cases whose names contain a match of this regular expression",
       defaultValue = "")
-  private String nameFilter = "";
+  private Pattern nameFilter = Pattern.compile("");
 
   @Option(names = "--results", description = "output directory (benchmarks/results)")
   private @Nullable Path results;
@@ -101,6 +107,7 @@ public final class Compare implements Callable<Integer> {
     ONE_MEMBER("--members 1", "compare-1"),
     THREE_MEMBERS("--members 3", "compare-3"),
     LOADS("--loads", "compare-loads"),
+    SLOW_DISK("--slow-disk", "compare-slow-disk"),
     COLD("--cold", "cold"),
     TLS("--tls", "compare-tls"),
     AUTH("--auth", "compare-auth"),
@@ -138,7 +145,7 @@ public final class Compare implements Callable<Integer> {
     for (Stage stage : stages(suite, directory)) {
       List<BenchmarkCase> cases =
           stage.cases().stream()
-              .filter(benchmarkCase -> benchmarkCase.name().contains(nameFilter))
+              .filter(benchmarkCase -> nameFilter.matcher(benchmarkCase.name()).find())
               .toList();
       if (!cases.isEmpty()) {
         run(stage, cases, directory.resolve(stage.name().replace(' ', '-')), comparison);
@@ -160,6 +167,8 @@ public final class Compare implements Callable<Integer> {
             members == 3,
             Suite.LOADS,
             loads,
+            Suite.SLOW_DISK,
+            slowDisk,
             Suite.COLD,
             cold,
             Suite.TLS,
@@ -179,8 +188,7 @@ public final class Compare implements Callable<Integer> {
     if (selected.size() > 1 || (members != 1 && members != 3)) {
       throw new CommandLine.ParameterException(
           new CommandLine(this),
-          "--members must be 1 or 3; --loads, --cold, --tls, --auth, --neighbors and --values"
-              + " are mutually exclusive and require 1 member");
+          "--members must be 1 or 3, and the other suites are mutually exclusive and require 1");
     }
     return selected.isEmpty() ? Suite.ONE_MEMBER : selected.getFirst();
   }
@@ -189,6 +197,7 @@ public final class Compare implements Callable<Integer> {
     return switch (suite) {
       case ONE_MEMBER, THREE_MEMBERS -> Stage.forClusterSize(members);
       case LOADS -> Stage.referenceLoads();
+      case SLOW_DISK -> Stage.slowDisk();
       case COLD -> Stage.coldStart();
       case AUTH -> Stage.auth();
       case NEIGHBORS -> Stage.noisyNeighbors();

@@ -53,7 +53,9 @@ final class ComparisonReport {
     List<String> lines = new ArrayList<>();
     lines.add("# `" + command + "`");
     lines.add("");
-    lines.add(runInfo + ". Medians of all rounds; values are 256 B unless stated otherwise.");
+    lines.add(
+        runInfo
+            + ". Medians of all rounds; values are 256 B unless the case or its load says otherwise.");
     lines.add("");
     lines.add("| case | metric | etcd | Kvorum | ratio | target | goal | |");
     lines.add("|---|---|---|---|---|---|---|---|");

@@ -8,7 +8,6 @@ import io.kvorum.benchmarks.load.FanOutWorkload;
 import io.kvorum.benchmarks.load.GreedyClient;
 import io.kvorum.benchmarks.load.GreedyWorkload;
 import io.kvorum.benchmarks.load.KeepAliveWorkload;
-import io.kvorum.benchmarks.load.KubernetesWorkload;
 import io.kvorum.benchmarks.load.PutWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload.AccessPattern;
@@ -57,7 +56,8 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
         referenceLoad(ReferenceLoad.PODS, 0.6, costs(1.5, 0.6, 0.7, 0.6)),
         referenceLoad(ReferenceLoad.LARGE, 1, costs(1, 1, 1, 0.3)),
         referenceLoad(ReferenceLoad.BULK, 0.8, costs(1.5, 0.6, 1.5, 0.4)),
-        referenceLoad(ReferenceLoad.SMALL, 0.9, costs(1.8, 0.5, 0.9, 1.5)));
+        referenceLoad(ReferenceLoad.SMALL, 0.9, costs(1.8, 0.5, 0.9, 1.5)),
+        referenceLoad(ReferenceLoad.KUBERNETES, 1, costs(1, 1, 1, 1)));
   }
 
   private static Stage referenceLoad(ReferenceLoad load, double directoryLimit, Threshold[] costs) {
@@ -85,6 +85,33 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
     };
   }
 
+  /// Reads beside writes on a disk whose syncs take 20 ms. `strace` adds the delay, because Go
+  /// makes its system calls directly, which bypasses the preloaded library of the end-to-end tests.
+  static List<Stage> slowDisk() {
+    ValueGenerator pods = ValueGenerator.pods();
+    return List.of(
+        new Stage(
+            "slow disk",
+            endpoint -> new BulkWriter("fill", endpoint, pods).fill(SMALL_KEYSPACE),
+            List.of(
+                "strace",
+                "--daemonize",
+                "--follow-forks",
+                "--seccomp-bpf",
+                "--output=/dev/null",
+                "--trace=fsync,fdatasync",
+                "--inject=fsync,fdatasync:delay_exit=20ms"),
+            List.of(
+                new ReadsBesideWritesCase(
+                    "20 ms syncs: linearizable gets beside puts of pods",
+                    new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false),
+                    new PutWorkload(SMALL_KEYSPACE, pods),
+                    List.of(
+                        new Threshold(BenchmarkMetric.READ_P50, 1),
+                        new Threshold(BenchmarkMetric.READ_P99, 1),
+                        new Threshold(BenchmarkMetric.WRITE_P50, 1))))));
+  }
+
   /// Cold-start cases, on all cores and on one.
   static List<Stage> coldStart() {
     PutWorkload puts = new PutWorkload(SMALL_KEYSPACE, VALUES);
@@ -101,8 +128,8 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                     new Threshold(BenchmarkMetric.FIRST_10, 1, 1.5),
                     new Threshold(BenchmarkMetric.CPU, 1.2, 1)),
                 new ColdStartCase(
-                    "cold: Kubernetes-like mix 4×8",
-                    new KubernetesWorkload(VALUES, 1000, 500),
+                    "cold: Kubernetes mix 4×8",
+                    ReferenceLoad.KUBERNETES.workload(4 * 8),
                     4,
                     8,
                     new Threshold(BenchmarkMetric.SECOND_3, 1, 1.5),
@@ -198,9 +225,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
 
   /// The standard cases for a cluster of the given size.
   static List<Stage> forClusterSize(int members) {
-    return members == 1
-        ? List.of(writes(), reads(), watches(), kubernetes(), millionKeys())
-        : List.of(cluster());
+    return members == 1 ? List.of(writes(), reads(), watches(), millionKeys()) : List.of(cluster());
   }
 
   private static Stage writes() {
@@ -275,19 +300,6 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                 new FanOutWorkload(SMALL_KEYSPACE, VALUES, 1, 1),
                 new FanOutWorkload(SMALL_KEYSPACE, VALUES, watchers, watchers),
                 List.of(new Threshold(BenchmarkMetric.ADDED_MEMORY, 0.4, 0.25)))));
-  }
-
-  private static Stage kubernetes() {
-    return new Stage(
-        "kubernetes",
-        0,
-        List.of(
-            new LoadCase(
-                "Kubernetes-like mix 4×8",
-                new KubernetesWorkload(VALUES, 1000, 500),
-                4,
-                8,
-                new Threshold(BenchmarkMetric.THROUGHPUT, 1.8, 3))));
   }
 
   private static Stage millionKeys() {

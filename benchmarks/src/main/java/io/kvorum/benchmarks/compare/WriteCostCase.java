@@ -14,10 +14,6 @@ import java.util.Map;
 /// Runs a load against one member at full speed and measures its whole cost. CPU time and device
 /// writes are counted until the member is idle again, so work that it defers is included.
 record WriteCostCase(LoadCase load) implements BenchmarkCase {
-  private static final Duration IDLE_WINDOW = Duration.ofMillis(500);
-  private static final double IDLE_CPU_SECONDS = 0.025;
-  private static final int MAX_IDLE_WINDOWS = 120;
-
   @Override
   public String name() {
     return load.name();
@@ -32,7 +28,7 @@ record WriteCostCase(LoadCase load) implements BenchmarkCase {
   public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
     var _ = load.warmUp(cluster, duration);
-    awaitIdle(cluster.leader().pid());
+    ProcessUsage.awaitIdle(cluster.leader().pid());
     return List.of(); // not a cold start
   }
 
@@ -45,7 +41,7 @@ record WriteCostCase(LoadCase load) implements BenchmarkCase {
     double cpuBefore = ProcessUsage.of(pid).cpuSeconds();
 
     LoadResult result = load.run(load.plan(cluster).withDurations(Duration.ZERO, duration));
-    awaitIdle(pid);
+    ProcessUsage.awaitIdle(pid);
 
     ProcessUsage usage = ProcessUsage.of(pid).minusCpuSeconds(cpuBefore);
     long bytes = DiskUsage.deviceBytesWritten(data) - bytesBefore;
@@ -54,17 +50,9 @@ record WriteCostCase(LoadCase load) implements BenchmarkCase {
     metrics.put(BenchmarkMetric.CPU, usage.cpuSeconds() * 1e6 / operations);
     metrics.put(BenchmarkMetric.DEVICE_WRITES, bytes / 1024.0 / operations);
     metrics.put(BenchmarkMetric.PEAK_RESIDENT, usage.peakBytes() / 1048576.0);
-    return metrics;
-  }
-
-  static void awaitIdle(long pid) throws IOException, InterruptedException {
-    for (int window = 0; window < MAX_IDLE_WINDOWS; window++) {
-      double before = ProcessUsage.of(pid).cpuSeconds();
-      Thread.sleep(IDLE_WINDOW);
-      if (ProcessUsage.of(pid).cpuSeconds() - before < IDLE_CPU_SECONDS) {
-        return;
-      }
+    if (result.total().latencies().containsKey("list")) {
+      metrics.put(BenchmarkMetric.COLD_LIST, result.percentileMillis("list", 50));
     }
-    throw new IOException("process " + pid + " is still busy a minute after the load ended");
+    return metrics;
   }
 }

@@ -18,7 +18,6 @@ import picocli.CommandLine.Option;
       WatchFanOutCommand.class,
       WatchLatencyCommand.class,
       KeepAliveCommand.class,
-      KubernetesCommand.class,
     })
 public final class Bench {
   @Option(names = "--help", usageHelp = true, description = "print this help and exit")

@@ -30,6 +30,7 @@ public final class BulkWriter {
   private static final int TXN_BYTES = 256 << 10;
   private static final long LARGE_PRIME = 2_654_435_761L;
   private static final int MAX_IN_FLIGHT_PUTS = 1024;
+  private static final int MAX_IN_FLIGHT_BYTES = 8 << 20;
   private static final Executor RETRY_EXECUTOR =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
   private static final long TIMEOUT_SECONDS = 60;
@@ -39,7 +40,9 @@ public final class BulkWriter {
   private final String endpoint;
   private final ValueGenerator valueGenerator;
   private final SplittableRandom random = new SplittableRandom();
-  private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT_PUTS);
+  private final int valueSize; // of a sample
+  private final int maxInFlightPuts;
+  private final Semaphore permits;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   private long stride = 1;
@@ -51,6 +54,9 @@ public final class BulkWriter {
     this.label = label;
     this.endpoint = endpoint;
     this.valueGenerator = valueGenerator;
+    valueSize = Math.max(1, valueGenerator.next(random).size());
+    maxInFlightPuts = Math.clamp(MAX_IN_FLIGHT_BYTES / valueSize, 1, MAX_IN_FLIGHT_PUTS);
+    permits = new Semaphore(maxInFlightPuts);
   }
 
   /// Writes keys with a large stride, so that revision order differs from key order. Each pass
@@ -62,7 +68,7 @@ public final class BulkWriter {
 
   /// Writes every key once, in transactions that stay within etcd's default limits.
   public void fill(BenchmarkKeys keys) throws IOException, InterruptedException {
-    int valueSize = Math.max(1, valueGenerator.next(random).size());
+
     write(keys, keys.count(), Math.clamp(TXN_BYTES / valueSize, 1, MAX_PUTS_PER_TXN));
   }
 
@@ -88,7 +94,7 @@ public final class BulkWriter {
           reportNanos += REPORT_INTERVAL_NANOS;
         }
       }
-      acquire(MAX_IN_FLIGHT_PUTS);
+      acquire(maxInFlightPuts);
       printProgress(puts, puts, startNanos);
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);

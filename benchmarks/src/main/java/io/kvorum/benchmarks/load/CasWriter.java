@@ -27,16 +27,16 @@ final class CasWriter {
   private final long[] modRevisions; // 0 for a key that does not exist
   private boolean isSynced;
 
-  /// Creates a writer for `count` consecutive keys, starting with the number `firstKey`.
-  CasWriter(Connection connection, BenchmarkKeys keys, long firstKey, int count) {
+  /// Creates the writer of the worker `index`, which owns one of `workers` equal shares.
+  CasWriter(Connection connection, BenchmarkKeys keys, int index, int workers) {
     this.connection = connection;
     this.keys = keys;
-    this.firstKey = firstKey;
-    modRevisions = new long[count];
+    modRevisions = new long[Math.max(1, keys.count() / workers)];
+    firstKey = (long) index * modRevisions.length;
   }
 
-  /// Updates a random key. The first call instead reads the mod revisions of all keys, so that keys
-  /// from an earlier run cause no conflicts.
+  /// Updates a random key. At first, and after a conflict, it instead reads the mod revisions of
+  /// all keys, so that keys from an earlier run cause no conflicts.
   ///
   /// @param kind the operation type to report
   void update(

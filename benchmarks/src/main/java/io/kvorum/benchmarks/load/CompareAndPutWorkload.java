@@ -10,8 +10,8 @@ public record CompareAndPutWorkload(
     BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator, int workers) implements Workload {
   @Override
   public LoadWorker newWorker(Connection connection, int index, SplittableRandom random) {
-    int share = Math.max(1, benchmarkKeys.count() / workers);
-    CasWriter writer = new CasWriter(connection, benchmarkKeys, (long) index * share, share);
+
+    CasWriter writer = new CasWriter(connection, benchmarkKeys, index, workers);
     return callback -> writer.update("compare-and-put", valueGenerator, random, callback);
   }
 }

@@ -54,4 +54,10 @@ public record LoadResult(
   public double percentileMillis(double percentile) {
     return total.combined().getValueAtPercentile(percentile) / 1e6;
   }
+
+  /// The latency of one operation type at the given percentile, or NaN if none succeeded.
+  public double percentileMillis(String kind, double percentile) {
+    Histogram latencies = total.latencies().get(kind);
+    return latencies == null ? Double.NaN : latencies.getValueAtPercentile(percentile) / 1e6;
+  }
 }

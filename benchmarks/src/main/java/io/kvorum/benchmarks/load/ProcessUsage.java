@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,6 +20,9 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
   private static final double TICKS_PER_SECOND = 100; // USER_HZ, which is 100 on all common systems
   private static final int UTIME_INDEX = 11; // index in `stat`, after the command name
   private static final int STIME_INDEX = 12;
+  private static final Duration IDLE_WINDOW = Duration.ofMillis(500);
+  private static final double IDLE_CPU_SECONDS = 0.025;
+  private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   public static ProcessUsage of(long pid) throws IOException {
     Path procDirectory = Path.of("/proc", Long.toString(pid));
@@ -92,5 +96,17 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
       }
     }
     return total;
+  }
+
+  /// Waits until a process has finished its background work and uses less than 5% of a core.
+  public static void awaitIdle(long pid) throws IOException, InterruptedException {
+    for (long window = 0; window < IDLE_TIMEOUT.dividedBy(IDLE_WINDOW); window++) {
+      double before = of(pid).cpuSeconds();
+      Thread.sleep(IDLE_WINDOW);
+      if (of(pid).cpuSeconds() - before < IDLE_CPU_SECONDS) {
+        return;
+      }
+    }
+    throw new IOException("process " + pid + " does not become idle");
   }
 }

@@ -3,14 +3,20 @@ package io.kvorum.benchmarks.load;
 import java.io.IOException;
 import java.util.Locale;
 
-/// The four write loads that represent real use. Decision 16 explains their parameters.
+/// The write loads that represent real use. Decision 16 explains their parameters.
 public enum ReferenceLoad {
   PODS("Updates 20,000 objects of 8 KiB with compare-and-swap, with one watcher.", 10, 2_000),
   LARGE("Puts 100 KiB of random bytes to 2,000 keys.", 4, 200),
   BULK("Creates 120 keys with values of 256 B in each transaction.", 2, 200),
-  SMALL("Puts 256 B to 100,000 keys.", 10, 5_000);
+  SMALL("Puts 256 B to 100,000 keys.", 10, 5_000),
+  KUBERNETES("Simulates the API servers of a Kubernetes cluster with 1,000 nodes.", 10, 2_000);
 
   public static final int CONNECTIONS = 5;
+  private static final BenchmarkKeys POD_KEYS = BenchmarkKeys.of(20_000);
+  private static final BenchmarkKeys LARGE_KEYS = BenchmarkKeys.of(2_000);
+  private static final BenchmarkKeys SMALL_KEYS = BenchmarkKeys.of(100_000);
+  private static final ValueGenerator LARGE_VALUES = ValueGenerator.random(100 << 10);
+  private static final ValueGenerator SMALL_VALUES = ValueGenerator.random(256);
   private static final int BULK_PUTS = 120;
 
   private final String description;
@@ -43,8 +49,12 @@ public enum ReferenceLoad {
 
   /// Writes the keys that the load updates.
   public void preload(String endpoint) throws IOException, InterruptedException {
-    if (this != BULK) {
-      new BulkWriter("fill", endpoint, valueGenerator()).fill(keys());
+    switch (this) {
+      case PODS -> new BulkWriter("fill", endpoint, ValueGenerator.pods()).fill(POD_KEYS);
+      case LARGE -> new BulkWriter("fill", endpoint, LARGE_VALUES).fill(LARGE_KEYS);
+      case BULK -> {}
+      case SMALL -> new BulkWriter("fill", endpoint, SMALL_VALUES).fill(SMALL_KEYS);
+      case KUBERNETES -> KubernetesWorkload.preload(endpoint);
     }
   }
 
@@ -52,29 +62,13 @@ public enum ReferenceLoad {
   public Workload workload(int workers) {
     return switch (this) {
       case PODS ->
-          new CompareAndPutWorkload(keys(), valueGenerator(), workers)
-              .with(connection -> PrefixWatcher.start(connection, keys()))
+          new CompareAndPutWorkload(POD_KEYS, ValueGenerator.pods(), workers)
+              .with(connection -> PrefixWatcher.start(connection, POD_KEYS))
               .with(PeriodicCompaction::start);
-      case LARGE, SMALL ->
-          new PutWorkload(keys(), valueGenerator()).with(PeriodicCompaction::start);
-      case BULK -> new TxnPutWorkload(keys(), valueGenerator(), BULK_PUTS).withNewKeys();
-    };
-  }
-
-  private BenchmarkKeys keys() {
-    return BenchmarkKeys.of(
-        switch (this) {
-          case PODS -> 20_000;
-          case LARGE -> 2_000;
-          case BULK, SMALL -> 100_000;
-        });
-  }
-
-  private ValueGenerator valueGenerator() {
-    return switch (this) {
-      case PODS -> ValueGenerator.objects(8 << 10);
-      case LARGE -> ValueGenerator.random(100 << 10);
-      case BULK, SMALL -> ValueGenerator.random(256);
+      case LARGE -> new PutWorkload(LARGE_KEYS, LARGE_VALUES).with(PeriodicCompaction::start);
+      case BULK -> new TxnPutWorkload(SMALL_KEYS, SMALL_VALUES, BULK_PUTS).withNewKeys();
+      case SMALL -> new PutWorkload(SMALL_KEYS, SMALL_VALUES).with(PeriodicCompaction::start);
+      case KUBERNETES -> new KubernetesWorkload(workers).with(PeriodicCompaction::start);
     };
   }
 }

@@ -9,6 +9,8 @@ import java.util.SplittableRandom;
 /// Thread-safe.
 @FunctionalInterface
 public interface ValueGenerator {
+  int POD_BYTES = 8 << 10;
+
   ByteString next(SplittableRandom random);
 
   /// Returns a generator of incompressible values.
@@ -23,8 +25,8 @@ public interface ValueGenerator {
     };
   }
 
-  /// Returns a generator of values that resemble Kubernetes objects.
-  static ValueGenerator objects(int size) {
-    return new ObjectGenerator(size, size);
+  /// Returns a generator of values of [#POD_BYTES] that resemble Kubernetes pods.
+  static ValueGenerator pods() {
+    return new ObjectGenerator(POD_BYTES, POD_BYTES);
   }
 }

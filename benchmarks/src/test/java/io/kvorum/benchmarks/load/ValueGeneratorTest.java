@@ -24,8 +24,8 @@ class ValueGeneratorTest {
   }
 
   @Test
-  void objects_generated_areDistinctAndCompressLikePods() throws IOException {
-    List<ByteString> values = generate(ValueGenerator.objects(8192), 1_000);
+  void pods_generated_areDistinctAndCompressible() throws IOException {
+    List<ByteString> values = generate(ValueGenerator.pods(), 1_000);
 
     assertThat(values.stream().distinct().count()).isEqualTo(1_000);
     assertThat(values).allMatch(value -> value.size() == 8192);

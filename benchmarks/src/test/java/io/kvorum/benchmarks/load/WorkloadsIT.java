@@ -50,7 +50,7 @@ class WorkloadsIT {
         Arguments.of("event", new FanOutWorkload(KEYS, VALUES, 100, 7), 100),
         Arguments.of("unsynced watch", new UnsyncedWatchWorkload(KEYS, 2, 1_000), 1_000),
         Arguments.of("keep-alive", new KeepAliveWorkload(Duration.ofMinutes(1)), 1),
-        Arguments.of("update", new KubernetesWorkload(VALUES, 300, 100), 0));
+        Arguments.of("lease", ReferenceLoad.KUBERNETES.workload(8), 0));
   }
 
   /// @param units the minimum number of units per operation
