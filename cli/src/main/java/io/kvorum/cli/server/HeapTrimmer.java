@@ -1,5 +1,6 @@
 package io.kvorum.cli.server;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,7 @@ import java.util.function.LongSupplier;
 /// no help. Confined to the `heap-trimmer` thread.
 final class HeapTrimmer {
   private static final String SERIAL_OLD_GENERATION = "Tenured Gen";
+  private static final String MAX_FREE_PERCENT_OPTION = "MaxHeapFreeRatio";
   private static final long SAMPLE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /// The old generation is collected once it has doubled and has grown by at least this much.
@@ -26,7 +28,7 @@ final class HeapTrimmer {
 
   private long lastCollectionNanos;
 
-  /// Whether the last collection ran during a burst, so that what survived it may be garbage now.
+  /// Whether the last collection ran during a burst, which leaves the heap larger than necessary.
   private boolean wasBurst;
 
   HeapTrimmer(long nowNanos) {
@@ -51,9 +53,22 @@ final class HeapTrimmer {
       LockSupport.parkNanos(SAMPLE_INTERVAL_NANOS);
       long liveBytes = oldGeneration.getCollectionUsage().getUsed();
       if (trimmer.sample(nanoClock.getAsLong(), liveBytes, oldGeneration.getUsage().getUsed())) {
-        System.gc();
+        if (trimmer.wasBurst) {
+          collectWithoutShrinking();
+        } else {
+          System.gc();
+        }
       }
     }
+  }
+
+  /// A burst would fault the released pages back in at once, which doubles the cost of collecting.
+  private static void collectWithoutShrinking() {
+    HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    String configured = vm.getVMOption(MAX_FREE_PERCENT_OPTION).getValue();
+    vm.setVMOption(MAX_FREE_PERCENT_OPTION, "100");
+    System.gc();
+    vm.setVMOption(MAX_FREE_PERCENT_OPTION, configured);
   }
 
   /// Records a sample of the old generation and returns whether to collect it now.
