@@ -19,9 +19,9 @@ class LauncherErgonomicsIT {
   @ParameterizedTest
   @CsvSource({
     "-XX:ActiveProcessorCount=1, Serial, 512",
-    "-XX:ActiveProcessorCount=3, Serial, 768",
+    "-XX:ActiveProcessorCount=3, Serial, 512",
     "-XX:ActiveProcessorCount=4, G1, 1024",
-    "-XX:ActiveProcessorCount=64, G1, 2048",
+    "-XX:ActiveProcessorCount=64, G1, 1024",
     "-XX:ActiveProcessorCount=64 -XX:+UseSerialGC -Xmx300m, Serial, 300",
     "-XX:ActiveProcessorCount=2 -XX:+UseParallelGC, Parallel, 512",
   })

@@ -158,7 +158,7 @@ final class FlagTable {
       snapshot-interval               | duration | 1h0m0s                | Interval between automatic backups.
       snapshot-keep                   | uint     | 24                    | Number of automatic backups to retain.
       kvorum-etcd-version             | text     | 3.7.0                 | etcd version to report to clients.
-      kvorum-storage-memory-bytes     | int      | 0                     | Memory budget for the storage engine. 0 means 1/8 of machine or container memory, up to 64 MiB per core or 128 MiB, whichever is more.
+      kvorum-storage-memory-bytes     | int      | 0                     | Memory budget for the storage engine. 0 means 1/8 of machine or container memory, up to 128 MiB on two cores and 512 MiB on eight or more.
       kvorum-read-memory-bytes        | int      | 0                     | Memory budget for large in-flight responses. 0 means 1/8 of machine or container memory up to 128 MiB, or 1/16 if that is larger.
       kvorum-network-memory-bytes     | int      | 0                     | Memory budget for requests, watchers and small responses, capped at 1/4 of the heap. 0 means 1/16 of machine or container memory, up to 128 MiB.
       kvorum-max-connections          | uint32   | 0                     | Maximum number of client connections. 0 derives the limit from the heap size and the open file limit.

@@ -39,7 +39,7 @@ public record MemoryDefaults(long totalBytes, long maxDirectBytes, int cores) {
   /// One eighth of total memory, but no more than the cores can put to use. The page cache holds
   /// the rest of the working set, and the kernel can reclaim it.
   public long storageBytes() {
-    long maxBytes = Math.max(2, cores) * STORAGE_BYTES_PER_CORE;
+    long maxBytes = Math.clamp(cores, 2, 8) * STORAGE_BYTES_PER_CORE;
     return Math.clamp(totalBytes / 8, MIN_BUDGET_BYTES, maxBytes);
   }
 

@@ -12,8 +12,8 @@ class MemoryDefaultsTest {
     "512, 16, 64",
     "16384, 1, 128",
     "16384, 2, 128",
-    "16384, 8, 512",
-    "16384, 64, 2048"
+    "16384, 4, 256",
+    "16384, 64, 512"
   })
   void storageBytes_machineOfAnySize_isLimitedByMemoryAndCores(long totalMib, int cores, long mib) {
     MemoryDefaults defaults = new MemoryDefaults(totalMib << 20, Long.MAX_VALUE, cores);
