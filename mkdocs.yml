@@ -59,6 +59,7 @@ nav:
       - develop/testcontainers.md
   - Operate:
       - operate/install.md
+      - operate/sizing.md
       - operate/clusters.md
       - operate/tls.md
       - Authentication: operate/auth.md

@@ -230,7 +230,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has started {{ $value }} times in an hour.'
-          description: 'The end of its log shows why it stopped. If there is no reason, it was probably OOM-killed: see "Memory" in docs/operate/maintenance.md.'
+          description: 'The end of its log shows why it stopped. If there is no reason, it was probably OOM-killed: see "Memory" in docs/operate/sizing.md.'
 
       - alert: KvorumNativeMemory
         expr: process_resident_memory_bytes - jvm_memory_heap_used_bytes{job=~".*(etcd|kvorum).*"} > 2 * 2^30
@@ -238,7 +238,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanize1024 }}B of off-heap memory.'
-          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operate/maintenance.md). If they do not explain it, restart the member before it is OOM-killed, and report the problem.'
+          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operate/sizing.md). If they do not explain it, restart the member before it is OOM-killed, and report the problem.'
 
       - alert: KvorumFilesRunOut
         expr: process_open_fds{job=~".*(etcd|kvorum).*"} / process_max_fds > 0.8
