@@ -82,7 +82,7 @@ class OnlineBackupSourceTest {
   private void apply(Consumer<ApplyBatch> entry) {
     ApplyBatch batch = store.newBatch();
     entry.accept(batch);
-    var _ = batch.commit(store.appliedIndex() + 1, 5);
+    batch.commit(store.appliedIndex() + 1, 5);
   }
 
   private void write(Consumer<WriteTxn> command) {

@@ -47,6 +47,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// This member's copy of the replicated state, together with the pipeline that carries a command
@@ -410,8 +411,10 @@ final class Replica implements ServingState {
   /// Forwards events from the `apply` thread to Raft, the watchers and the peer transport.
   private final class ApplyEventDispatcher implements ApplyListener {
     @Override
-    public void onChanges(List<ChangeSet> changes, long currentRevision, long compactedRevision) {
-      watches.publish(changes, currentRevision, compactedRevision);
+    public void onChanges(
+        Supplier<List<ChangeSet>> changes, long currentRevision, long compactedRevision) {
+      watches.publish(
+          watches.hasStreams() ? changes.get() : List.of(), currentRevision, compactedRevision);
     }
 
     @Override

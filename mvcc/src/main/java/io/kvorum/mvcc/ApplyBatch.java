@@ -6,6 +6,7 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.AuthTable;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
+import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
@@ -37,7 +38,7 @@ public final class ApplyBatch {
     this.store = store;
     this.view = view;
     this.yieldHook = yieldHook;
-    this.collector = new ChangeCollector(view.rows);
+    this.collector = new ChangeCollector(new HistoryTable(view.rows));
   }
 
   /// Returns the current revision, including this batch's writes.
@@ -75,8 +76,8 @@ public final class ApplyBatch {
   }
 
   /// Records a change made by the open transaction.
-  void onChange(KeyWriter.Update update) {
-    collector.add(update);
+  void onChange(KeyWriter.Update update, ByteString value) {
+    collector.add(update, value);
     if (view.rows.spillableBytes() > store.options().spillThresholdBytes()) {
       view.rows.spill();
     }
@@ -108,7 +109,7 @@ public final class ApplyBatch {
     openTxn = null;
     if (changes > 0) {
       view.counters.currentRevision = revision;
-      collector.endRevision(revision);
+      collector.endRevision();
     }
     return view.counters.currentRevision;
   }
@@ -282,17 +283,23 @@ public final class ApplyBatch {
     }
   }
 
-  /// Writes and publishes all changes together with their log position. Returns the change sets in
-  /// revision order, omitting oversized ones, which watchers read from history instead. The changes
-  /// become durable at the next flush; until then they are recoverable from the log.
+  /// Writes and publishes all changes together with their log position. They become durable at the
+  /// next flush; until then they are recoverable from the log.
   ///
   /// Throws [StorageException] on a disk error, in which case nothing is published and the store
   /// must be closed.
-  public List<ChangeSet> commit(long appliedIndex, long appliedTerm) {
+  public void commit(long appliedIndex, long appliedTerm) {
     checkNoOpenTxn();
     finished = true;
     store.commit(view.counters, appliedIndex, appliedTerm);
-    return collector.changeSets();
+  }
+
+  /// Returns the committed changes in revision order, omitting oversized revisions, which watchers
+  /// read from history instead. This reads the previous values, so call it only if there are
+  /// watchers. Must be called before the next commit.
+  public List<ChangeSet> changes() {
+    Invariant.check(finished, "the batch has not been committed");
+    return store.withPinnedState(state -> collector.changeSets(state.view()));
   }
 
   /// Discards all changes in this batch.

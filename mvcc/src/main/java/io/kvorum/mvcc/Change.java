@@ -1,10 +1,11 @@
 package io.kvorum.mvcc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// A change to a single key, as seen by watchers.
 ///
@@ -18,18 +19,18 @@ public record Change(Kind kind, KeyValue keyValue, Optional<KeyValue> previous) 
     DELETE
   }
 
-  /// Builds the change that wrote `record`, loading large values from `view`.
-  ///
-  /// @param previous see [PrevKvResolver]
-  public static Change load(
-      StateView view, byte[] key, StoredRecord record, @Nullable StoredRecord previous) {
-    Optional<KeyValue> previousKv =
-        previous == null ? Optional.empty() : Optional.of(KeyValue.load(view, key, previous));
+  /// Returns the change that wrote `record`, without the previous key-value. A large value is
+  /// loaded from `view`.
+  public static Change load(StateView view, byte[] key, StoredRecord record) {
+    return of(key, record, ValueTable.get(view, record), Optional.empty());
+  }
+
+  static Change of(byte[] key, StoredRecord record, ByteString value, Optional<KeyValue> previous) {
     return record.isLive()
-        ? new Change(Kind.PUT, KeyValue.load(view, key, record), previousKv)
+        ? new Change(Kind.PUT, KeyValue.of(key, record, value), previous)
         : new Change(
             Kind.DELETE,
             KeyValue.tombstone(UnsafeByteOperations.unsafeWrap(key), record.modRevision()),
-            previousKv);
+            previous);
   }
 }

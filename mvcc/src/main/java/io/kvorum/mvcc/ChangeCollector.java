@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
@@ -17,37 +18,41 @@ final class ChangeCollector {
   /// The heap overhead per change.
   private static final long CHANGE_OVERHEAD_BYTES = 250;
 
-  private final StateView view;
   private final HistoryTable history;
-  private final List<ChangeSet> changeSets = new ArrayList<>();
-  private List<Change> currentChanges = new ArrayList<>();
+  private final List<List<PendingChange>> revisions = new ArrayList<>();
+  private List<PendingChange> currentChanges = new ArrayList<>();
   private long retainedBytes;
   private long currentBytes;
 
-  /// @param view the applier's view
-  ChangeCollector(StateView view) {
-    this.view = view;
-    this.history = new HistoryTable(view);
+  /// A change whose previous value has not been loaded.
+  private record PendingChange(
+      KeyWriter.Update update, ByteString value, @Nullable StoredRecord previous) {}
+
+  /// @param history the history in the applier's view
+  ChangeCollector(HistoryTable history) {
+    this.history = history;
   }
 
-  /// Adds a change to the current revision. Its values are loaded only if it fits.
-  void add(KeyWriter.Update update) {
+  /// Adds a change to the current revision.
+  ///
+  /// @param value the value that was put; empty for a delete
+  void add(KeyWriter.Update update, ByteString value) {
     StoredRecord previous = PrevKvResolver.resolve(history, update.newRecord(), update.oldRecord());
-    currentBytes +=
-        CHANGE_OVERHEAD_BYTES
-            + sizeOf(update.key(), update.newRecord())
-            + sizeOf(update.key(), previous);
+    currentBytes += CHANGE_OVERHEAD_BYTES + update.key().length + value.size();
+    if (previous != null) {
+      currentBytes += (long) update.key().length + previous.valueSize();
+    }
     if (fits()) {
-      currentChanges.add(Change.load(view, update.key(), update.newRecord(), previous));
+      currentChanges.add(new PendingChange(update, value, previous));
     } else {
       currentChanges = new ArrayList<>();
     }
   }
 
   /// Completes the current revision.
-  void endRevision(long revision) {
+  void endRevision() {
     if (fits()) {
-      changeSets.add(new ChangeSet(revision, currentChanges));
+      revisions.add(currentChanges);
       retainedBytes += currentBytes;
     }
     currentChanges = new ArrayList<>();
@@ -59,11 +64,23 @@ final class ChangeCollector {
   }
 
   /// Returns the change sets in revision order, omitting oversized ones.
-  List<ChangeSet> changeSets() {
-    return List.copyOf(changeSets);
-  }
-
-  private static long sizeOf(byte[] key, @Nullable StoredRecord record) {
-    return record == null ? 0 : (long) key.length + record.valueSize();
+  ///
+  /// @param view the state that the batch published, from which previous values are loaded
+  List<ChangeSet> changeSets(StateView view) {
+    List<ChangeSet> changeSets = new ArrayList<>(revisions.size());
+    for (List<PendingChange> revision : revisions) {
+      List<Change> changes = new ArrayList<>(revision.size());
+      for (PendingChange change : revision) {
+        KeyWriter.Update update = change.update();
+        changes.add(
+            Change.of(
+                update.key(),
+                update.newRecord(),
+                change.value(),
+                PrevKvResolver.load(view, update.key(), change.previous())));
+      }
+      changeSets.add(new ChangeSet(changes.getFirst().keyValue().modRevision(), changes));
+    }
+    return changeSets;
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -65,6 +66,10 @@ final class HistoryReader {
   /// Converts an entry to a change, including the previous key-value.
   static Change toChange(StateView view, HistoryTable history, HistoryEntry entry) {
     StoredRecord previous = PrevKvResolver.resolve(history, entry.newRecord(), entry.oldRecord());
-    return Change.load(view, entry.key(), entry.newRecord(), previous);
+    return Change.of(
+        entry.key(),
+        entry.newRecord(),
+        ValueTable.get(view, entry.newRecord()),
+        PrevKvResolver.load(view, entry.key(), previous));
   }
 }

@@ -223,7 +223,7 @@ public final class MvccStore implements AutoCloseable {
         : withPinnedState(pinnedState -> pinnedState.auth(decoder));
   }
 
-  private <T> T withPinnedState(Function<PinnedState, T> body) {
+  <T> T withPinnedState(Function<PinnedState, T> body) {
     try (ReadTxn txn = read()) {
       return txn.runReportingFailures(() -> body.apply(txn.pinnedState()));
     }

@@ -2,7 +2,9 @@ package io.kvorum.mvcc;
 
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Resolves the `prev_kv` of a watch event: the key's live key-value before the revision
@@ -33,5 +35,10 @@ final class PrevKvResolver {
       previous = history.entry(previous.modRevision(), previous.modSubRevision()).oldRecord();
     }
     return previous != null && previous.isLive() ? previous : null;
+  }
+
+  /// Converts a result of [#resolve] to a key-value, loading a large value from `view`.
+  static Optional<KeyValue> load(StateView view, byte[] key, @Nullable StoredRecord previous) {
+    return previous == null ? Optional.empty() : Optional.of(KeyValue.load(view, key, previous));
   }
 }

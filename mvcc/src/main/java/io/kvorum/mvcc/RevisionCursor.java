@@ -63,7 +63,7 @@ public final class RevisionCursor implements AutoCloseable {
     return Optional.of(
         switch (prevKvMode) {
           case INCLUDE -> HistoryReader.toChange(view, entries.table(), entry);
-          case OMIT -> Change.load(view, entry.key(), entry.newRecord(), null);
+          case OMIT -> Change.load(view, entry.key(), entry.newRecord());
         });
   }
 

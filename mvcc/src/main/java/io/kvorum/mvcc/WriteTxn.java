@@ -84,7 +84,7 @@ public final class WriteTxn {
   /// Puts a key and attaches it to `lease`, where 0 means no lease.
   public void put(ByteString key, ByteString value, long lease) {
     checkOpen();
-    recordChange(keyWriter.put(key.toByteArray(), value, lease, nextRevision()));
+    recordChange(keyWriter.put(key.toByteArray(), value, lease, nextRevision()), value);
   }
 
   /// Deletes the live keys in a range, in ascending order, and returns their number.
@@ -120,16 +120,16 @@ public final class WriteTxn {
   }
 
   private void delete(LiveKey key) {
-    recordChange(keyWriter.delete(key.key(), key.record(), nextRevision()));
+    recordChange(keyWriter.delete(key.key(), key.record(), nextRevision()), ByteString.EMPTY);
   }
 
   private Revision nextRevision() {
     return new Revision(revision, changeCount);
   }
 
-  private void recordChange(KeyWriter.Update update) {
+  private void recordChange(KeyWriter.Update update, ByteString value) {
     changeCount++;
-    batch.onChange(update);
+    batch.onChange(update, value);
   }
 
   /// Ends the transaction and returns the current revision, which has advanced if anything was

@@ -48,9 +48,8 @@ class LargeRevisionTest {
     after.put(ByteString.copyFromUtf8("after"), ByteString.EMPTY, 0);
     long next = after.end();
 
-    assertThat(batch.commit(++index, 1))
-        .extracting(ChangeSet::revision)
-        .containsExactly(before, next);
+    batch.commit(++index, 1);
+    assertThat(batch.changes()).extracting(ChangeSet::revision).containsExactly(before, next);
     assertThat(changesOf(revision)).hasSize(21).allMatch(each -> each.previous().isPresent());
   }
 
@@ -84,10 +83,10 @@ class LargeRevisionTest {
       read.add(cursor.next().orElseThrow());
       ApplyBatch batch = store.newBatch();
       batch.compact(revision + 1);
-      var _ = batch.commit(++index, 1);
+      batch.commit(++index, 1);
       CompletableFuture<Void> deleted = store.compactPhysically(revision + 1);
       while (!deleted.isDone()) {
-        var _ = store.newBatch().commit(++index, 1); // each purges some tombstones
+        store.newBatch().commit(++index, 1); // each purges some tombstones
       }
       cursor.next().ifPresent(read::add);
       readAll(cursor, read);
@@ -108,7 +107,7 @@ class LargeRevisionTest {
     txn.put(key(0), ByteString.EMPTY, 0);
     assertThat(txn.deleteRange(KeyRange.all())).isEqualTo(KEYS);
     long revision = txn.end();
-    var _ = batch.commit(++index, 1);
+    batch.commit(++index, 1);
     return revision;
   }
 
@@ -176,7 +175,7 @@ class LargeRevisionTest {
     WriteTxn txn = batch.beginWrite();
     txn.put(key, VALUE, lease);
     txn.end();
-    var _ = batch.commit(++index, 1);
+    batch.commit(++index, 1);
   }
 
   private static ByteString key(int number) {

@@ -58,7 +58,8 @@ final class ModelMember implements AutoCloseable {
     ApplyBatch batch = store.newBatch();
     reads.clear();
     List<List<Object>> responses = apply(batch, last);
-    BatchResult batchResult = new BatchResult(responses, batch.commit(last, 3));
+    batch.commit(last, 3);
+    BatchResult batchResult = new BatchResult(responses, batch.changes());
     verifyInBatchReads();
     return batchResult;
   }

@@ -37,7 +37,8 @@ final class TestStore implements AutoCloseable {
   List<ChangeSet> apply(Consumer<ApplyBatch> entry) {
     ApplyBatch batch = store.newBatch();
     entry.accept(batch);
-    return batch.commit(store.appliedIndex() + 1, 3);
+    batch.commit(store.appliedIndex() + 1, 3);
+    return batch.changes();
   }
 
   List<ChangeSet> write(Consumer<WriteTxn> command) {

@@ -68,7 +68,7 @@ public class RangeBenchmark {
         txn.put(BenchmarkData.key(number), BenchmarkData.value(random), 0);
         var _ = txn.end();
       }
-      var _ = batch.commit(store.appliedIndex() + 1, 1);
+      batch.commit(store.appliedIndex() + 1, 1);
     }
   }
 

@@ -27,7 +27,7 @@ record ScratchStore(Path directory, MvccStore store) implements AutoCloseable {
     try (MvccStore initial = openIn(directory).store()) {
       ApplyBatch batch = initial.newBatch();
       ClusterState.bootstrap(batch, INITIAL_MEMBERS);
-      var _ = batch.commit(0, 0);
+      batch.commit(0, 0);
     }
     return openIn(directory);
   }

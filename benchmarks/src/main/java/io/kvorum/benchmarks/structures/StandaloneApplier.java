@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// An applier without clients or watchers. Its entries come from another member, so no local
@@ -90,7 +91,8 @@ final class StandaloneApplier implements AutoCloseable {
 
   private final class CompletionListener implements ApplyListener {
     @Override
-    public void onChanges(List<ChangeSet> changes, long currentRevision, long compacted) {}
+    public void onChanges(
+        Supplier<List<ChangeSet>> changes, long currentRevision, long compacted) {}
 
     @Override
     public void onConfigurationApplied(long index, Configuration configuration) {}

@@ -71,7 +71,8 @@ public class WriteBatchBenchmark {
       txn.put(keys.get(next), values.get(next), 0);
       var _ = txn.end();
     }
-    if (applyBatch.commit(index, 1).size() != puts) {
+    applyBatch.commit(index, 1);
+    if (applyBatch.changes().size() != puts) {
       throw new IllegalStateException(
           "a batch of " + puts + " puts produced a different number of changes");
     }

@@ -178,7 +178,8 @@ final class WatchTestMember implements AutoCloseable {
   }
 
   private void publish(ApplyBatch batch) {
-    List<ChangeSet> changes = batch.commit(store.appliedIndex() + 1, TERM);
+    batch.commit(store.appliedIndex() + 1, TERM);
+    List<ChangeSet> changes = batch.changes();
     hub.publish(changes, store.currentRevision(), store.compactedRevision());
   }
 

@@ -60,7 +60,7 @@ public final class CheckpointReader implements AutoCloseable {
   public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {
     static Version load(StateView view, byte[] key, StoredRecord record) {
       Revision revision = new Revision(record.modRevision(), record.modSubRevision());
-      Change change = Change.load(view, key, record, null);
+      Change change = Change.load(view, key, record);
       return new Version(revision, change.kind(), change.keyValue());
     }
   }

@@ -36,8 +36,8 @@ public final class ValueTable {
     return ValueRef.of(id, bytes);
   }
 
-  /// Returns the value of a live record, whether it is inline or stored here. `record` must be
-  /// readable in `view`. Throws [StorageException] if the value is missing.
+  /// Returns the value of a record, whether it is inline or stored here; empty for a tombstone.
+  /// `record` must be readable in `view`. Throws [StorageException] if the value is missing.
   public static ByteString get(StateView view, StoredRecord record) {
     ValueRef ref = record.valueRef();
     return ref == null ? record.inlineValue() : UnsafeByteOperations.unsafeWrap(load(view, ref));

@@ -61,7 +61,8 @@ public final class WatchHub implements AutoCloseable {
     }
   }
 
-  private boolean hasStreams() {
+  /// Returns whether any watch stream is open. If not, [#publish] does not need the changes.
+  public boolean hasStreams() {
     for (WatchLoop loop : loops) {
       if (loop.hasStreams()) {
         return true;

@@ -54,7 +54,8 @@ class SnapshotInstallWatchTest {
     WriteTxn txn = batch.beginWrite();
     txn.put(bytes("k" + revision), bytes("v"), 0);
     assertThat(txn.end()).isEqualTo(revision);
-    return batch.commit(store.appliedIndex() + 1, 3);
+    batch.commit(store.appliedIndex() + 1, 3);
+    return batch.changes();
   }
 
   private void publish(List<ChangeSet> changes) {
@@ -125,7 +126,7 @@ class SnapshotInstallWatchTest {
     }
     ApplyBatch compaction = ahead.newBatch();
     var _ = compaction.compact(7);
-    var _ = compaction.commit(ahead.appliedIndex() + 1, 3);
+    compaction.commit(ahead.appliedIndex() + 1, 3);
     install();
 
     List<WatchMessage> messages = drainMessages();
@@ -144,7 +145,7 @@ class SnapshotInstallWatchTest {
     }
     ApplyBatch compaction = ahead.newBatch();
     var _ = compaction.compact(5);
-    var _ = compaction.commit(ahead.appliedIndex() + 1, 3);
+    compaction.commit(ahead.appliedIndex() + 1, 3);
     install();
 
     assertThat(keys(drainMessages())).containsExactly("k5", "k6");

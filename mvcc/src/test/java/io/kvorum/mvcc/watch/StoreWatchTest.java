@@ -56,7 +56,8 @@ class StoreWatchTest {
   }
 
   private void publish(ApplyBatch batch) {
-    List<ChangeSet> changes = batch.commit(store.appliedIndex() + 1, 3);
+    batch.commit(store.appliedIndex() + 1, 3);
+    List<ChangeSet> changes = batch.changes();
     hub.publish(changes, store.currentRevision(), store.compactedRevision());
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.replica.state.ClusterState;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Receives events from the `apply` thread. The methods run on that thread and must not block,
 /// except for [#install].
@@ -13,9 +14,9 @@ import java.util.List;
 /// [#onMembershipChanged], [#onApplied]. Responses are sent to clients after
 /// [#onMembershipChanged].
 public interface ApplyListener {
-  /// Called after a batch is committed to the store. `changes` are in revision order, and
-  /// `currentRevision` is the current revision.
-  void onChanges(List<ChangeSet> changes, long currentRevision, long compactedRevision);
+  /// Called after a batch is committed to the store. `changes` builds the watch events, in revision
+  /// order, and is valid only during this call.
+  void onChanges(Supplier<List<ChangeSet>> changes, long currentRevision, long compactedRevision);
 
   /// Called when the configuration entry at `index` has been applied or rejected, with the
   /// `configuration` now in effect. Precedes the [#onApplied] call for that index (raft-M2).

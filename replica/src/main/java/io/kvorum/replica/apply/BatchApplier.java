@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Applies committed entries to the store in batches. After each batch, it publishes the results in
 /// the order that readers rely on: the store, watch events, the [ClusterState], the applied index,
@@ -117,7 +118,8 @@ public final class BatchApplier {
               || batch.isFull()
               || clock.getAsLong() > batchDeadlineNanos
               || (command.isPresent() && LargeCommands.isLarge(command.get(), batch)))) {
-        publish(commit(batch, clock), completions);
+        commit(batch, clock);
+        publish(batch::changes, completions);
         batch = store.newBatch(yieldHook);
         batchDeadlineNanos = clock.getAsLong() + MAX_BATCH_NANOS;
         completions.clear();
@@ -127,7 +129,8 @@ public final class BatchApplier {
       hasRevokedLeases = command.isPresent() && revokesLeases(command.get());
     }
     isBatchOpen = false;
-    publish(commit(batch, clock), completions);
+    commit(batch, clock);
+    publish(batch::changes, completions);
     if (store.compactedRevision() > previousCompactedRevision) {
       // Failures are reported through MvccStore.onFailure.
       store.compactPhysically(store.compactedRevision());
@@ -145,7 +148,8 @@ public final class BatchApplier {
     if (isBatchOpen) {
       return;
     }
-    publish(store.newBatch().commit(lastApplied.index(), lastApplied.term()), List.of());
+    store.newBatch().commit(lastApplied.index(), lastApplied.term());
+    publish(List::of, List.of());
   }
 
   /// Installs a snapshot, which covers entries that this member will never receive.
@@ -160,7 +164,7 @@ public final class BatchApplier {
     tokens.invalidateAll(); // the skipped entries may have invalidated any of them
     stateMachine = new StateMachine(store, tokens);
     lastApplied = snapshot.id();
-    publish(List.of(), List.of());
+    publish(List::of, List.of());
     proposalTracker.onSnapshotInstalled();
   }
 
@@ -211,14 +215,13 @@ public final class BatchApplier {
     lastApplied = entry.id();
   }
 
-  private List<ChangeSet> commit(ApplyBatch batch, LongSupplier clock) {
+  private void commit(ApplyBatch batch, LongSupplier clock) {
     long startNanos = clock.getAsLong();
-    List<ChangeSet> changes = batch.commit(lastApplied.index(), lastApplied.term());
+    batch.commit(lastApplied.index(), lastApplied.term());
     recorder.recordCommit(clock.getAsLong() - startNanos);
-    return changes;
   }
 
-  private void publish(List<ChangeSet> changes, List<Completion> completions) {
+  private void publish(Supplier<List<ChangeSet>> changes, List<Completion> completions) {
     listener.onChanges(changes, store.currentRevision(), store.compactedRevision());
     ClusterState previous = publishedState;
     publishedState = stateMachine.clusterState();

@@ -159,7 +159,7 @@ class ApplierTest {
       var txn = batch.beginWrite();
       txn.put(ByteString.copyFromUtf8("theirs"), ByteString.EMPTY, 0);
       assertThat(txn.end()).isEqualTo(2);
-      var _ = batch.commit(40, 6);
+      batch.commit(40, 6);
       other.checkpoint(directory.resolve("checkpoint"));
     }
     commit(ByteString.EMPTY);

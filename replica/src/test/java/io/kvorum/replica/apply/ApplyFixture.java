@@ -133,7 +133,7 @@ public final class ApplyFixture implements AutoCloseable {
       if (store.meta(ClusterMetaKey.MEMBERSHIP.key()).isEmpty()) {
         ApplyBatch batch = store.newBatch();
         ClusterState.bootstrap(batch, List.of(INITIAL_MEMBER));
-        var _ = batch.commit(0, 0);
+        batch.commit(0, 0);
       }
     }
     return MvccStore.open(directory, StoreOptions.defaults());

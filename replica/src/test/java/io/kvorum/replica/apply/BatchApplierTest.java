@@ -176,7 +176,7 @@ class BatchApplierTest {
       txn.put(bytes("k" + key), ByteString.EMPTY, 7);
     }
     var _ = txn.end();
-    var _ = filling.commit(2, 3);
+    filling.commit(2, 3);
     AtomicInteger yields = new AtomicInteger();
     ApplyBatch batch = fixture.store.newBatch(yields::incrementAndGet);
 

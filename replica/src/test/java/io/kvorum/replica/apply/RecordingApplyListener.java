@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Records the calls to an [ApplyListener], in order.
 public final class RecordingApplyListener implements ApplyListener {
@@ -31,8 +32,9 @@ public final class RecordingApplyListener implements ApplyListener {
   }
 
   @Override
-  public void onChanges(List<ChangeSet> newChanges, long currentRevision, long compacted) {
-    changes.addAll(newChanges);
+  public void onChanges(
+      Supplier<List<ChangeSet>> newChanges, long currentRevision, long compacted) {
+    changes.addAll(newChanges.get());
   }
 
   @Override

@@ -90,7 +90,7 @@ class SnapshotRecoveryTest {
       WriteTxn txn = batch.beginWrite();
       txn.put(ByteString.copyFromUtf8("k"), ByteString.copyFromUtf8("v"), 0);
       assertThat(txn.end()).isEqualTo(2);
-      var _ = batch.commit(last.index(), last.term());
+      batch.commit(last.index(), last.term());
       store.checkpoint(dir);
     }
   }

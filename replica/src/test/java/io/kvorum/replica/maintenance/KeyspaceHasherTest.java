@@ -45,13 +45,13 @@ class KeyspaceHasherTest {
     WriteTxn txn = batch.beginWrite();
     txn.put(ByteString.copyFromUtf8("key"), ByteString.copyFromUtf8(value), 0);
     txn.end();
-    var _ = batch.commit(store.appliedIndex() + 1, 1);
+    batch.commit(store.appliedIndex() + 1, 1);
   }
 
   private void compact(long revision) {
     ApplyBatch batch = store.newBatch();
     var _ = batch.compact(revision);
-    var _ = batch.commit(store.appliedIndex() + 1, 1);
+    batch.commit(store.appliedIndex() + 1, 1);
   }
 
   /// Triggers hashing of a new compaction and waits for it by queuing a second hash behind it.
