@@ -31,6 +31,9 @@ final class WatchFrame extends InputStream
   /// Field 11, length-delimited.
   private static final int EVENT_TAG = (11 << 3) | 2;
 
+  /// Small events are coalesced in a buffer of this size, and large ones bypass it.
+  private static final int BUFFER_BYTES = 512;
+
   private final ByteString head;
   private final List<WatchEvent> events;
   private final boolean withPrevKv;
@@ -103,16 +106,29 @@ final class WatchFrame extends InputStream
 
   /// Returns the events in wire format.
   byte[] eventBytes() {
+    byte[] bytes = new byte[Math.toIntExact(encodedSize(events, withPrevKv))];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      return encodedEvents();
+      writeEvents(out);
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
+    out.checkNoSpaceLeft();
+    return bytes;
   }
 
-  private byte[] encodedEvents() throws IOException {
-    byte[] bytes = new byte[Math.toIntExact(encodedSize(events, withPrevKv))];
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+  /// Avoids [ByteString#writeTo(OutputStream)], which makes a defensive copy.
+  @Override
+  public int drainTo(OutputStream target) throws IOException {
+    CodedOutputStream out =
+        CodedOutputStream.newInstance(target, (int) Math.min(sizeBytes, BUFFER_BYTES));
+    out.writeRawBytes(head);
+    writeEvents(out);
+    out.flush();
+    return (int) sizeBytes;
+  }
+
+  private void writeEvents(CodedOutputStream out) throws IOException {
     for (WatchEvent event : events) {
       out.writeUInt32NoTag(EVENT_TAG);
       out.writeUInt32NoTag(event.size(withPrevKv));
@@ -121,31 +137,6 @@ final class WatchFrame extends InputStream
         out.writeRawBytes(event.previous());
       }
     }
-    out.checkNoSpaceLeft();
-    return bytes;
-  }
-
-  @Override
-  public int drainTo(OutputStream target) throws IOException {
-    head.writeTo(target);
-    for (WatchEvent event : events) {
-      target.write(EVENT_TAG);
-      writeVarint(event.size(withPrevKv), target);
-      event.body().writeTo(target);
-      if (withPrevKv) {
-        event.previous().writeTo(target);
-      }
-    }
-    return (int) sizeBytes;
-  }
-
-  private static void writeVarint(int value, OutputStream target) throws IOException {
-    int remaining = value;
-    while (remaining >= 0x80) {
-      target.write((remaining & 0x7f) | 0x80);
-      remaining >>>= 7;
-    }
-    target.write(remaining);
   }
 
   @Override
