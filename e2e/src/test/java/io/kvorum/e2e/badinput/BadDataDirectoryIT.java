@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Values;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -61,7 +62,8 @@ class BadDataDirectoryIT {
     long revision = bootstrap();
     Path data = directory.resolve("default.etcd");
     Path member = data.resolve("member");
-    Path segment = firstSegment(member.resolve("wal"));
+    Path segment = firstFile(member.resolve("wal"), ".segment");
+    Path blob = firstFile(member.resolve("db"), ".blob");
 
     for (Fault fault :
         List.of(
@@ -82,6 +84,7 @@ class BadDataDirectoryIT {
                 segment,
                 BadDataDirectoryIT::newerSegment,
                 "has format 3, but this version only supports formats up to 2"),
+            newFault(blob, Fault::leaveMissing, blob.getFileName() + " is missing"),
             newFault(member.resolve("db"), Fault::replaceWithFile, "member/db is not a directory"),
             newFault(member.resolve("db").resolve("CURRENT"), Fault::replaceWithFile, "CURRENT"))) {
       fault.inject();
@@ -179,9 +182,9 @@ class BadDataDirectoryIT {
     }
   }
 
-  private static Path firstSegment(Path log) throws IOException {
-    try (Stream<Path> files = Files.list(log)) {
-      return files.filter(file -> file.toString().endsWith(".segment")).sorted().findFirst().get();
+  private static Path firstFile(Path parent, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(parent)) {
+      return files.filter(file -> file.toString().endsWith(suffix)).sorted().findFirst().get();
     }
   }
 
@@ -220,7 +223,7 @@ class BadDataDirectoryIT {
         TestClient client = TestClient.of(server)) {
       long revision = 0;
       for (int i = 0; i < KEYS; i++) {
-        revision = client.put("key/" + i, "value " + i);
+        revision = client.put("key/" + i, value(i));
       }
       int _ = server.terminate();
       Files.delete(server.logFile());
@@ -228,12 +231,16 @@ class BadDataDirectoryIT {
     }
   }
 
+  /// Returns a value that is large enough for a blob file if `i` is odd.
+  private static String value(int i) {
+    return "value " + i + "-".repeat(i % 2 * Values.MIN_BLOB_BYTES);
+  }
+
   private void verify(long revision) throws IOException {
     try (ServerProcess server = ServerProcess.kvorum(directory);
         TestClient client = TestClient.of(server)) {
       for (int i = 0; i < KEYS; i++) {
-        assertThat(client.get("key/" + i).getKvs(0).getValue().toStringUtf8())
-            .isEqualTo("value " + i);
+        assertThat(client.get("key/" + i).getKvs(0).getValue().toStringUtf8()).isEqualTo(value(i));
       }
       assertThat(client.put("one more", "write")).isEqualTo(revision + 1);
     }

@@ -112,10 +112,7 @@ public final class StateDb implements AutoCloseable {
     }
     try (DirectoryStream<Path> tables = Files.newDirectoryStream(directory, "*.sst")) {
       if (tables.iterator().hasNext()) {
-        throw new StoreOpenException(
-            Reason.UNREADABLE,
-            "cannot open " + directory,
-            StorageException.corruption("%s is missing", directory.resolve(CURRENT)));
+        throw missingFile(directory, directory.resolve(CURRENT));
       }
     }
   }
@@ -142,7 +139,36 @@ public final class StateDb implements AutoCloseable {
       config.close();
       throw e;
     }
-    return new StateDb(db, config, handles, failureLatch);
+    StateDb stateDb = new StateDb(db, config, handles, failureLatch);
+    try {
+      db.disableFileDeletions(); // a compaction may already be running
+      checkBlobFilesExist(db, directory);
+      db.enableFileDeletions();
+      return stateDb;
+    } catch (RocksDBException e) {
+      stateDb.close();
+      throw toOpenException(directory, e);
+    } catch (RuntimeException e) {
+      stateDb.close();
+      throw e;
+    }
+  }
+
+  /// Rejects a database that lacks a blob file. RocksDB would notice only when it reads from it.
+  private static void checkBlobFilesExist(RocksDB db, Path directory) throws RocksDBException {
+    for (String name : db.getLiveFiles(/* flushMemtable= */ false).files) {
+      Path file = directory.resolve(name.substring(1)); // strip the leading slash
+      if (name.endsWith(".blob") && !Files.exists(file)) {
+        throw missingFile(directory, file);
+      }
+    }
+  }
+
+  private static StoreOpenException missingFile(Path directory, Path file) {
+    return new StoreOpenException(
+        Reason.UNREADABLE,
+        "cannot open " + directory,
+        StorageException.corruption("%s is missing", file));
   }
 
   /// Rejects a database of another format. Opens it read-only, because a regular open rewrites the
