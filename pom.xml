@@ -506,6 +506,7 @@
                 <kvorum.seed>${maven.build.timestamp}</kvorum.seed>
                 <kvorum.changes>20000</kvorum.changes>
                 <kvorum.requests>10000</kvorum.requests>
+                <kvorum.kills>20</kvorum.kills>
                 <kvorum.sim.seeds>1000</kvorum.sim.seeds>
                 <kvorum.nemesis.runs>3</kvorum.nemesis.runs>
                 <kvorum.nemesis.seconds>60</kvorum.nemesis.seconds>

@@ -1,6 +1,7 @@
 package io.kvorum.e2e.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.ManagedChannel;
@@ -8,12 +9,14 @@ import io.kvorum.e2e.PowerFailure;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Values;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +32,18 @@ import org.junit.jupiter.api.io.TempDir;
 /// Every acknowledged write must survive a `kill -9` at any point under load, even if a power
 /// failure follows.
 ///
+/// Of every five kills, four happen during compactions and defragmentations, and one of those four
+/// while the log is overwriting recycled segments. The remaining one leaves a longer log to replay.
+///
 /// `-Dkvorum.kills=200` sets the number of kills, `-Dkvorum.seed=…` reproduces the random choices
 /// of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
 class CrashIT {
   private static final int KILLS = Integer.getInteger("kvorum.kills", 4);
   private static final long SEED = Seeds.current();
   private static final int WRITERS = 6;
+
+  /// Lets the server release log segments as soon as it has flushed their entries.
+  private static final String SHORT_LOG = "--snapshot-catchup-entries=1";
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final WriteJournal writeJournal = new WriteJournal();
@@ -58,9 +67,9 @@ class CrashIT {
     Path data = Files.createDirectory(directory.resolve("data"));
     PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), directory, data);
 
-    server = ServerProcess.kvorum(data, power.environment());
+    server = ServerProcess.kvorum(data, power.environment(), SHORT_LOG);
     for (int kill = 1; kill <= KILLS; kill++) {
-      loadThenKill(server, "k" + kill);
+      loadThenKill(server, data, kill);
       boolean losesPower = kill % 2 == 0;
       if (losesPower) {
         PowerFailure.DataLoss dataLoss = power.simulate(random.split());
@@ -75,38 +84,63 @@ class CrashIT {
   }
 
   /// Runs the writers for a random time, then kills the server.
-  private void loadThenKill(ServerProcess server, String round) throws InterruptedException {
+  private void loadThenKill(ServerProcess server, Path data, int kill) throws Exception {
     ManagedChannel channel = channel(server);
     AtomicBoolean stop = new AtomicBoolean();
-    List<Thread> threads = new ArrayList<>();
-    for (int i = 0; i < WRITERS; i++) {
-      Writer writer =
-          new Writer(channel, (char) ('a' + i) + "-" + round, writeJournal, random.split(), stop);
-      threads.add(Thread.ofPlatform().start(writer));
+    boolean recyclesSegments = kill % 5 == 0;
+    List<Runnable> clients = new ArrayList<>();
+    for (int i = 0; i < WRITERS + (recyclesSegments ? 2 : 0); i++) {
+      String name = (char) ('a' + i) + "-k" + kill;
+      Writer.Load load = i < WRITERS ? Writer.Load.MIXED : Writer.Load.BULK;
+      clients.add(new Writer(channel, name, load, writeJournal, random.split(), stop));
     }
-    // The sleep only picks the moment of the kill; the result does not depend on it.
-    TimeUnit.MILLISECONDS.sleep(random.nextInt(20, 900));
-    server.kill();
-    stop.set(true);
-    for (Thread thread : threads) {
-      thread.join();
+    if (kill % 5 != 1) {
+      clients.add(new Compactor(channel, writeJournal, random.split(), stop));
     }
-    channel.shutdownNow();
+    List<Thread> threads = clients.stream().map(Thread.ofPlatform()::start).toList();
+    try {
+      if (recyclesSegments) {
+        SegmentTracker segments = new SegmentTracker(data.resolve("default.etcd/member/wal"));
+        await("a recycled segment")
+            .atMost(Duration.ofMinutes(2))
+            .until(segments::hasRecycledSegment);
+      }
+      // The sleep only picks the moment of the kill; the result does not depend on it.
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(20, 900));
+      assertThat(threads).as("clients before kill %d", kill).allMatch(Thread::isAlive);
+    } finally {
+      server.kill();
+      stop.set(true);
+      for (Thread thread : threads) {
+        thread.join();
+      }
+      channel.shutdownNow();
+    }
   }
 
-  /// Restarts the server, verifies its full history, and writes once more. Returns the hash of all
-  /// data.
+  /// Restarts the server, verifies its retained history, and writes once more. Returns the hash of
+  /// all data.
   private HashKVResponse restartAndVerify(Path data, PowerFailure power, int kill)
       throws Exception {
     String context = "seed %d, kill %d of %d".formatted(SEED, kill, KILLS);
     Map<Long, List<WriteJournal.Change>> history;
-    try (ServerProcess verifier = ServerProcess.kvorum(data, power.environment())) {
+    try (ServerProcess verifier = ServerProcess.kvorum(data, power.environment(), SHORT_LOG)) {
       ManagedChannel channel = channel(verifier);
-      history = History.read(channel);
+      long compacted = Math.max(1, hash(channel).getCompactRevision());
+      assertThat(compacted).as(context).isGreaterThanOrEqualTo(writeJournal.compactedRevision());
+      writeJournal.recordCompacted(compacted);
+      history = History.read(channel, compacted);
       assertThat(writeJournal.compare(history)).as(context).isEmpty();
+      writeJournal.resolveUnknown(history);
+      for (long revision : List.of(compacted, writeJournal.completeRevision())) {
+        assertThat(History.stateAt(channel, revision))
+            .as("%s, revision %d", context, revision)
+            .isEqualTo(writeJournal.stateAt(revision));
+      }
       Map<Long, List<WriteJournal.Change>> sample = latest(history, 300);
       assertThat(History.differencesAtEachRevision(channel, sample)).as(context).isEmpty();
-      WriteJournal.Change probe = new WriteJournal.Change("probe", "after kill " + kill, false);
+      WriteJournal.Change probe =
+          new WriteJournal.Change("probe", Values.label("k" + kill, random), false);
       writeJournal.recordAcknowledged(History.probe(channel, probe), List.of(probe));
       HashKVResponse hash = hash(channel);
       channel.shutdownNow();
@@ -117,7 +151,7 @@ class CrashIT {
   /// Restarts the server again and checks that the hash is unchanged.
   private static ServerProcess restartAndCheckHash(
       Path data, PowerFailure power, HashKVResponse before) throws Exception {
-    ServerProcess restarted = ServerProcess.kvorum(data, power.environment());
+    ServerProcess restarted = ServerProcess.kvorum(data, power.environment(), SHORT_LOG);
     ManagedChannel channel = channel(restarted);
     HashKVResponse after = hash(channel);
     channel.shutdownNow();
@@ -149,6 +183,7 @@ class CrashIT {
             .formatted(
                 SEED, KILLS, powerFailures, lostSectors, lostGrowthBytes, writeJournal.count());
     System.out.print("kills: " + line);
+    System.out.println("compacted revision: " + writeJournal.compactedRevision());
     String ledger = System.getProperty("kvorum.ledger", "");
     if (!ledger.isEmpty()) {
       Files.writeString(

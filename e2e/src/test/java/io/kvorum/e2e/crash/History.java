@@ -3,6 +3,7 @@ package io.kvorum.e2e.crash;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.e2e.Values;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
@@ -19,25 +20,28 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Reads a server's full history in two ways that must agree: by watching from the first revision,
+/// Reads a server's history in two ways that must agree: by watching from the compacted revision,
 /// and by reading each changed key at its revision.
 final class History {
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
   private History() {}
 
-  /// Returns all changes up to the server's current revision.
-  static Map<Long, List<WriteJournal.Change>> read(Channel channel) throws InterruptedException {
+  /// Returns all changes from revision `from` up to the server's current revision.
+  static Map<Long, List<WriteJournal.Change>> read(Channel channel, long from)
+      throws InterruptedException {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     long currentRevision = revision(kv);
     Map<Long, List<WriteJournal.Change>> history = new TreeMap<>();
     BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     StreamObserver<WatchRequest> requests =
-        WatchGrpc.newStub(channel).watch(new Collector(responses));
+        WatchGrpc.newStub(channel)
+            .withMaxInboundMessageSize(Integer.MAX_VALUE)
+            .watch(new Collector(responses));
     requests.onNext(
         WatchRequest.newBuilder()
             .setCreateRequest(
-                WatchCreateRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setStartRevision(1))
+                WatchCreateRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setStartRevision(from))
             .build());
     long reached = 1;
     while (reached < currentRevision) {
@@ -71,13 +75,24 @@ final class History {
                         .setSerializable(true)
                         .build());
             String value =
-                found.getKvsCount() == 0 ? "" : found.getKvs(0).getValue().toStringUtf8();
+                found.getKvsCount() == 0 ? "" : Values.labelOf(found.getKvs(0).getValue());
             if (!value.equals(change.value())) {
               mismatches.add("at revision %d: %s is %s".formatted(revision, change, value));
             }
           }
         });
     return mismatches;
+  }
+
+  /// Returns the live keys and their values at a revision.
+  static Map<String, String> stateAt(Channel channel, long revision) {
+    Map<String, String> state = new TreeMap<>();
+    KVGrpc.newBlockingStub(channel)
+        .withMaxInboundMessageSize(Integer.MAX_VALUE)
+        .range(RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setRevision(revision).build())
+        .getKvsList()
+        .forEach(kv -> state.put(kv.getKey().toStringUtf8(), Values.labelOf(kv.getValue())));
+    return state;
   }
 
   private static long revision(KVGrpc.KVBlockingStub kv) {
@@ -92,17 +107,17 @@ final class History {
         .put(
             PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(change.key()))
-                .setValue(ByteString.copyFromUtf8(change.value()))
+                .setValue(Values.of(change.value()))
                 .build())
         .getHeader()
         .getRevision();
   }
 
   private static WriteJournal.Change change(Event event) {
-    return new WriteJournal.Change(
-        event.getKv().getKey().toStringUtf8(),
-        event.getKv().getValue().toStringUtf8(),
-        event.getType() == Event.EventType.DELETE);
+    String key = event.getKv().getKey().toStringUtf8();
+    return event.getType() == Event.EventType.DELETE
+        ? new WriteJournal.Change(key, "", true)
+        : new WriteJournal.Change(key, Values.labelOf(event.getKv().getValue()), false);
   }
 
   private record Collector(BlockingQueue<WatchResponse> responses)

@@ -44,6 +44,15 @@ class WriteJournalTest {
   }
 
   @Test
+  void acknowledgedWrite_compacted_isExpectedOnlyInTheState() {
+    writeJournal.recordCompacted(5);
+    history.remove(4L);
+
+    assertThat(writeJournal.compare(history)).isEmpty();
+    assertThat(writeJournal.stateAt(4)).isEqualTo(Map.of(FIRST.key(), FIRST.value()));
+  }
+
+  @Test
   void acknowledgedWrites_swapped_areDetected() {
     history.put(4L, List.of(SECOND));
     history.put(5L, List.of(FIRST));

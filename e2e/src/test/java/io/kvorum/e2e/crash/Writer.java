@@ -3,6 +3,7 @@ package io.kvorum.e2e.crash;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.e2e.Values;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
@@ -17,8 +18,19 @@ import java.util.random.RandomGenerator;
 /// Sends sequential requests until the server is killed: puts, and transactions that put one key
 /// and put or delete another. Values are unique, so each change can be identified.
 final class Writer implements Runnable {
+  /// What a writer puts.
+  enum Load {
+    /// Values on both sides of the blob threshold.
+    MIXED,
+    /// Values that fill log segments quickly, under so few keys that the store stays small.
+    BULK
+  }
+
+  private static final int BULK_VALUE_BYTES = 500_000;
+
   private final KVGrpc.KVBlockingStub kv;
   private final String name;
+  private final Load load;
   private final WriteJournal writeJournal;
   private final RandomGenerator random;
   private final AtomicBoolean stop;
@@ -27,11 +39,13 @@ final class Writer implements Runnable {
   Writer(
       Channel channel,
       String name,
+      Load load,
       WriteJournal writeJournal,
       RandomGenerator random,
       AtomicBoolean stop) {
     this.kv = KVGrpc.newBlockingStub(channel);
     this.name = name;
+    this.load = load;
     this.writeJournal = writeJournal;
     this.random = random;
     this.stop = stop;
@@ -40,7 +54,11 @@ final class Writer implements Runnable {
   @Override
   public void run() {
     for (int number = 0; !stop.get(); number++) {
-      String value = name + "-" + number + "x".repeat(random.nextInt(400));
+      String value =
+          switch (load) {
+            case MIXED -> Values.label(name + "-" + number, random);
+            case BULK -> Values.label(name + "-" + number, BULK_VALUE_BYTES);
+          };
       List<WriteJournal.Change> changes = changes(value);
       try {
         writeJournal.recordAcknowledged(send(changes), changes);
@@ -55,7 +73,7 @@ final class Writer implements Runnable {
   }
 
   private List<WriteJournal.Change> changes(String value) {
-    String key = name.charAt(0) + "/" + random.nextInt(50);
+    String key = name.charAt(0) + "/" + (load == Load.BULK ? 0 : random.nextInt(50));
     String second = key + "/second";
     WriteJournal.Change put = new WriteJournal.Change(key, value, false);
     if (random.nextInt(3) > 0) {
@@ -88,7 +106,7 @@ final class Writer implements Runnable {
   private static PutRequest put(WriteJournal.Change change) {
     return PutRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(change.key()))
-        .setValue(ByteString.copyFromUtf8(change.value()))
+        .setValue(Values.of(change.value()))
         .build();
   }
 }
