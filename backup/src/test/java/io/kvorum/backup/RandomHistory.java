@@ -1,6 +1,7 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.ValueTable;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -49,7 +50,7 @@ public final class RandomHistory {
       return new Row(main, sub, true, kv.build());
     }
     KeyValue next =
-        kv.setValue(ByteString.copyFromUtf8("v".repeat(random.nextInt(200)) + main))
+        kv.setValue(value())
             .setCreateRevision(before == null ? main : before.getCreateRevision())
             .setModRevision(main)
             .setVersion(before == null ? 1 : before.getVersion() + 1)
@@ -57,6 +58,20 @@ public final class RandomHistory {
             .build();
     state.put(key, next);
     return new Row(main, sub, false, next);
+  }
+
+  /// Returns a value that is usually small, and sometimes around or above the blob threshold.
+  private ByteString value() {
+    int size =
+        switch (random.nextInt(60)) {
+          case 0 -> ValueTable.MIN_VALUE_BYTES - 1;
+          case 1 -> ValueTable.MIN_VALUE_BYTES;
+          case 2 -> 3 * ValueTable.MIN_VALUE_BYTES;
+          default -> random.nextInt(200);
+        };
+    byte[] bytes = new byte[size];
+    random.nextBytes(bytes);
+    return ByteString.copyFrom(bytes);
   }
 
   public long compacted() {

@@ -33,8 +33,13 @@ class OfflineBackupIT {
   private static void put(KvorumServerBuilder member, String key) throws Exception {
     try (KvorumServer server = member.start();
         Client client = Client.of(server.endpoint().toString())) {
-      var _ = client.kv().put(key, "value").join();
+      var _ = client.kv().put(key, value(key)).join();
     }
+  }
+
+  /// Returns a value that is large enough to be stored in a blob file.
+  private static String value(String key) {
+    return key.repeat(1_000);
   }
 
   private static Map<Path, Integer> hashes(Path root) throws IOException {
@@ -74,8 +79,8 @@ class OfflineBackupIT {
     try (KvorumServer server = member(restored).start();
         Client client = Client.of(server.endpoint().toString())) {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
-          .extracting(pair -> pair.getKey().toStringUtf8())
-          .containsExactly("flushed", "logged");
+          .extracting(pair -> pair.getValue().toStringUtf8())
+          .containsExactly(value("flushed"), value("logged"));
     }
   }
 

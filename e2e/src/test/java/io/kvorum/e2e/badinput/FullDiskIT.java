@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -127,10 +128,11 @@ class FullDiskIT {
     try (ServerProcess server = start(disk);
         TestClient client = TestClient.of(server)) {
       for (int number = 0; number < written; number++) {
+        ByteString expected = value(number);
         assertThat(client.get("key/" + number).getKvsList())
             .as("key/%d of %d", number, written)
             .hasSize(1)
-            .allSatisfy(pair -> assertThat(pair.getValue().size()).isEqualTo(VALUE_BYTES));
+            .allSatisfy(pair -> assertThat(pair.getValue()).isEqualTo(expected));
       }
       assertThat(client.put("more", "room")).isPositive();
     }
@@ -138,7 +140,7 @@ class FullDiskIT {
 
   private static ByteString value(int number) {
     byte[] bytes = new byte[VALUE_BYTES];
-    bytes[0] = (byte) number;
+    new SplittableRandom(number).nextBytes(bytes); // zeros would take no space in blob files
     return ByteString.copyFrom(bytes);
   }
 

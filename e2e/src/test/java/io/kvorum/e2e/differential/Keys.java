@@ -1,6 +1,7 @@
 package io.kvorum.e2e.differential;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.e2e.Values;
 import java.util.List;
 
 /// The keys and values used in scripts. The set is small so that requests often hit the same key.
@@ -31,8 +32,20 @@ final class Keys {
           bytes(0xff),
           bytes(0xff, 0xff));
 
+  /// Includes sizes around the blob threshold, a large value that is a prefix of another, and two
+  /// that differ only in their last byte.
   static final List<ByteString> VALUES =
-      List.of(ByteString.EMPTY, text("v"), text("w"), bytes(0), bytes(0xff), text("value"));
+      List.of(
+          ByteString.EMPTY,
+          text("v"),
+          text("w"),
+          bytes(0),
+          bytes(0xff),
+          text("value"),
+          text("v".repeat(Values.MIN_BLOB_BYTES - 1)),
+          text("v".repeat(Values.MIN_BLOB_BYTES)),
+          text("v".repeat(Values.MIN_BLOB_BYTES - 1) + "w"),
+          Values.of(Values.label("large", 9_000)));
 
   private Keys() {}
 

@@ -7,6 +7,7 @@ import io.kvorum.client.KeyRange;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
 import io.kvorum.client.Watcher;
+import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.Change;
 import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.WatchRecord;
@@ -64,7 +65,7 @@ final class ChangeArchive implements WatchListener, AutoCloseable {
     Change change =
         event.getType() == EventType.DELETE
             ? Change.delete(key)
-            : Change.put(key, text(event.getKv().getValue()));
+            : Change.put(key, Values.labelOf(event.getKv().getValue()));
     return new WatchRecord.Event(event.getKv().getModRevision(), change);
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.client.KeyRange;
 import io.kvorum.client.Op;
 import io.kvorum.client.Put;
 import io.kvorum.client.Txn;
+import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.Change;
 import io.kvorum.e2e.history.ObservedKeyValue;
 import io.kvorum.e2e.history.Outcome.Completed;
@@ -85,8 +86,13 @@ final class KvWorker {
     return PREFIX + random.nextInt(KEYS);
   }
 
+  /// Returns the label of a unique value. The history records labels in place of values.
   private String value() {
-    return name + "-" + ++writes;
+    return Values.label(name + "-" + ++writes, random);
+  }
+
+  static Put putOf(String key, String label) {
+    return Put.of(bytes(key), Values.of(label));
   }
 
   private static Request.Range allKeys(boolean isSerializable) {
@@ -99,7 +105,7 @@ final class KvWorker {
         .call(
             name,
             new Request.Put(key, value),
-            () -> client.kv().put(key, value),
+            () -> client.kv().put(putOf(key, value)),
             response -> Completed.write(response.getHeader().getRevision()))
         .ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
   }
@@ -117,7 +123,7 @@ final class KvWorker {
         .call(
             name,
             new Request.CompareAndPut(key, expected, value),
-            () -> client.kv().txn(Txn.when(guard).then(Put.of(key, value))),
+            () -> client.kv().txn(Txn.when(guard).then(putOf(key, value))),
             KvWorker::txnOutcome)
         .filter(TxnResponse::getSucceeded)
         .ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
@@ -125,14 +131,13 @@ final class KvWorker {
 
   private void putAll() {
     int first = random.nextInt(KEYS - 1);
-    String value = value();
     List<Change> changes =
         List.of(
-            Change.put(PREFIX + first, value),
-            Change.put(PREFIX + random.nextInt(first + 1, KEYS), value + "b"));
+            Change.put(PREFIX + first, value()),
+            Change.put(PREFIX + random.nextInt(first + 1, KEYS), value()));
     Op[] puts =
         changes.stream()
-            .map(change -> Put.of(change.key(), change.value().orElseThrow()))
+            .map(change -> putOf(change.key(), change.value().orElseThrow()))
             .toArray(Op[]::new);
     var _ =
         recorder.call(
@@ -212,7 +217,7 @@ final class KvWorker {
   private static ObservedKeyValue toObserved(KeyValue kv) {
     return new ObservedKeyValue(
         ChangeArchive.text(kv.getKey()),
-        ChangeArchive.text(kv.getValue()),
+        Values.labelOf(kv.getValue()),
         kv.getCreateRevision(),
         kv.getModRevision(),
         kv.getVersion());

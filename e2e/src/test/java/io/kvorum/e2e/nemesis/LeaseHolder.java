@@ -3,7 +3,7 @@ package io.kvorum.e2e.nemesis;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Client;
-import io.kvorum.client.Put;
+import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.LeaseRecord;
 import io.kvorum.e2e.history.Outcome.Completed;
 import io.kvorum.e2e.history.Request;
@@ -102,12 +102,12 @@ final class LeaseHolder implements AutoCloseable {
   }
 
   private void put(String key, long lease) {
-    String value = key + " of it";
+    String value = Values.label(key, random);
     var _ =
         recorder.call(
             name,
             new Request.Put(key, value),
-            () -> client.kv().put(Put.of(key, value).lease(lease)),
+            () -> client.kv().put(KvWorker.putOf(key, value).lease(lease)),
             response -> Completed.write(response.getHeader().getRevision()));
   }
 

@@ -71,6 +71,9 @@ class NemesisIT {
           .as(name)
           .contains("range done", "serializable range done", "cas done", "delete done")
           .contains("grant done", "keep-alive done", "compact done", "watch events");
+      if (report.settings().kind() == ServerKind.KVORUM) {
+        assertThat(report.calls()).as(name).containsKey("defragment done");
+      }
       seen.addAll(report.faults().keySet());
     }
     Report first = reports.getFirst();

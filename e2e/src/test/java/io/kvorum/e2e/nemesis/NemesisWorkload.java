@@ -12,7 +12,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/// All clients of a run: KV workers, lease holders, watchers, a compactor, and the change archive.
+/// All clients of a run: KV workers, lease holders, watchers, a compactor, a defragmenter, and the
+/// change archive.
 ///
 /// Each member has one worker pinned to it, so that partitioned members also get requests. The
 /// other clients know all members, in different orders.
@@ -21,6 +22,7 @@ final class NemesisWorkload implements AutoCloseable {
   private static final int HOLDERS = 2;
   private static final int RETAINED_REVISIONS = 150;
   private static final int MAX_COMPACTION_INTERVAL_MILLIS = 4_000;
+  private static final int MAX_DEFRAGMENTATION_INTERVAL_MILLIS = 1_000;
 
   /// Short, so that a worker whose member is down moves on quickly.
   private static final Duration PINNED_TIMEOUT = Duration.ofMillis(1_500);
@@ -56,8 +58,10 @@ final class NemesisWorkload implements AutoCloseable {
       KvWorker kvWorker = new KvWorker("a" + i, unpinned.get(i), recorder, random.split());
       start(() -> kvWorker.run(this::isStopped));
     }
+    List<Client> members = new ArrayList<>();
     for (int i = 0; i < endpoints.size(); i++) {
       Client pinned = client(clusterConnector, List.of(endpoints.get(i)), PINNED_TIMEOUT);
+      members.add(pinned);
       KvWorker kvWorker = new KvWorker("o" + i, pinned, recorder, random.split());
       start(() -> kvWorker.run(this::isStopped));
     }
@@ -71,6 +75,10 @@ final class NemesisWorkload implements AutoCloseable {
     start(() -> watchers.run(this::isStopped));
     SplittableRandom compactions = random.split();
     start(() -> compact(unpinned.getLast(), compactions));
+    if (kind == ServerKind.KVORUM) { // etcd stops serving while it defragments
+      SplittableRandom defragmentations = random.split();
+      start(() -> defragment(members, defragmentations));
+    }
   }
 
   private Client client(
@@ -107,6 +115,16 @@ final class NemesisWorkload implements AutoCloseable {
       if (revision > 1) {
         var _ = recorder.callUnrecorded("compact", () -> client.kv().compact(revision));
       }
+    }
+  }
+
+  /// Makes members relocate their large values, so that faults interrupt that too.
+  private void defragment(List<Client> members, SplittableRandom random)
+      throws InterruptedException {
+    while (!isStopped) {
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_DEFRAGMENTATION_INTERVAL_MILLIS));
+      Client member = members.get(random.nextInt(members.size()));
+      var _ = recorder.callUnrecorded("defragment", member.maintenance()::defragment);
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.e2e.restore;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.e2e.Values;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
@@ -126,7 +127,7 @@ final class RandomChanges {
           .build();
     }
     PutRequest.Builder put = PutRequest.newBuilder().setKey(key);
-    put.setValue(ByteString.copyFromUtf8("v".repeat(random.nextInt(300)) + random.nextInt()));
+    put.setValue(Values.random(random));
     put.setLease(random.nextInt(5) == 0 ? random.nextInt(firstLease, LEASES + 1) : 0);
     return RequestOp.newBuilder().setRequestPut(put).build();
   }

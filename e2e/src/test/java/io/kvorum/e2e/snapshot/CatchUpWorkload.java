@@ -4,6 +4,7 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.e2e.Values;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.DefragmentRequest;
@@ -12,6 +13,8 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
 
 /// Writes that make a member fall behind, and a check that it has caught up.
 final class CatchUpWorkload {
@@ -37,16 +40,35 @@ final class CatchUpWorkload {
         .getRevision();
   }
 
-  /// Writes through the other members, and lets them truncate their logs. Returns the last
-  /// revision.
+  /// Writes values of mixed sizes through the other members, and lets them truncate their logs.
+  /// Returns the last revision.
+  static long writeExcluding(Cluster cluster, ClusterMember excluded, int count) {
+    return writeExcluding(cluster, excluded, count, Values::random);
+  }
+
+  /// Like [#writeExcluding(Cluster, ClusterMember, int)], with incompressible values of one size.
   static long writeExcluding(Cluster cluster, ClusterMember excluded, int count, int valueBytes) {
+    byte[] value = new byte[valueBytes];
+    return writeExcluding(
+        cluster,
+        excluded,
+        count,
+        random -> {
+          random.nextBytes(value);
+          return ByteString.copyFrom(value);
+        });
+  }
+
+  private static long writeExcluding(
+      Cluster cluster,
+      ClusterMember excluded,
+      int count,
+      Function<RandomGenerator, ByteString> values) {
     List<ClusterMember> others =
         cluster.members().stream().filter(member -> !member.equals(excluded)).toList();
-    byte[] value = new byte[valueBytes];
     long revision = 0;
     for (int i = 0; i < count; i++) {
-      new SplittableRandom(i).nextBytes(value);
-      revision = put(others.getFirst(), "k" + i % 50, ByteString.copyFrom(value));
+      revision = put(others.getFirst(), "k" + i % 50, values.apply(new SplittableRandom(i)));
     }
     // A member truncates its log only up to the state it has flushed; defragmenting forces a flush.
     for (ClusterMember member : others) {
@@ -55,7 +77,8 @@ final class CatchUpWorkload {
     return put(others.getFirst(), "last", ByteString.copyFromUtf8(Long.toString(revision + 1)));
   }
 
-  /// Waits until all members have reached `revision`, and asserts that their hashes match there.
+  /// Waits until all members have reached `revision`, and asserts that their hashes and values
+  /// match there.
   static void assertConverges(Cluster cluster, long revision) {
     for (ClusterMember member : cluster.members()) {
       await(member.name() + " to reach revision " + revision)
@@ -68,5 +91,20 @@ final class CatchUpWorkload {
                 .distinct())
         .as("hashes at revision %d", revision)
         .hasSize(1);
+    RangeRequest values =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setRangeEnd(ByteString.copyFromUtf8("l"))
+            .setRevision(revision)
+            .setSerializable(true)
+            .build();
+    assertThat(
+            cluster.members().stream()
+                .map(member -> member.kv().withMaxInboundMessageSize(Integer.MAX_VALUE))
+                .map(kv -> kv.range(values).getKvsList())
+                .distinct()
+                .count())
+        .as("distinct states at revision %d", revision)
+        .isOne();
   }
 }

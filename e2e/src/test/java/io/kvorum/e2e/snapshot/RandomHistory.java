@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Values;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
@@ -148,7 +149,10 @@ final class RandomHistory implements AutoCloseable {
   }
 
   private ByteString value() {
-    byte[] bytes = new byte[random.nextInt(random.nextInt(50) == 0 ? 20_000 : 300)];
+    if (random.nextInt(8) == 0) {
+      return Values.random(random);
+    }
+    byte[] bytes = new byte[random.nextInt(300)];
     random.nextBytes(bytes);
     return ByteString.copyFrom(bytes);
   }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.e2e.Values;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.CompactionRequest;
@@ -19,6 +20,7 @@ import io.kvorum.proto.etcd.WatchResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -72,7 +74,7 @@ class SnapshotIT {
   @Test
   void followerKilled_logCompactedMeanwhile_catchesUpFromSnapshot() throws Exception {
     follower.kill();
-    long last = writeExcluding(cluster, follower, WRITES, 100);
+    long last = writeExcluding(cluster, follower, WRITES);
 
     follower.restart();
 
@@ -87,7 +89,7 @@ class SnapshotIT {
   void memberAdded_withAnEmptyState_startsWithASnapshot() throws Exception {
     ClusterMember leader = cluster.leader();
     for (int i = 0; i < 50; i++) {
-      put(leader, "k" + i, ByteString.copyFromUtf8("v"));
+      put(leader, "k" + i, Values.random(new SplittableRandom(i)));
     }
 
     ClusterMember joined = cluster.addMember("n4");
@@ -109,7 +111,7 @@ class SnapshotIT {
   void pausedFollowerWithOpenWatch_installsSnapshotWhileServing_missesNoEvents() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
-    long last = writeExcluding(cluster, follower, MANY_WRITES, 100);
+    long last = writeExcluding(cluster, follower, MANY_WRITES);
 
     follower.resume();
     CompletableFuture<Long> serializable = CompletableFuture.supplyAsync(() -> readUntil(last));
@@ -148,10 +150,10 @@ class SnapshotIT {
   void followerPaused_historyCompactedMeanwhile_watchIsCanceledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
-    long written = writeExcluding(cluster, follower, MANY_WRITES, 100);
+    long written = writeExcluding(cluster, follower, MANY_WRITES);
     ClusterMember other = cluster.leader();
     var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(written).build());
-    long last = writeExcluding(cluster, follower, WRITES, 100);
+    long last = writeExcluding(cluster, follower, WRITES);
 
     follower.resume();
 
