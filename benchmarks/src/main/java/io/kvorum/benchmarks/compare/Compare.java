@@ -86,7 +86,7 @@ public final class Compare implements Callable<Integer> {
       names = "--warm-up",
       description =
           "warm-up time per server in seconds"
-              + " (20; 5 with --loads, 15 with --values, 1 with --neighbors)")
+              + " (20; 10 with --loads, 15 with --values, 1 with --neighbors)")
   private @Nullable Integer warmUpSeconds;
 
   @Option(
@@ -228,7 +228,7 @@ public final class Compare implements Callable<Integer> {
   }
 
   private int warmUpSeconds() {
-    return requireNonNullElse(warmUpSeconds, neighbors ? 1 : loads ? 5 : values ? 15 : 20);
+    return requireNonNullElse(warmUpSeconds, neighbors ? 1 : loads ? 10 : values ? 15 : 20);
   }
 
   private void run(Stage stage, List<BenchmarkCase> cases, Path directory, Comparison comparison)

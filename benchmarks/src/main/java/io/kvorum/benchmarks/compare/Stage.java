@@ -99,7 +99,10 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                 "--follow-forks",
                 "--seccomp-bpf",
                 "--output=/dev/null",
-                "--trace=fsync,fdatasync",
+                // A thread stops at every system call until it has made a traced one, so this
+                // includes
+                // two that glibc and Go make when they start a thread.
+                "--trace=fsync,fdatasync,set_robust_list,sigaltstack",
                 "--inject=fsync,fdatasync:delay_exit=20ms"),
             List.of(
                 new ReadsBesideWritesCase(

@@ -20,8 +20,8 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
   private static final double TICKS_PER_SECOND = 100; // USER_HZ, which is 100 on all common systems
   private static final int UTIME_INDEX = 11; // index in `stat`, after the command name
   private static final int STIME_INDEX = 12;
-  private static final Duration IDLE_WINDOW = Duration.ofMillis(500);
-  private static final double IDLE_CPU_SECONDS = 0.025;
+  private static final Duration IDLE_WINDOW = Duration.ofSeconds(1);
+  private static final double IDLE_CPU_SECONDS = 0.05;
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   public static ProcessUsage of(long pid) throws IOException {
