@@ -17,7 +17,8 @@ import java.util.concurrent.FutureTask;
 /// stage, because etcd's database file never shrinks.
 ///
 /// @param rate operations per second
-record DirectorySizeCase(LoadCase load, int rate) implements BenchmarkCase {
+/// @param limit the highest acceptable ratio of the sizes
+record DirectorySizeCase(LoadCase load, int rate, double limit) implements BenchmarkCase {
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(500);
 
   @Override
@@ -25,9 +26,12 @@ record DirectorySizeCase(LoadCase load, int rate) implements BenchmarkCase {
     return load.name() + " at " + rate + "/s";
   }
 
+  /// Includes the throughput, because the sizes are comparable only if both servers keep up.
   @Override
   public List<Threshold> thresholds() {
-    return load.thresholds();
+    return List.of(
+        new Threshold(BenchmarkMetric.DIRECTORY, limit),
+        new Threshold(BenchmarkMetric.THROUGHPUT, 0.98));
   }
 
   @Override

@@ -63,15 +63,16 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
   private static Stage referenceLoad(ReferenceLoad load, double directoryLimit, Threshold[] costs) {
     int connections = ReferenceLoad.CONNECTIONS;
     Workload workload = load.workload(connections * load.inFlight());
-    Threshold size = new Threshold(BenchmarkMetric.DIRECTORY, directoryLimit);
+
     return new Stage(
         load.label(),
         load::preload,
         List.of(),
         List.of(
             new DirectorySizeCase(
-                new LoadCase(load.label(), workload, connections, load.inFlight(), size),
-                load.moderateRate()),
+                new LoadCase(load.label(), workload, connections, load.inFlight()),
+                load.moderateRate(),
+                directoryLimit),
             new WriteCostCase(
                 new LoadCase(load.label(), workload, connections, load.inFlight(), costs))));
   }
