@@ -26,8 +26,8 @@ public record CheckpointMetadata(
     meta = Collections.unmodifiableSortedMap(new TreeMap<>(meta));
   }
 
-  /// Reads the metadata of the checkpoint in `directory` and checks that its files are complete,
-  /// without modifying them. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
+  /// Reads the metadata of the checkpoint in `directory` and checks that its SST files are
+  /// complete, without modifying them. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
   /// [io.kvorum.mvcc.rocks.StorageException] if a store could not be opened from them.
   ///
   /// @param tempDir a scratch directory for RocksDB

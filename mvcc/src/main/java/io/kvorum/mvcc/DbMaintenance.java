@@ -56,6 +56,7 @@ final class DbMaintenance implements AutoCloseable {
   private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
   private volatile long durableIndex;
+  private volatile boolean closing;
   private long purgedRevision;
   private boolean blobCollectionScheduled;
   // Serializes purges. Never completes exceptionally.
@@ -286,7 +287,7 @@ final class DbMaintenance implements AutoCloseable {
     blobCollectionScheduled = true;
     try {
       executor.execute(() -> runGuarded(this::collectBlobs, new CompletableFuture<>()));
-    } catch (RejectedExecutionException closing) {
+    } catch (RejectedExecutionException e) {
       // Collection resumes with the first flush after the next start.
     }
   }
@@ -295,7 +296,7 @@ final class DbMaintenance implements AutoCloseable {
     blobCollectionScheduled = false;
     withCurrentDb(
         (db, ignored) -> {
-          if (BlobGarbageCollector.step(db)) {
+          if (!closing && BlobGarbageCollector.step(db)) {
             scheduleBlobCollection();
           }
         });
@@ -319,8 +320,9 @@ final class DbMaintenance implements AutoCloseable {
 
   private void purgeValues(StateRecord durableState, CompletableFuture<Void> future) {
     withCurrentDb(
-        (db, ignored) -> {
-          if (!ValueTable.purge(db, durableState.compactedRevision())) {
+        (db, latest) -> {
+          // Using the latest revision leaves nothing to do for compactions queued behind this one.
+          if (!ValueTable.purge(db, latest.compactedRevision())) {
             purgeTombstones(durableState, future);
             return;
           }
@@ -397,9 +399,15 @@ final class DbMaintenance implements AutoCloseable {
     return purgeableKeys;
   }
 
+  /// Starts no further blob collection, which would delay the final flush and [#close].
+  void beginClose() {
+    closing = true;
+  }
+
   /// Stops accepting tasks and waits for the running task to finish.
   @Override
   public void close() {
+    beginClose();
     executor.close();
   }
 }

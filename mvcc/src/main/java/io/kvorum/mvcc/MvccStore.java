@@ -476,6 +476,7 @@ public final class MvccStore implements AutoCloseable {
   /// stopped. A failed store is not flushed.
   @Override
   public void close() {
+    maintenance.beginClose();
     try {
       if (!closed && failureLatch.failure().isEmpty()) {
         flush();

@@ -8,8 +8,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Passes row deletions from the `state-files` thread to the `apply` thread, which is the only
-/// writer. Holds at most one task; the next is offered only after the previous one completes.
+/// Passes row deletions from the `state-files` thread to the `apply` thread, which runs one with
+/// each commit. A compaction or defragmentation offers its next task only after the previous one
+/// completes.
 final class PurgeQueue implements AutoCloseable {
   private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
   private volatile Runnable pendingListener = () -> {};

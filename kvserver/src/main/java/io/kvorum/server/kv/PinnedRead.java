@@ -122,7 +122,8 @@ final class PinnedRead implements AutoCloseable {
         view.cursor(
             query
                 .withLimit(0)
-                .withProjection(Projection.FULL)
+                .withProjection(
+                    query.target() == SortTarget.VALUE ? Projection.FULL : query.projection())
                 .withSort(SortTarget.KEY, SortOrder.NONE));
     long limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
     PriorityQueue<Integer> largest = new PriorityQueue<>();

@@ -46,7 +46,8 @@ public record PortLimits(
 
   static final int RESET_WINDOW_SECONDS = 10;
 
-  /// File descriptors reserved for the WAL, the database and peer connections.
+  /// The fewest file descriptors reserved for the WAL, the database and peer connections. The
+  /// database keeps all its files open, so a third of a higher limit is reserved.
   private static final long RESERVED_FILE_DESCRIPTORS = 150;
 
   /// The heap used by an open call in Netty, gRPC and its handler, including one small message but
@@ -105,7 +106,8 @@ public record PortLimits(
           "file descriptor limit of %d is too low, and should be set higher than %d"
               .formatted(openFileLimit, RESERVED_FILE_DESCRIPTORS));
     }
-    return (int) Math.min(openFileLimit - RESERVED_FILE_DESCRIPTORS, Integer.MAX_VALUE);
+    long reserved = Math.max(RESERVED_FILE_DESCRIPTORS, openFileLimit / 3);
+    return (int) Math.min(openFileLimit - reserved, Integer.MAX_VALUE);
   }
 
   /// Returns the process's file descriptor limit.

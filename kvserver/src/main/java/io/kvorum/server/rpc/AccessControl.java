@@ -3,7 +3,6 @@ package io.kvorum.server.rpc;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Status;
-import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
@@ -220,12 +219,12 @@ public final class AccessControl {
         });
   }
 
-  /// Returns whether the ranges currently contain only a few keys in total, all of them in memory.
+  /// Returns whether the queries currently read only a few keys in total, all of them in memory.
   /// Cheap enough for an event loop, and reveals nothing to the client.
-  public boolean canReadInline(List<KeyRange> ranges) {
+  public boolean canReadInline(List<RangeQuery> queries) {
     try (ReadTxn readTxn = store.read()) {
       readTxn.setLimit(INLINE_READ_LIMIT);
-      ranges.forEach(range -> readTxn.range(RangeQuery.all(range), 0));
+      queries.forEach(query -> readTxn.range(query, 0));
       return true;
     } catch (ReadLimit.ExceededException e) {
       return false;

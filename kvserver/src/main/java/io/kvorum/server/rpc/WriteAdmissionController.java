@@ -2,6 +2,8 @@ package io.kvorum.server.rpc;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.Projection;
+import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
@@ -9,6 +11,7 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.CommandTraits;
 import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.kv.CompareEvaluator;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -51,7 +54,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private static final long IGNORE_VALUE_COST = CAPACITY / 16;
 
   private final WriteExecutor.Submitter delegate;
-  private final Predicate<List<KeyRange>> smallRangeCheck;
+  private final Predicate<List<RangeQuery>> smallRangeCheck;
   private final FairLimiter livenessLimiter;
   private final FairLimiter smallWriteLimiter;
   private final FairLimiter bulkWriteLimiter;
@@ -59,7 +62,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// @param smallRangeCheck tests whether the ranges contain only a few keys
   WriteAdmissionController(
       WriteExecutor.Submitter delegate,
-      Predicate<List<KeyRange>> smallRangeCheck,
+      Predicate<List<RangeQuery>> smallRangeCheck,
       Duration requestTimeout,
       LongSupplier nanoClock) {
     this.delegate = delegate;
@@ -106,24 +109,29 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
     return delete.getRangeEnd().isEmpty()
         ? 0
         : costIfLarge(
-            List.of(KeyRange.of(delete.getKey(), delete.getRangeEnd())), LARGE_DELETE_COST);
+            List.of(query(delete.getKey(), delete.getRangeEnd(), Projection.METADATA)),
+            LARGE_DELETE_COST);
   }
 
   private long applyCost(TxnRequest root) {
     long operations = 0;
     long ignoreValuePuts = 0;
-    List<KeyRange> compareRanges = new ArrayList<>();
-    List<KeyRange> deleteRanges = new ArrayList<>();
+    List<RangeQuery> compareRanges = new ArrayList<>();
+    List<RangeQuery> deleteRanges = new ArrayList<>();
     Deque<TxnRequest> nestedTxns = new ArrayDeque<>(0);
     for (TxnRequest txn = root; txn != null; txn = nestedTxns.poll()) {
       operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
       for (Compare compare : txn.getCompareList()) {
-        addIfRange(compareRanges, compare.getKey(), compare.getRangeEnd());
+        addIfRange(
+            compareRanges,
+            compare.getKey(),
+            compare.getRangeEnd(),
+            CompareEvaluator.projectionFor(List.of(compare)));
       }
       for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
         for (RequestOp operation : branch) {
           DeleteRangeRequest delete = operation.getRequestDeleteRange();
-          addIfRange(deleteRanges, delete.getKey(), delete.getRangeEnd());
+          addIfRange(deleteRanges, delete.getKey(), delete.getRangeEnd(), Projection.METADATA);
           if (operation.getRequestPut().getIgnoreValue()) {
             ignoreValuePuts++;
           }
@@ -139,13 +147,18 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         + costIfLarge(deleteRanges, deleteRanges.size() * LARGE_DELETE_COST);
   }
 
-  private static void addIfRange(List<KeyRange> ranges, ByteString key, ByteString rangeEnd) {
+  private static void addIfRange(
+      List<RangeQuery> ranges, ByteString key, ByteString rangeEnd, Projection projection) {
     if (!rangeEnd.isEmpty()) {
-      ranges.add(KeyRange.of(key, rangeEnd));
+      ranges.add(query(key, rangeEnd, projection));
     }
   }
 
-  private long costIfLarge(List<KeyRange> ranges, long cost) {
+  private static RangeQuery query(ByteString key, ByteString rangeEnd, Projection projection) {
+    return RangeQuery.all(KeyRange.of(key, rangeEnd)).withProjection(projection);
+  }
+
+  private long costIfLarge(List<RangeQuery> ranges, long cost) {
     return ranges.isEmpty() || smallRangeCheck.test(ranges) ? 0 : cost;
   }
 

@@ -121,7 +121,8 @@ class ClientPortLifecycleIT {
 
   @Test
   void fileLimitTooLowForClients_validated_isRejected() throws Exception {
-    assertThat(PortLimits.maxConnectionsForFileLimit(1_024)).isEqualTo(874);
+    assertThat(PortLimits.maxConnectionsForFileLimit(1_024)).isEqualTo(683);
+    assertThat(PortLimits.maxConnectionsForFileLimit(300)).isEqualTo(150);
     assertThatThrownBy(() -> PortLimits.maxConnectionsForFileLimit(150))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("file descriptor limit of 150 is too low");

@@ -21,11 +21,11 @@ public final class BlobGarbageCollector {
 
   private static final long MIN_AVERAGE_FILE_BYTES = 2L << 20;
 
-  /// The share of the files that a step covers. Older files hold fewer survivors.
-  private static final double MAX_STEP_RATIO = 0.25;
+  /// A step covers at most a quarter of the files, because the oldest hold the fewest survivors.
+  private static final long MAX_STEP_DIVISOR = 4;
 
   /// Bounds the time for which a step occupies RocksDB's compaction thread.
-  private static final long MAX_STEP_BYTES = 512L << 20;
+  private static final long MAX_STEP_FILES = 16;
 
   private BlobGarbageCollector() {}
 
@@ -44,9 +44,14 @@ public final class BlobGarbageCollector {
         && files <= MAX_SMALL_FILES + bytes / MIN_AVERAGE_FILE_BYTES) {
       return false;
     }
-    // RocksDB rounds down to whole files, and a step must cover at least one.
-    double oneFile = Math.min(1, 1.5 / files);
-    relocate(db, Math.max(oneFile, Math.min(MAX_STEP_RATIO, (double) MAX_STEP_BYTES / bytes)));
+    // Survivors are copied before their files are deleted, and a full disk would stop the member.
+    long affordableFiles = db.usableDiskBytes() / 2 / RocksDbConfig.BLOB_FILE_BYTES;
+    long stepFiles =
+        Math.min(affordableFiles, Math.clamp(files / MAX_STEP_DIVISOR, 1, MAX_STEP_FILES));
+    if (stepFiles == 0) {
+      return false;
+    }
+    relocate(db, Math.min(1, (stepFiles + 0.5) / files)); // RocksDB rounds down to whole files
     return true;
   }
 

@@ -36,7 +36,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
     this.handles = handles;
   }
 
-  /// Opens the checkpoint in `directory` and checks that no file is truncated. Throws
+  /// Opens the checkpoint in `directory` and checks that no SST file is truncated. Throws
   /// [StoreOpenException] on failure.
   ///
   /// @param logDirectory the directory for RocksDB's info log

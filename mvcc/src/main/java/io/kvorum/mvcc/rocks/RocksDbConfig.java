@@ -33,7 +33,7 @@ final class RocksDbConfig implements AutoCloseable {
   private static final long SMALL_ARENA_BLOCK_BYTES = 16 << 10;
   private static final long BLOCK_BYTES = 16 << 10;
   private static final long BLOB_INDEX_BLOCK_BYTES = 4 << 10;
-  private static final long BLOB_FILE_BYTES = 32L << 20;
+  static final long BLOB_FILE_BYTES = 32L << 20;
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
   private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
   private static final int LEVELS = 7;

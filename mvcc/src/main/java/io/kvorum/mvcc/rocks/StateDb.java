@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -47,7 +48,7 @@ import org.rocksdb.WriteOptions;
 /// The RocksDB WAL is disabled. Writes become durable at the next atomic flush, and unflushed
 /// writes are replayed from the Raft log. The database is reference counted and [#close()] waits
 /// for the last reference, because a native call on a closed database crashes the process.
-/// Thread-safe, but only the `apply` thread calls [#write(WriteBatch)].
+/// Thread-safe. Only the `apply` thread writes rows that readers can see.
 public final class StateDb implements AutoCloseable {
   /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
   private static final int FIRST_FAMILY_INDEX = 1;
@@ -499,6 +500,10 @@ public final class StateDb implements AutoCloseable {
       bytes += property(columnFamily, "rocksdb.total-sst-files-size");
     }
     return bytes;
+  }
+
+  long usableDiskBytes() {
+    return new File(db.getName()).getUsableSpace();
   }
 
   /// Returns the number of blob files in the current version.

@@ -31,7 +31,7 @@ public final class CompareEvaluator {
   }
 
   /// Returns the fields needed to evaluate the compares. Only a value compare loads values.
-  static Projection projectionFor(List<Compare> compares) {
+  public static Projection projectionFor(List<Compare> compares) {
     for (Compare compare : compares) {
       if (compare.getTarget() == CompareTarget.VALUE) {
         return Projection.FULL;

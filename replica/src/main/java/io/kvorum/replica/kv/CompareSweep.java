@@ -99,7 +99,6 @@ final class CompareSweep {
   static Set<Compare> findFailures(
       List<Compare> compares, Function<RangeQuery, RangeCursor> cursors, Runnable yieldHook) {
     CompareSweep sweep = new CompareSweep();
-    Projection projection = CompareEvaluator.projectionFor(compares);
     List<RangeCompare> sorted = new ArrayList<>();
     for (Compare compare : compares) {
       sorted.add(new RangeCompare(compare, KeyRange.of(compare.getKey(), compare.getRangeEnd())));
@@ -116,6 +115,8 @@ final class CompareSweep {
           union = new KeyRange(union.start(), next.range().end());
         }
       } while (!remaining.isEmpty() && union.contains(remaining.element().range().start()));
+      Projection projection =
+          CompareEvaluator.projectionFor(overlapping.stream().map(RangeCompare::compare).toList());
       sweep.scan(
           cursors.apply(RangeQuery.all(union).withProjection(projection)), overlapping, yieldHook);
     }
