@@ -107,7 +107,7 @@ class CrashIT {
       }
       // The sleep only picks the moment of the kill; the result does not depend on it.
       TimeUnit.MILLISECONDS.sleep(random.nextInt(20, 900));
-      assertThat(threads).as("clients before kill %d", kill).allMatch(Thread::isAlive);
+      assertThat(server.isAlive()).as("server running before kill %d", kill).isTrue();
     } finally {
       server.kill();
       stop.set(true);

@@ -100,8 +100,7 @@ final class CatchUpWorkload {
             .build();
     assertThat(
             cluster.members().stream()
-                .map(member -> member.kv().withMaxInboundMessageSize(Integer.MAX_VALUE))
-                .map(kv -> kv.range(values).getKvsList())
+                .map(member -> member.kv().range(values).getKvsList())
                 .distinct()
                 .count())
         .as("distinct states at revision %d", revision)

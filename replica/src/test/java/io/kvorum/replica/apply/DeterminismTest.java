@@ -6,6 +6,7 @@ import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.rocks.ValueTable;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.CompactionRequest;
@@ -183,9 +184,10 @@ class DeterminismTest {
   }
 
   private static PutRequest.Builder put(Random random) {
+    String padding = random.nextInt(8) == 0 ? "-".repeat(ValueTable.MIN_VALUE_BYTES - 4) : "";
     return PutRequest.newBuilder()
         .setKey(bytes(key(random)))
-        .setValue(bytes("v" + random.nextInt(1_000)))
+        .setValue(bytes("v" + random.nextInt(200) + padding))
         .setLease(random.nextInt(3) == 0 ? lease(random) : 0)
         .setPrevKv(random.nextBoolean());
   }
