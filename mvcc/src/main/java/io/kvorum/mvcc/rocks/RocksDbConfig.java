@@ -125,6 +125,7 @@ final class RocksDbConfig implements AutoCloseable {
   /// Options for append-only keys. Lookups always hit, so a Bloom filter would not help.
   private ColumnFamilyOptions appendOnlyOptions() {
     return commonOptions(noBottommostCompaction(), tableConfig())
+        .setCompressionPerLevel(List.of(CompressionType.NO_COMPRESSION))
         .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES);
   }
 
