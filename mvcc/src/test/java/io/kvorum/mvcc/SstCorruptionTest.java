@@ -109,11 +109,11 @@ class SstCorruptionTest {
 
   @Test
   void corruptBlock_compactedInTheBackground_failsAnIdleStore() throws Exception {
-    // RocksDB compacts once four files overlap, if not sooner, and retries after reopening.
+    // RocksDB compacts once six files overlap, if not sooner, and retries after reopening.
     var _ =
         catchThrowable(
             () -> {
-              for (int files = 0; files < 4; files++) {
+              for (int files = 0; files < 6; files++) {
                 store.put("a", "first");
                 store.put("n", "behind the damaged key");
                 store.store().flush();

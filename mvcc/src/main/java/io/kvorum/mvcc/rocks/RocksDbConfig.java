@@ -37,6 +37,13 @@ final class RocksDbConfig implements AutoCloseable {
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
   private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
   private static final int LEVELS = 7;
+
+  // RocksDB's defaults assume larger flushes. Here, a full level 0 is about as large as the level
+  // that it is merged into, and a low fanout trades some space for fewer rewrites.
+  private static final int LEVEL0_FILES = 6;
+  private static final long BASE_LEVEL_BYTES = 64L << 20;
+  private static final int LEVEL_FANOUT = 4;
+
   private static final int BACKGROUND_JOBS = 2;
   private static final int MAX_INFO_LOGS = 2;
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
@@ -111,6 +118,10 @@ final class RocksDbConfig implements AutoCloseable {
   /// Options for randomly ordered keys, with point lookups that often miss.
   private ColumnFamilyOptions userKeyOptions() {
     return commonOptions(tableConfig().setFilterPolicy(bloomFilter))
+        .setLevel0FileNumCompactionTrigger(LEVEL0_FILES)
+        .setMaxBytesForLevelBase(BASE_LEVEL_BYTES)
+        .setMaxBytesForLevelMultiplier(LEVEL_FANOUT)
+        .setTargetFileSizeBase(BASE_LEVEL_BYTES / LEVEL_FANOUT)
         .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES)
         .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
         .setMemtableWholeKeyFiltering(true);
@@ -122,7 +133,8 @@ final class RocksDbConfig implements AutoCloseable {
         .setArenaBlockSize(SMALL_ARENA_BLOCK_BYTES);
   }
 
-  /// Options for append-only keys. Lookups always hit, so a Bloom filter would not help.
+  /// Options for append-only keys. Lookups always hit, so a Bloom filter would not help. All levels
+  /// are uncompressed, because a file is rewritten rather than moved if the compression differs.
   private ColumnFamilyOptions appendOnlyOptions() {
     return commonOptions(noBottommostCompaction(), tableConfig())
         .setCompressionPerLevel(List.of(CompressionType.NO_COMPRESSION))
