@@ -63,7 +63,7 @@ public final class Compare implements Callable<Integer> {
       description = "measure the latency of a well-behaved client alongside greedy ones")
   private boolean neighbors;
 
-  @Option(names = "--values", description = "measure puts with 256 B and 8 KiB values")
+  @Option(names = "--values", description = "measure puts and reads with values of up to 8 KiB")
   private boolean values;
 
   @Option(

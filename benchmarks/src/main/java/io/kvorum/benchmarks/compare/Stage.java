@@ -204,7 +204,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
     return List.of(new Stage("neighbors", GreedyWorkload.KEYS.count(), cases));
   }
 
-  /// Cases that measure the effect of value size on puts.
+  /// Cases that measure the effect of value size on puts and reads.
   static List<Stage> valueSizes() {
     return List.of(
         new Stage(
@@ -224,7 +224,30 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                     16,
                     16,
                     new Threshold(BenchmarkMetric.THROUGHPUT, 1, 1.8),
-                    new Threshold(BenchmarkMetric.CPU, 1, 0.55)))));
+                    new Threshold(BenchmarkMetric.CPU, 1, 0.55)))),
+        largeReads("2 KiB", ValueGenerator.random(2048)),
+        largeReads("pods", ValueGenerator.pods()));
+  }
+
+  private static Stage largeReads(String label, ValueGenerator values) {
+    Threshold target = new Threshold(BenchmarkMetric.THROUGHPUT, 1);
+    return new Stage(
+        "reads of " + label,
+        endpoint -> new BulkWriter("fill", endpoint, values).fill(SMALL_KEYSPACE),
+        List.of(),
+        List.of(
+            new LoadCase(
+                "linearizable get 16×4 of " + label,
+                new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false),
+                16,
+                4,
+                target),
+            new LoadCase(
+                "range of 500 4×2 of " + label,
+                new RangeWorkload(SMALL_KEYSPACE, AccessPattern.SPAN, 500, false),
+                4,
+                2,
+                target)));
   }
 
   /// The standard cases for a cluster of the given size.
