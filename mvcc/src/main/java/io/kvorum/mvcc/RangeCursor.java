@@ -62,16 +62,41 @@ public final class RangeCursor {
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
   /// empty only if the cursor is exhausted.
   public List<KeyValue> next(int maxRows, long maxBytes) {
+    return next(
+        maxRows, maxBytes, (keys, key, record) -> keys.project(key, record, query.projection()));
+  }
+
+  /// A key-value whose value may not have been loaded.
+  ///
+  /// @param omittedBytes the size of the value if it was left out of `kv`, otherwise 0
+  public record Preview(KeyValue kv, int omittedBytes) {}
+
+  /// Like [#next], but does not load large values. Use this to compute the size of a response.
+  public List<Preview> nextPreview(int maxRows, long maxBytes) {
+    return next(
+        maxRows,
+        maxBytes,
+        (keys, key, record) ->
+            query.projection() == Projection.FULL && record.valueRef() != null
+                ? new Preview(keys.project(key, record, Projection.METADATA), record.valueSize())
+                : new Preview(keys.project(key, record, query.projection()), 0));
+  }
+
+  private interface RowMapper<T> {
+    T map(KeySpace keys, byte[] key, StoredRecord record);
+  }
+
+  private <T> List<T> next(int maxRows, long maxBytes, RowMapper<T> mapper) {
     Invariant.check(maxRows > 0, "maxRows must be positive: %d", maxRows);
     if (exhausted) {
       return List.of();
     }
     CachePolicy cachePolicy = bytesRead < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
-    return source.withKeySpace(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes));
+    return source.withKeySpace(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes, mapper));
   }
 
-  private List<KeyValue> readChunk(KeySpace keys, int maxRows, long maxBytes) {
-    List<KeyValue> chunk = new ArrayList<>((int) Math.min(maxRows, remainingKeys));
+  private <T> List<T> readChunk(KeySpace keys, int maxRows, long maxBytes, RowMapper<T> mapper) {
+    List<T> chunk = new ArrayList<>((int) Math.min(maxRows, remainingKeys));
     long bytes = 0;
     byte[] lastKey = null;
     try (LiveKeyIterator rows = keys.iterator(remainingRange)) {
@@ -92,10 +117,9 @@ public final class RangeCursor {
         // it again.
         StoredRecord record = rows.record();
         lastKey = rows.key();
-        chunk.add(keys.project(lastKey, record, query.projection()));
-        long size = lastKey.length + (long) record.valueSize();
-        bytes += size;
-        bytesRead += size;
+        chunk.add(mapper.map(keys, lastKey, record));
+        bytes += lastKey.length + (long) record.valueSize();
+        bytesRead += lastKey.length + (long) record.encodedSize();
         remainingKeys--;
       }
     }

@@ -9,7 +9,6 @@ import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
-import io.kvorum.mvcc.rocks.ValueRef;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.Arrays;
 import java.util.List;
@@ -106,10 +105,7 @@ final class StoreHasher {
 
   /// Hashes cover a large value through its checksum, so the value itself is checked here.
   private void verifyValue(StoredRecord record) {
-    ValueRef ref = record.valueRef();
-    if (ref != null) {
-      ValueTable.verify(view, ref);
-    }
+    var unused = ValueTable.get(view, record);
   }
 
   private long rowHashSum(ColumnFamily columnFamily, int kind) {

@@ -3,10 +3,10 @@ package io.kvorum.e2e.files;
 import io.kvorum.e2e.Values;
 import org.junit.jupiter.api.Tag;
 
-/// Corrupts a value that is stored in a blob file. RocksDB's error does not name the file.
+/// Corrupts a value that is stored in a blob file. The error names the value, not the file.
 @Tag("soak")
 class CorruptBlobIT extends CorruptFileScenarios {
   CorruptBlobIT() {
-    super(Values.MIN_BLOB_BYTES, "Blob CRC mismatch");
+    super(Values.MIN_BLOB_BYTES, "checksum mismatch in value");
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.server.kv;
 import com.google.protobuf.CodedOutputStream;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.replica.kv.RangeConverter;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -11,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Buffers a read's key-values in wire format during the sizing pass, so that the response can be
-/// sent without a second scan. If the pool is exhausted, the key-values are discarded and only
-/// their size is tracked.
+/// sent without a second scan. If the pool is exhausted or a large value was skipped, the
+/// key-values are discarded and only their size is tracked.
 ///
 /// Not thread-safe. Closed by [PinnedRead].
 final class KeyValueBuffer implements AutoCloseable {
@@ -28,6 +29,16 @@ final class KeyValueBuffer implements AutoCloseable {
 
   KeyValueBuffer(ReadBufferPool pool) {
     this.pool = pool;
+  }
+
+  /// Adds a key-value, or only its size if its value was not loaded.
+  void add(RangeCursor.Preview preview) {
+    if (preview.omittedBytes() == 0) {
+      add(preview.kv());
+    } else {
+      close();
+      sizeBytes += RangeConverter.encodedSize(preview);
+    }
   }
 
   void add(KeyValue kv) {

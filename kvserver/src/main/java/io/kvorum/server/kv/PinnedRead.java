@@ -20,7 +20,8 @@ import java.util.function.Supplier;
 /// A read against a snapshot of the store, which stays pinned until the response is fully built.
 ///
 /// A sizing pass over the requested ranges determines how much memory to reserve. A range in key
-/// order needs no second pass if all of its key-values could be buffered.
+/// order needs no second pass if all of its key-values could be buffered. Large values are loaded
+/// only by the second pass.
 final class PinnedRead implements AutoCloseable {
   /// Responses up to this size are built immediately, without a reservation.
   static final int SMALL_RESPONSE_BYTES = 256 << 10;
@@ -89,7 +90,7 @@ final class PinnedRead implements AutoCloseable {
     long from = buffer.sizeBytes();
     long rows = 0;
     while (!cursor.isExhausted()) {
-      List<KeyValue> chunk = nextChunk(cursor);
+      List<RangeCursor.Preview> chunk = nextPreview(cursor);
       rows += chunk.size();
       chunk.forEach(buffer::add);
     }
@@ -130,8 +131,8 @@ final class PinnedRead implements AutoCloseable {
     long rows = 0;
     long bytes = 0;
     while (!cursor.isExhausted()) {
-      for (KeyValue kv : nextChunk(cursor)) {
-        int size = RangeConverter.encodedSize(kv);
+      for (RangeCursor.Preview preview : nextPreview(cursor)) {
+        int size = RangeConverter.encodedSize(preview);
         rows++;
         bytes += size;
         largest.add(size);
@@ -154,6 +155,11 @@ final class PinnedRead implements AutoCloseable {
     if (isCanceled.getAsBoolean()) {
       throw new CallClosedException();
     }
+  }
+
+  private List<RangeCursor.Preview> nextPreview(RangeCursor cursor) {
+    throwIfCanceled();
+    return cursor.nextPreview(CHUNK_ROWS, SMALL_RESPONSE_BYTES);
   }
 
   private List<KeyValue> nextChunk(RangeCursor cursor) {

@@ -28,6 +28,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
   private final RocksDB db;
   private final Map<ColumnFamily, ColumnFamilyHandle> families;
   private final List<ColumnFamilyHandle> handles;
+  private final ReadOptions valueOptions = ValueTable.newReadOptions();
 
   private CheckpointView(RocksDbConfig config, RocksDB db, List<ColumnFamilyHandle> handles) {
     this.config = config;
@@ -112,7 +113,10 @@ public final class CheckpointView implements StateView, AutoCloseable {
   @Override
   public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
     try {
-      return db.get(requireNonNull(families.get(columnFamily)), key);
+      ColumnFamilyHandle family = requireNonNull(families.get(columnFamily));
+      return columnFamily == ColumnFamily.VALUE
+          ? db.get(family, valueOptions, key)
+          : db.get(family, key);
     } catch (RocksDBException e) {
       throw StorageException.of("read", e);
     }
@@ -132,6 +136,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
 
   @Override
   public void close() {
+    valueOptions.close();
     handles.forEach(ColumnFamilyHandle::close);
     db.close();
     config.close();

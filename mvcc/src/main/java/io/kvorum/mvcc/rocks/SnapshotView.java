@@ -13,6 +13,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
   private final StateDb db;
   private final Snapshot snapshot;
   private final ReadOptions readOptions;
+  private final ReadOptions valueOptions;
   private final ReadOptions cacheOnlyOptions;
 
   SnapshotView(StateDb db, Snapshot snapshot) {
@@ -20,12 +21,14 @@ public final class SnapshotView implements StateView, AutoCloseable {
     this.db = db;
     this.snapshot = snapshot;
     this.readOptions = new ReadOptions().setSnapshot(snapshot);
+    this.valueOptions = ValueTable.newReadOptions().setSnapshot(snapshot);
     this.cacheOnlyOptions = new ReadOptions(readOptions).setReadTier(ReadTier.BLOCK_CACHE_TIER);
   }
 
   @Override
   public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
-    return db.get(columnFamily, key, readOptions);
+    return db.get(
+        columnFamily, key, columnFamily == ColumnFamily.VALUE ? valueOptions : readOptions);
   }
 
   @Override
@@ -80,6 +83,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
   @Override
   public void close() {
     readOptions.close();
+    valueOptions.close();
     cacheOnlyOptions.close();
     db.releaseSnapshot(snapshot);
     db.release();

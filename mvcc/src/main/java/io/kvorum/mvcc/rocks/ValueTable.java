@@ -3,6 +3,7 @@ package io.kvorum.mvcc.rocks;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
@@ -37,25 +38,29 @@ public final class ValueTable {
   }
 
   /// Returns the value of a record, whether it is inline or stored here; empty for a tombstone.
-  /// `record` must be readable in `view`. Throws [StorageException] if the value is missing.
+  /// `record` must be readable in `view`. Throws [StorageException] if the value is missing or
+  /// corrupt.
   public static ByteString get(StateView view, StoredRecord record) {
     ValueRef ref = record.valueRef();
     return ref == null ? record.inlineValue() : UnsafeByteOperations.unsafeWrap(load(view, ref));
   }
 
-  /// Reads a value and throws [StorageException] unless it matches the reference's checksum.
-  public static void verify(StateView view, ValueRef ref) {
-    if (!ValueRef.of(ref.id(), load(view, ref)).equals(ref)) {
-      throw StorageException.corruption("value %d does not match its checksum", ref.id());
-    }
-  }
-
   private static byte[] load(StateView view, ValueRef ref) {
     byte[] value = view.get(ColumnFamily.VALUE, valueKey(ref.id()));
-    if (value == null || value.length != ref.size()) {
-      throw StorageException.corruption("value %d is missing or has the wrong size", ref.id());
+    if (value == null) {
+      throw StorageException.corruption("value %d is missing", ref.id());
+    }
+    if (!ValueRef.of(ref.id(), value).equals(ref)) {
+      throw StorageException.corruption(
+          "checksum mismatch in value %d of the blob files", ref.id());
     }
     return value;
+  }
+
+  /// Returns options for reading values. RocksDB's portable build computes blob checksums in
+  /// software, which would take a third of the time, and [#get] verifies each value anyway.
+  static ReadOptions newReadOptions() {
+    return new ReadOptions().setVerifyChecksums(false);
   }
 
   /// Records that main revision `revision` overwrote or deleted a value.

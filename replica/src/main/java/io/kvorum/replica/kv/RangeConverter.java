@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
+import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.SortOrder;
@@ -57,6 +58,21 @@ public final class RangeConverter {
   /// Returns the number of bytes that a key-value occupies in a `RangeResponse`.
   public static int encodedSize(KeyValue kv) {
     return CodedOutputStream.computeMessageSize(RangeResponse.KVS_FIELD_NUMBER, toProto(kv));
+  }
+
+  /// Returns the number of bytes that a key-value will occupy once its value has been loaded.
+  public static int encodedSize(RangeCursor.Preview preview) {
+    int size = toProto(preview.kv()).getSerializedSize();
+    if (preview.omittedBytes() > 0) {
+      size += fieldSize(io.kvorum.proto.mvcc.KeyValue.VALUE_FIELD_NUMBER, preview.omittedBytes());
+    }
+    return fieldSize(RangeResponse.KVS_FIELD_NUMBER, size);
+  }
+
+  private static int fieldSize(int field, int length) {
+    return CodedOutputStream.computeTagSize(field)
+        + CodedOutputStream.computeUInt32SizeNoTag(length)
+        + length;
   }
 
   /// Writes a key-value as an element of `RangeResponse.kvs`.
