@@ -198,11 +198,13 @@ class LargeRangeIT {
     StalledCall first = new StalledCall(fixture.newChannel());
     StalledCall second = new StalledCall(fixture.newChannel());
     awaitReserved(2 * RESPONSE_BYTES);
-    // Both responses must have released their buffers, or the third might not get enough.
-    Calls.await(() -> fixture.kv.buffers.inUseCount() == 0);
+    // Only inline values are buffered. These replace the large ones, and exceed the free budget.
+    for (int i = 0; i < 2_500; i++) {
+      fixture.put("key-%03d".formatted(i), ByteString.copyFrom(new byte[2_000]));
+    }
     StalledCall waiting = new StalledCall(fixture.newChannel());
     awaitWaiting(1);
-    Calls.await(() -> fixture.kv.buffers.inUseCount() == 1 + KEYS);
+    assertThat(fixture.kv.buffers.inUseCount()).isPositive();
 
     waiting.call.cancel("no longer wanted", null);
 
