@@ -53,6 +53,9 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// A put with `ignore_value` rewrites a stored value of unknown size.
   private static final long IGNORE_VALUE_COST = CAPACITY / 16;
 
+  /// A value compare reads and decompresses a stored value of unknown size.
+  private static final long VALUE_COMPARE_COST = CAPACITY / 128;
+
   private final WriteExecutor.Submitter delegate;
   private final Predicate<List<RangeQuery>> smallRangeCheck;
   private final FairLimiter livenessLimiter;
@@ -116,12 +119,16 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private long applyCost(TxnRequest root) {
     long operations = 0;
     long ignoreValuePuts = 0;
+    long valueCompares = 0;
     List<RangeQuery> compareRanges = new ArrayList<>();
     List<RangeQuery> deleteRanges = new ArrayList<>();
     Deque<TxnRequest> nestedTxns = new ArrayDeque<>(0);
     for (TxnRequest txn = root; txn != null; txn = nestedTxns.poll()) {
       operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
       for (Compare compare : txn.getCompareList()) {
+        if (compare.getTarget() == Compare.CompareTarget.VALUE) {
+          valueCompares++;
+        }
         addIfRange(
             compareRanges,
             compare.getKey(),
@@ -143,6 +150,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
     }
     return operations * OPERATION_COST
         + ignoreValuePuts * IGNORE_VALUE_COST
+        + valueCompares * VALUE_COMPARE_COST
         + costIfLarge(compareRanges, LARGE_COMPARE_COST)
         + costIfLarge(deleteRanges, deleteRanges.size() * LARGE_DELETE_COST);
   }

@@ -15,6 +15,7 @@ import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -67,6 +68,24 @@ class WriteAdmissionControllerTest {
     submit(RANGE_COMPARE, 20);
 
     assertThat(log).hasSize(20);
+  }
+
+  @Test
+  void txnsFullOfValueCompares_submitted_atMostOnePrecedesPut() {
+    Compare compare =
+        Compare.newBuilder()
+            .setKey(copyFromUtf8("a"))
+            .setTarget(Compare.CompareTarget.VALUE)
+            .build();
+    LogCommand txn =
+        LogCommand.newBuilder()
+            .setTxn(TxnRequest.newBuilder().addAllCompare(Collections.nCopies(128, compare)))
+            .build();
+    submit(txn, 20);
+
+    submit(PUT, 1);
+
+    assertThat(log).containsExactly(txn, PUT);
   }
 
   private void submit(LogCommand command, int count) {
