@@ -8,6 +8,7 @@ import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
 /// Measures how long a new member with an empty data directory takes from startup until it serves
@@ -22,6 +23,10 @@ public final class MemberJoinBenchmark {
 
   /// By default, etcd retains much more of the log and would send that instead of a snapshot.
   private static final List<String> ETCD_FLAGS = List.of(QUOTA, "--snapshot-count=10000");
+
+  /// A new etcd 3.7 member that has installed a snapshot can wait forever for another log entry
+  /// before it starts serving, so the cluster must not be idle.
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(100);
 
   private MemberJoinBenchmark() {}
 
@@ -57,7 +62,11 @@ public final class MemberJoinBenchmark {
     Cluster cluster = candidate.cluster();
     cluster.start();
     ClusterMember newMember = cluster.addMember("n4");
-    CatchUpResult result = CatchUpResult.measure(cluster.leader(), newMember, newMember::start);
+    ClusterMember leader = cluster.leader();
+    CatchUpResult result;
+    try (var _ = FixedRateWriters.start(List.of(leader.endpoint()), WRITE_INTERVAL)) {
+      result = CatchUpResult.measure(leader, newMember, newMember::start);
+    }
     newMember.stop();
     cluster.removeMember(newMember);
     newMember.wipe();
