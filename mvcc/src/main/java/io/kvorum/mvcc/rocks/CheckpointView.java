@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
 
 /// A read-only view of a checkpoint. Its files are never modified or dropped. Not thread-safe.
 public final class CheckpointView implements StateView, AutoCloseable {
-  private static final long MEMORY_BYTES = 1 << 20;
+  private static final long MEMORY_BYTES = 4 << 20;
   private static final int MAX_OPEN_FILES = 16;
   private static final byte[] MIN_KEY = {};
 

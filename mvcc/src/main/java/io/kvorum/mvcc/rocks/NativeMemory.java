@@ -10,6 +10,10 @@ import org.rocksdb.WriteBufferManager;
 final class NativeMemory {
   private static final int MEMTABLE_BUDGET_DIVISOR = 3;
 
+  /// A file's Bloom filter is cached as one entry. If that does not fit in a shard, every lookup
+  /// reads the whole filter from disk again, and RocksDB's default shards are as small as 512 KiB.
+  private static final long MIN_SHARD_BYTES = 16L << 20;
+
   private final long memtableBytes;
   private final Cache cache;
   private final WriteBufferManager writeBufferManager;
@@ -18,7 +22,8 @@ final class NativeMemory {
   /// Creates an instance with a reference count of one.
   NativeMemory(long budgetBytes) {
     this.memtableBytes = budgetBytes / MEMTABLE_BUDGET_DIVISOR;
-    this.cache = new LRUCache(budgetBytes);
+    long shards = Long.highestOneBit(Math.max(1, budgetBytes / MIN_SHARD_BYTES));
+    this.cache = new LRUCache(budgetBytes, /* numShardBits= */ Long.numberOfTrailingZeros(shards));
     this.writeBufferManager = new WriteBufferManager(memtableBytes, cache);
   }
 

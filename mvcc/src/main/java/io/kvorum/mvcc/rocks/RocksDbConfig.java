@@ -33,6 +33,8 @@ final class RocksDbConfig implements AutoCloseable {
   private static final long SMALL_ARENA_BLOCK_BYTES = 16 << 10;
   private static final long BLOCK_BYTES = 16 << 10;
   private static final long BLOB_INDEX_BLOCK_BYTES = 4 << 10;
+  // Blob pointers are so small that a file of the default size would have a filter of 3 MiB.
+  private static final long BLOB_INDEX_FILE_BYTES = 4L << 20;
   static final long BLOB_FILE_BYTES = 32L << 20;
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
   private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
@@ -147,6 +149,7 @@ final class RocksDbConfig implements AutoCloseable {
     return commonOptions(
             tableConfig().setFilterPolicy(bloomFilter).setBlockSize(BLOB_INDEX_BLOCK_BYTES))
         .setArenaBlockSize(LARGE_ARENA_BLOCK_BYTES)
+        .setTargetFileSizeBase(BLOB_INDEX_FILE_BYTES)
         .setEnableBlobFiles(true)
         .setMinBlobSize(1)
         .setBlobFileSize(BLOB_FILE_BYTES)

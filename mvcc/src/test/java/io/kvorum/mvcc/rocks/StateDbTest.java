@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -143,6 +144,27 @@ class StateDbTest {
     closed.join();
 
     assertThatThrownBy(db::retain).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void largeBloomFilter_read_staysInTheBlockCache() throws RocksDBException {
+    int keys = 1_000_000;
+    try (StateDb db = open("db");
+        WriteBatch batch = new WriteBatch()) {
+      for (int i = 0; i < keys; i++) {
+        batch.put(
+            db.handle(ColumnFamily.LATEST), ByteBuffer.allocate(4).putInt(i).array(), new byte[0]);
+      }
+      db.write(batch);
+      db.compactAll();
+    }
+
+    try (StateDb db = open("db")) {
+      assertThat(db.get(ColumnFamily.LATEST, new byte[4])).isEmpty();
+
+      long pinnedBytes = db.property(ColumnFamily.LATEST, "rocksdb.block-cache-pinned-usage");
+      assertThat(db.cachedBytes() - pinnedBytes).as("at least a byte per key").isGreaterThan(keys);
+    }
   }
 
   @Test
