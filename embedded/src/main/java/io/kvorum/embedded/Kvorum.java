@@ -1,0 +1,158 @@
+package io.kvorum.embedded;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
+
+/// One or more Kvorum members that run in the current JVM and accept any etcd v3 client.
+///
+/// ```java
+/// try (Kvorum kvorum = Kvorum.start()) {
+///   use(kvorum.endpoints());
+/// }
+/// ```
+///
+/// By default, the cluster is *temporary*: it listens on free loopback ports, skips `fsync`, and
+/// deletes its data when it is closed. Setting a [data directory][Builder#dataDirectory] starts a
+/// single *durable* member instead, which is suitable for production.
+///
+/// Methods marked as faults simulate failures for tests. They require a temporary cluster, and
+/// throw [IllegalStateException] on a durable member. Every method except [#close] throws
+/// [IllegalStateException] after the cluster has been closed. Methods that wait for the cluster
+/// throw [KvorumException] if they time out or the calling thread is interrupted.
+///
+/// All threads are daemon threads, so an open cluster does not keep the JVM alive. Instances are
+/// thread-safe.
+public interface Kvorum extends AutoCloseable {
+  /// Starts a temporary single-member cluster, and returns once it is serving clients.
+  ///
+  /// @throws KvorumException if it cannot start
+  static Kvorum start() {
+    return builder().start();
+  }
+
+  /// Returns a builder for a temporary single-member cluster. The first call loads the server.
+  ///
+  /// @throws KvorumException if this Java version or platform is not supported
+  static Builder builder() {
+    return ServerClassLoader.newBuilder();
+  }
+
+  /// Returns the client URL of each of the [#members()], such as `http://127.0.0.1:40117`. The URLs
+  /// include stopped members and never change.
+  List<URI> endpoints();
+
+  /// Returns the members in this JVM, whether they are running or not.
+  List<Member> members();
+
+  /// Returns the running member that is currently the leader.
+  ///
+  /// @throws IllegalStateException if there is none; see [#awaitLeader]
+  Member leader();
+
+  /// Returns a running member that is not the leader.
+  ///
+  /// @throws IllegalStateException if there is none
+  Member follower();
+
+  /// Waits up to 30 seconds until a member in this JVM is the leader and a quorum follows it.
+  Member awaitLeader();
+
+  /// Returns the PEM file of the CA that signed the members' certificates.
+  ///
+  /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
+  Path caCertificate();
+
+  /// Returns a client context that trusts the [#caCertificate()].
+  ///
+  /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
+  SSLContext sslContext();
+
+  /// Prepares a temporary cluster for the next test. Ends all faults, starts the stopped members,
+  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its initial
+  /// settings. The revision keeps increasing.
+  void reset();
+
+  /// Fault: applies the next write that any member receives, but fails the call with `UNAVAILABLE`
+  /// instead of responding, so that the client cannot know the outcome. Closing the fault disarms it
+  /// if no write has arrived.
+  Fault loseNextResponse();
+
+  /// Fault: expires a lease now, and returns once its keys have been deleted.
+  ///
+  /// @throws IllegalArgumentException if the lease does not exist
+  void expireLease(long leaseId);
+
+  /// Fault: compacts the history up to the current revision, and returns that revision.
+  long compact();
+
+  /// Fault: invalidates all auth tokens, so that clients must authenticate again.
+  ///
+  /// @throws IllegalStateException if authentication is disabled
+  void invalidateTokens();
+
+  /// Fault: raises the `NOSPACE` alarm, which rejects puts until the fault is closed.
+  Fault raiseNoSpace();
+
+  /// Stops all members, and returns once their threads have exited and their files are closed.
+  /// Subsequent calls have no effect.
+  @Override
+  void close();
+
+  /// Configures and starts a [Kvorum]. Setters throw [IllegalArgumentException] if their argument
+  /// is invalid. Not thread-safe.
+  interface Builder {
+    /// Sets the size of a temporary cluster, from 1 to 7. Default: 1.
+    Builder members(int count);
+
+    /// Makes a temporary cluster serve clients over TLS, with a generated [CA][#caCertificate()].
+    Builder tls();
+
+    /// Makes a durable member use mutual TLS for clients and peers. All three are PEM files, which
+    /// are reloaded when they change.
+    Builder tls(Path certificate, Path privateKey, Path trustedCas);
+
+    /// Enables authentication with the user `root` when a new cluster is created. A member that
+    /// [joins][#join] a cluster uses the password to authenticate instead.
+    Builder rootPassword(String password);
+
+    /// Starts a durable member that keeps its data in `directory`. If the directory already contains
+    /// a member's data, that member resumes.
+    Builder dataDirectory(Path directory);
+
+    /// Sets the member's name, which must be unique in its cluster and appears in its thread names.
+    /// The members of a larger temporary cluster add a number to it. Default: `kvorum`.
+    Builder name(String name);
+
+    /// Sets the URL at which clients reach a single member, and which it listens on. Default: a free
+    /// loopback port.
+    Builder clientUrl(URI url);
+
+    /// Sets the URL at which other members reach a durable member, and which it listens on. The
+    /// cluster records it, so it must not change across restarts. Default: `localhost:2380`.
+    Builder peerUrl(URI url);
+
+    /// Makes a new durable member join the cluster that serves clients at `endpoints`, whose members
+    /// can be embedded or standalone. Has no effect if the data directory is already initialized.
+    Builder join(URI... endpoints);
+
+    /// Automatically compacts history that is older than `retention`. Default: never.
+    Builder historyRetention(Duration retention);
+
+    /// Sets the listener that is called when a member has stopped because of a disk error, an
+    /// internal error, or its removal from the cluster. It runs on a thread of its own, and may call
+    /// [Kvorum#close]. By default, the failure is only logged.
+    Builder onFailure(Consumer<Throwable> listener);
+
+    /// Starts the members, and returns once all of them are serving clients. If this method throws,
+    /// nothing is left running.
+    ///
+    /// @throws IllegalStateException if settings conflict
+    /// @throws KvorumException if a port or the data directory is in use, the cluster cannot be
+    ///   joined, or the calling thread is interrupted
+    Kvorum start();
+  }
+}

@@ -1,0 +1,59 @@
+package io.kvorum.embedded;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+
+/// A member of an embedded cluster. It keeps its name and endpoint across restarts.
+///
+/// The rules for faults and exceptions in [Kvorum] apply. Instances are thread-safe.
+public interface Member {
+  /// Returns the name that appears in the cluster's member list.
+  String name();
+
+  /// Returns the client URL.
+  URI endpoint();
+
+  /// Returns whether the member has been started, and has not stopped or failed since.
+  boolean isRunning();
+
+  /// Returns the member's most recent log lines at `INFO` and above, oldest first, regardless of the
+  /// logging configuration. [Kvorum#reset] clears them.
+  List<String> recentLogs();
+
+  /// Transfers leadership to this member, and returns once it is the leader.
+  ///
+  /// @throws IllegalStateException if it is not running
+  void becomeLeader();
+
+  /// Fault: shuts the member down gracefully, as `SIGTERM` would. A leader transfers its leadership
+  /// first. Has no effect on a stopped member.
+  void stop();
+
+  /// Fault: stops the member abruptly, as `SIGKILL` would. In-flight requests get no response, and
+  /// the next start recovers from the Raft log. Has no effect on a stopped member.
+  void crash();
+
+  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once it
+  /// is serving clients, or immediately if too few members are running to form a quorum.
+  void restart();
+
+  /// Fault: stops the member and deletes its data, as if its disk had been lost. On [#restart], it
+  /// rejoins with a new member ID; the only member of a cluster starts over with an empty store.
+  void wipe();
+
+  /// Fault: cuts the member off from the other members. Clients can still connect to it.
+  ///
+  /// @throws IllegalStateException if the cluster has only one member
+  Fault isolate();
+
+  /// Fault: holds back all traffic between clients and the member without closing any connection,
+  /// so that calls hang. The traffic is delivered when the fault is closed.
+  Fault blockClients();
+
+  /// Fault: delays all traffic from the member to its clients by `delay`.
+  Fault delayClients(Duration delay);
+
+  /// Fault: resets all open client connections. Clients can reconnect immediately.
+  void resetConnections();
+}
