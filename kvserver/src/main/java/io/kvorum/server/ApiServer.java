@@ -29,6 +29,7 @@ final class ApiServer implements AutoCloseable {
   private final Replica replica;
   private final ServerMetrics metrics;
   private final MemberThreads threads;
+  private final ServerHooks hooks;
   private final ClientApi api;
   private Optional<Tls> tls = Optional.empty();
   private Optional<TracingInterceptor> tracing = Optional.empty();
@@ -39,11 +40,13 @@ final class ApiServer implements AutoCloseable {
       Replica replica,
       ClusterServices cluster,
       ServerMetrics metrics,
-      MemberThreads threads) {
+      MemberThreads threads,
+      ServerHooks hooks) {
     this.config = config;
     this.replica = replica;
     this.metrics = metrics;
     this.threads = threads;
+    this.hooks = hooks;
     this.api = new ClientApi(config, replica, cluster, metrics, threads);
   }
 
@@ -78,7 +81,8 @@ final class ApiServer implements AutoCloseable {
               ListenerSpec.of(config.listeners(), ListenerSpec.GrpcServices.none(), http, http)
                   .stream()
                   .map(listener -> new ListenerSpec(listener.url(), listener.grpc(), http))
-                  .toList());
+                  .toList(),
+              hooks::onClientChannel);
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -106,7 +110,7 @@ final class ApiServer implements AutoCloseable {
     }
     tls = startTls();
     tracing = config.observability().traces().map(TracingInterceptor::create);
-    ListenerSpec.GrpcServices services = api.bind(watches, defragmentTask(), tracing);
+    ListenerSpec.GrpcServices services = api.bind(watches, defragmentTask(), tracing, hooks);
     HttpEndpoints http = httpEndpoints(services);
     try {
       port =
@@ -115,7 +119,8 @@ final class ApiServer implements AutoCloseable {
               threads.loops(),
               tls,
               ListenerSpec.of(
-                  config.listeners(), services, http, HttpEndpoints.forMetricsUrl(http)));
+                  config.listeners(), services, http, HttpEndpoints.forMetricsUrl(http)),
+              hooks::onClientChannel);
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -211,6 +216,13 @@ final class ApiServer implements AutoCloseable {
             status.term(),
             status.commitIndex(),
             status.appliedIndex());
+  }
+
+  /// Resets all client connections and stops listening. [#close] must still be called.
+  void abort() {
+    if (port != null) {
+      port.abort();
+    }
   }
 
   /// Stops accepting connections and lets in-flight calls complete.

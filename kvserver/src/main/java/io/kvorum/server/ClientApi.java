@@ -84,7 +84,7 @@ final class ClientApi {
   /// @param tracing present if tracing is enabled
   /// @throws StartupException if the token signing keys are unusable
   ListenerSpec.GrpcServices bind(
-      WatchHub watches, Runnable defragmentation, Optional<TracingInterceptor> tracing)
+      WatchHub watches, Runnable defragmentation, Optional<TracingInterceptor> tracing, ServerHooks hooks)
       throws StartupException {
     MemberConfig.Requests requests = config.requests();
     TokenProvider tokens = tokenProvider();
@@ -117,6 +117,7 @@ final class ClientApi {
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
     services.addAll(CoordinationServices.create(context, kv, leases, watches));
     services.addAll(List.of(members, maintenance, auth));
+    services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
     var calls =
         new ClientServices(context, requests.sizes(), replica.reads()::whenReady, metrics.calls());
 

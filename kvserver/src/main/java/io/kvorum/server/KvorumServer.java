@@ -58,6 +58,11 @@ public final class KvorumServer implements AutoCloseable {
     return config.consensus().requestTimeout();
   }
 
+  /// Returns direct access to the member. Intended for `kvorum-embedded`.
+  public ServerAdmin admin() {
+    return member.admin();
+  }
+
   /// Shuts the server down gracefully. It transfers leadership if it is the leader, stops accepting
   /// connections, and drains in-flight requests. The member remains in its cluster, and a new
   /// server can resume from the same data directory.

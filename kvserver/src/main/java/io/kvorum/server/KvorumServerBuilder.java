@@ -121,6 +121,7 @@ public final class KvorumServerBuilder {
   private Consumer<Throwable> failureListener =
       cause -> log.error("the server has failed and must be closed", cause);
   private Runnable removalListener = () -> {};
+  private ServerHooks hooks = ServerHooks.NONE;
 
   KvorumServerBuilder() {}
 
@@ -136,7 +137,7 @@ public final class KvorumServerBuilder {
   public KvorumServer start() throws StartupException {
     try (PortReservations ports = new PortReservations()) {
       MemberConfig config = new ConfigResolver(this).resolve(ports::assignPort);
-      return new KvorumServer(config, Member.start(config, failureListener, removalListener));
+      return new KvorumServer(config, Member.start(config, hooks, failureListener, removalListener));
     } catch (UncheckedIOException e) {
       throw new StartupException(e);
     }
@@ -696,6 +697,13 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder onRemoval(Runnable listener) {
     removalListener = requireNonNull(listener);
+    return this;
+  }
+
+  /// Sets the server's extension points. Intended for `kvorum-embedded`. Default: none.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder hooks(ServerHooks hooks) {
+    this.hooks = requireNonNull(hooks);
     return this;
   }
 

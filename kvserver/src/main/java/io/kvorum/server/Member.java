@@ -45,6 +45,7 @@ final class Member implements AutoCloseable {
   private final StartupChecks startupChecks;
   private final ApiServer apiServer;
   private final AtomicBoolean isClosing = new AtomicBoolean();
+  private boolean isCrashing; // confined to the thread that set isClosing
 
   /// Starts a member and blocks until it is serving clients, which may require waiting for a
   /// quorum. Interrupt the calling thread to abort.
@@ -59,16 +60,17 @@ final class Member implements AutoCloseable {
   ///   should then be closed
   /// @throws StartupException if the configuration or environment prevents startup; nothing is left
   ///   running
-  static Member start(MemberConfig config, Consumer<Throwable> onFailure, Runnable onRemoved)
+  static Member start(
+      MemberConfig config, ServerHooks hooks, Consumer<Throwable> onFailure, Runnable onRemoved)
       throws StartupException {
-    return start(config, new Lifecycle(onFailure, onRemoved));
+    return start(config, hooks, new Lifecycle(onFailure, onRemoved));
   }
 
   /// Starts a member managed by `lifecycle`.
   ///
   /// @param lifecycle each component is registered with it as soon as the component holds threads,
   ///   files or native memory
-  static Member start(MemberConfig config, Lifecycle lifecycle) throws StartupException {
+  static Member start(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle) throws StartupException {
     log.atInfo()
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.identity().dataDirectory())
@@ -77,7 +79,7 @@ final class Member implements AutoCloseable {
         .addKeyValue("snapshot-catchup-entries", config.storage().catchUpEntries())
         .log("starting an etcd server");
     try {
-      Member member = new Member(config, lifecycle);
+      Member member = new Member(config, hooks, lifecycle);
       member.startupChecks.checkNotAlreadyRunning();
       member.startReplica();
       member.publishAttributes();
@@ -99,11 +101,12 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private Member(MemberConfig config, Lifecycle lifecycle) throws StartupException {
+  private Member(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle) throws StartupException {
     this.config = config;
     this.lifecycle = lifecycle;
     this.metrics = new ServerMetrics(config.observability(), CLOCK);
     this.storage = lifecycle.add(openStorage());
+    lifecycle.add(this::skipFlushIfCrashing);
     storage.store().addFailureListener(lifecycle::fail);
     this.threads = new MemberThreads(lifecycle, CLOCK);
     this.watches =
@@ -113,10 +116,10 @@ final class Member implements AutoCloseable {
                 HeapLimits.forCurrentJvm().watchLimits(),
                 threads.pools().background(),
                 CLOCK));
-    this.replica = new Replica(config, storage, watches, metrics, CLOCK, lifecycle);
+    this.replica = new Replica(config, storage, watches, metrics, hooks, CLOCK, lifecycle);
     this.cluster = new ClusterServices(config, replica, CLOCK, lifecycle);
     this.startupChecks = new StartupChecks(config, replica, cluster.peerHashFetcher(), lifecycle);
-    this.apiServer = new ApiServer(config, replica, cluster, metrics, threads);
+    this.apiServer = new ApiServer(config, replica, cluster, metrics, threads, hooks);
   }
 
   private MemberStorage openStorage() throws StartupException {
@@ -154,10 +157,10 @@ final class Member implements AutoCloseable {
     threads.scheduleAtFixedRate(TICK_INTERVAL_MILLIS, this::tick);
   }
 
-  /// The first step of shutdown: transfers leadership to another member. A failed member is no
-  /// longer the leader, so it only fails its pending requests.
+  /// The first step of shutdown: transfers leadership to another member. A failed or crashing
+  /// member is no longer the leader, so it only fails its pending requests.
   private void beginShutdown() {
-    if (lifecycle.hasFailed()) {
+    if (lifecycle.hasFailed() || isCrashing) {
       cluster.close();
       replica.rejectRequests();
     } else {
@@ -228,6 +231,26 @@ final class Member implements AutoCloseable {
     if (isClosing.compareAndSet(false, true)) {
       close(config, lifecycle);
     }
+  }
+
+  /// Stops the member as if its process had been killed; see [ServerAdmin#crash].
+  private void crash() {
+    if (isClosing.compareAndSet(false, true)) {
+      isCrashing = true;
+      apiServer.abort(); // first, so that no client sees the errors that the next steps cause
+      replica.raft().halt();
+      close(config, lifecycle);
+    }
+  }
+
+  private void skipFlushIfCrashing() {
+    if (isCrashing) {
+      storage.store().closeWithoutFlush();
+    }
+  }
+
+  ServerAdmin admin() {
+    return new ServerAdmin(replica, cluster, this::crash);
   }
 
   private static void close(MemberConfig config, Lifecycle lifecycle) {

@@ -96,6 +96,7 @@ final class Replica implements ServingState {
       MemberStorage storage,
       WatchHub watches,
       ServerMetrics metrics,
+      ServerHooks hooks,
       LongSupplier nanoClock,
       Lifecycle lifecycle)
       throws StartupException {
@@ -152,6 +153,7 @@ final class Replica implements ServingState {
             new PeerService(
                 storage.identity(),
                 peerTls,
+                hooks::onPeerChannel,
                 raft,
                 new ShutdownHandler(),
                 metrics.peerMetrics(self()),

@@ -1,5 +1,6 @@
 package io.kvorum.embedding;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaModifier.PUBLIC;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +9,9 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.kvorum.server.ServerAdmin;
+import io.kvorum.server.ServerHooks;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /// Checks the guarantees made to applications that embed the server (decision 46).
@@ -18,11 +22,16 @@ class PublicApiTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages(API);
 
+  /// Only `kvorum-embedded` uses these types, and it hides them from applications (decision 52).
+  private static final Predicate<JavaClass> EXTENSION_API =
+      belongToAnyOf(ServerAdmin.class, ServerHooks.class);
+
   @Test
   void publicSignatures_compiled_useOnlyTheApiAndTheJdk() {
     assertThat(
             CLASSES.stream()
                 .filter(PublicApiTest::isApi)
+                .filter(type -> !EXTENSION_API.test(type))
                 .flatMap(type -> type.getMembers().stream())
                 .filter(member -> member.getModifiers().contains(PUBLIC))
                 .flatMap(member -> member.getAllInvolvedRawTypes().stream()))

@@ -1,9 +1,12 @@
 package io.kvorum.server;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -22,6 +25,10 @@ class ArchitectureTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("io.kvorum.server");
 
+  /// These types are public for `kvorum-embedded`, not for other packages (decision 52).
+  private static final DescribedPredicate<JavaClass> EXTENSION_API =
+      belongToAnyOf(ServerAdmin.class, ServerHooks.class);
+
   @Test
   void packages_compiled_formNoCycle() {
     slices().matching("io.kvorum.server.(*)..").should().beFreeOfCycles().check(CLASSES);
@@ -33,6 +40,7 @@ class ArchitectureTest {
         CLASSES.stream()
             .filter(JavaClass::isTopLevelClass)
             .filter(type -> !type.getSimpleName().equals("package-info"))
+            .filter(not(EXTENSION_API))
             .toList();
 
     assertThat(types)
@@ -56,6 +64,7 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideOutsideOfPackages("io.kvorum.server.net..", "io.kvorum.server.tls..")
+        .and(not(EXTENSION_API))
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.netty..")

@@ -51,7 +51,7 @@ class MemberLifecycleIT {
   }
 
   private Member start(Lifecycle lifecycle) throws StartupException {
-    return Member.start(member.config(List.of(member)), lifecycle);
+    return Member.start(member.config(List.of(member)), ServerHooks.NONE, lifecycle);
   }
 
   /// The process's threads and the number of event loops with native handles.

@@ -487,7 +487,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Closes the store as if it had crashed. Unflushed changes are lost and will be replayed.
-  void closeWithoutFlush() {
+  public void closeWithoutFlush() {
     if (closed) {
       return;
     }

@@ -16,6 +16,7 @@ import io.kvorum.server.tls.Tls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.channel.unix.UnixChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /// Listens for client connections. Each socket serves gRPC, HTTP/1.1 and plain HTTP/2. gRPC's
 /// health and reflection services are added automatically.
@@ -47,24 +49,25 @@ public final class ClientPort implements AutoCloseable {
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<Server> servers = new ArrayList<>();
 
-  private ClientPort(PortLimits limits, NettyEventLoops loops, Optional<Tls> tls) {
+  private ClientPort(PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, Consumer<Channel> hook) {
     this.limits = limits;
     this.loops = loops;
     this.tls = tls;
     this.budget = new ClientBudget(limits.memoryBytes(), limits.maxConnections());
-    this.admitter = new ConnectionAdmitter(budget, limits.prefaceTimeout());
+    this.admitter = new ConnectionAdmitter(budget, limits.prefaceTimeout(), hook);
   }
 
   /// Binds all listeners, or none if any of them fails. Two listeners that differ only in their use
   /// of TLS share a socket.
   ///
   /// @param tls the TLS configuration; required if any listener has a TLS URL
+  /// @param hook called on the event loop for each accepted connection, before any data flows
   /// @throws IOException if an address cannot be bound, in which case those already bound are
   ///   closed
   public static ClientPort open(
-      PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenerSpec> listeners)
+      PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenerSpec> listeners, Consumer<Channel> hook)
       throws IOException {
-    ClientPort port = new ClientPort(limits, loops, tls);
+    ClientPort port = new ClientPort(limits, loops, tls, hook);
     try {
       for (ListenerSpec listener : listeners) {
         boolean isShared = listeners.stream().anyMatch(listener::sharesSocketWith);
@@ -218,6 +221,29 @@ public final class ClientPort implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     servers.forEach(Server::shutdownNow);
+  }
+
+  /// Resets all connections without notifying clients or draining their requests, and stops
+  /// listening. The port must still be closed. Must not be called on an event loop.
+  public void abort() {
+    admitter.abort();
+    admitter
+        .openChannels()
+        .newCloseFuture()
+        .awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    servers.forEach(Server::shutdownNow);
+  }
+
+  /// Closes a client connection with a TCP reset, discarding any unsent data. Thread-safe.
+  public static void reset(Channel channel) {
+    if (!channel.eventLoop().inEventLoop()) {
+      channel.eventLoop().execute(() -> reset(channel));
+    } else if (channel.isOpen()) {
+      if (channel.config() instanceof SocketChannelConfig tcp) {
+        tcp.setSoLinger(0);
+      }
+      LingeringCloseHandler.closeNow(channel);
+    }
   }
 
   /// Blocks until no request has been in flight for a quiet period, or the grace period expires.

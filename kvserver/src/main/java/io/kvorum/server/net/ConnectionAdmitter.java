@@ -21,6 +21,7 @@ import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /// Admits new connections. Each gets a share of its event loop, a deadline for its first request,
 /// and an account in the [ClientBudget], which is charged for its buffers and can evict it.
@@ -31,9 +32,11 @@ final class ConnectionAdmitter {
 
   private final ClientBudget budget;
   private final Duration prefaceTimeout;
+  private final Consumer<Channel> hook;
   private final ChannelGroup openChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final Map<EventLoop, ReadScheduler> schedulers = new ConcurrentHashMap<>();
   private final Object lock = new Object();
+  private volatile boolean isAborted;
 
   /// Connections that have not yet sent valid data.
   @GuardedBy("lock")
@@ -45,9 +48,10 @@ final class ConnectionAdmitter {
 
   private record PendingState(String address, Future<?> deadline) {}
 
-  ConnectionAdmitter(ClientBudget budget, Duration prefaceTimeout) {
+  ConnectionAdmitter(ClientBudget budget, Duration prefaceTimeout, Consumer<Channel> hook) {
     this.budget = budget;
     this.prefaceTimeout = prefaceTimeout;
+    this.hook = hook;
   }
 
   /// Returns the account of an admitted connection.
@@ -83,7 +87,17 @@ final class ConnectionAdmitter {
               clearPending(channel);
               account.close();
             });
+    hook.accept(channel);
     evicted.ifPresent(LingeringCloseHandler::closeNow);
+    if (isAborted) {
+      loop.execute(() -> ClientPort.reset(channel));
+    }
+  }
+
+  /// Resets all open connections, and any that are admitted later.
+  void abort() {
+    isAborted = true;
+    openChannels.forEach(ClientPort::reset);
   }
 
   private Optional<Channel> addPending(Channel channel, PendingState state) {

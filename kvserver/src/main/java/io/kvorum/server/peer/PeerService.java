@@ -77,6 +77,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   public PeerService(
       PeerIdentity self,
       PeerTlsProvider tls,
+      PeerTransport.ChannelHook hook,
       RaftNode raft,
       ShutdownListener shutdownListener,
       PeerListener metrics,
@@ -93,6 +94,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
             self,
             PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(Runtime.getRuntime().maxMemory())),
             tls,
+            hook,
             new TransportListener(),
             new Random(nanoClock.getAsLong())); // reconnect jitter
   }

@@ -97,7 +97,7 @@ class GatewayCallIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(new ListenerSpec(url, calls, new Gateway(calls, () -> false))));
+            List.of(new ListenerSpec(url, calls, new Gateway(calls, () -> false))), _ -> {});
   }
 
   @AfterEach

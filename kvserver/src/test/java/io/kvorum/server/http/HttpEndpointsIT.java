@@ -119,7 +119,7 @@ class HttpEndpointsIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(listenerSpec(endpoints), listenerSpec(HttpEndpoints.forMetricsUrl(endpoints))));
+            List.of(listenerSpec(endpoints), listenerSpec(HttpEndpoints.forMetricsUrl(endpoints))), _ -> {});
   }
 
   private static ListenerSpec listenerSpec(HttpExchange.Handler handler) {

@@ -74,7 +74,7 @@ final class TestPort implements AutoCloseable {
             List.of(),
             List.of(),
             UnaryOperator.identity());
-    port = ClientPort.open(limits, loops, tls, List.of(new ListenerSpec(url, calls, http)));
+    port = ClientPort.open(limits, loops, tls, List.of(new ListenerSpec(url, calls, http)), _ -> {});
   }
 
   void setServing(boolean isServing) {

@@ -16,6 +16,7 @@ import io.kvorum.raft.peer.PeerLimits;
 import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -96,7 +97,7 @@ class PeerTlsIT {
       this.identity = new PeerIdentity(7, self, new UUID(self.value(), 1), 1);
       PeerTls tls = PeerTls.start(config, started::add);
       this.transport =
-          PeerTransport.start(identity, PeerLimits.defaults(0), tls, this, new Random(1));
+          PeerTransport.start(identity, PeerLimits.defaults(0), tls, ChannelHook.NONE, this, new Random(1));
       opened.push(tls);
       opened.push(transport);
     }

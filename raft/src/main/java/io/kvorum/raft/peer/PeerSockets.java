@@ -2,6 +2,7 @@ package io.kvorum.raft.peer;
 
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.peer.PeerAddress.Security;
+import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -52,12 +53,14 @@ final class PeerSockets {
   private final EventLoop loop;
   private final PeerLimits limits;
   private final PeerTlsProvider tlsProvider;
+  private final ChannelHook hook;
   private final RejectionLog rejections = new RejectionLog();
 
-  PeerSockets(EventLoop loop, PeerLimits limits, PeerTlsProvider tlsProvider) {
+  PeerSockets(EventLoop loop, PeerLimits limits, PeerTlsProvider tlsProvider, ChannelHook hook) {
     this.loop = loop;
     this.limits = limits;
     this.tlsProvider = tlsProvider;
+    this.hook = hook;
   }
 
   EventLoop loop() {
@@ -176,7 +179,7 @@ final class PeerSockets {
     return Math.toIntExact(limits.tcpUserTimeout().toMillis());
   }
 
-  private static ChannelInitializer<Channel> initializer(
+  private ChannelInitializer<Channel> initializer(
       Security security, Consumer<Channel> tlsInitializer, Consumer<Channel> handlers) {
     return new ChannelInitializer<>() {
       @Override
@@ -184,6 +187,7 @@ final class PeerSockets {
         channel.attr(SECURITY).set(security);
         tlsInitializer.accept(channel);
         handlers.accept(channel);
+        hook.onChannel(channel);
       }
     };
   }

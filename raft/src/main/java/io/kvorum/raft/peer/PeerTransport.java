@@ -1,6 +1,7 @@
 package io.kvorum.raft.peer;
 
 import io.kvorum.raft.snapshot.SnapshotConnector;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -24,6 +25,16 @@ public final class PeerTransport implements AutoCloseable {
   private final SnapshotDialer snapshots;
   private @Nullable PeerServer server; // null until listen()
 
+  /// Customizes the transport's connections.
+  @FunctionalInterface
+  public interface ChannelHook {
+    ChannelHook NONE = channel -> {};
+
+    /// Called on the event loop for each inbound and outbound connection, after the transport has
+    /// added its handlers and before any data flows.
+    void onChannel(Channel channel);
+  }
+
   private PeerTransport(EventLoopGroup group, PeerLinks links) {
     this.group = group;
     this.links = links;
@@ -43,13 +54,14 @@ public final class PeerTransport implements AutoCloseable {
       PeerIdentity self,
       PeerLimits limits,
       PeerTlsProvider tlsProvider,
+      ChannelHook hook,
       PeerListener listener,
       RandomGenerator random) {
     IoHandlerFactory handlers =
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     EventLoopGroup group =
         new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("peer", true), handlers);
-    PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider);
+    PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider, hook);
     return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
   }
 

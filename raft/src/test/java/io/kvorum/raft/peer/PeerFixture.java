@@ -7,6 +7,7 @@ import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -108,7 +109,7 @@ final class PeerFixture {
   }
 
   PeerSockets sockets(PeerLimits limits) {
-    return new PeerSockets(group.next(), limits, PeerTlsProvider.NONE);
+    return new PeerSockets(group.next(), limits, PeerTlsProvider.NONE, ChannelHook.NONE);
   }
 
   static SnapshotDialer snapshots(PeerLinks links) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.node.RaftNodeOptions;
+import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,7 +50,7 @@ class PeerTransportIT {
   private PeerTransport start(
       PeerIdentity self, PeerLimits limits, RecordingPeerListener recorder) {
     PeerTransport transport =
-        PeerTransport.start(self, limits, PeerTlsProvider.NONE, recorder, new Random(1));
+        PeerTransport.start(self, limits, PeerTlsProvider.NONE, ChannelHook.NONE, recorder, new Random(1));
     opened.push(transport);
     return transport;
   }

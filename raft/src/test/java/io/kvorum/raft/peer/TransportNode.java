@@ -5,6 +5,7 @@ import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerAddress.Security;
+import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,7 +34,7 @@ final class TransportNode implements AutoCloseable {
 
   TransportNode(PeerIdentity self, PeerLimits limits, PeerTlsProvider tlsProvider) {
     this.self = self;
-    this.transport = PeerTransport.start(self, limits, tlsProvider, events, new Random(1));
+    this.transport = PeerTransport.start(self, limits, tlsProvider, ChannelHook.NONE, events, new Random(1));
   }
 
   /// @param files the directory in which known peers are stored

@@ -88,6 +88,12 @@ public final class LeadershipTransferManager {
     return transfer.outcome();
   }
 
+  /// Asks the leader to transfer leadership to this member (raft-L6). The request can be dropped
+  /// without notice, and it is safe to repeat.
+  public void requestLeadership() {
+    var unused = raft.transferLeadership(lastToken.decrementAndGet(), self);
+  }
+
   /// Completes the transfers whose target is now the leader. Called on the `raft` thread on every
   /// status change.
   public void onStatusChange(RaftStatus status) {

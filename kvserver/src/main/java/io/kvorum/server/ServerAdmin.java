@@ -1,0 +1,122 @@
+package io.kvorum.server;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.replica.state.ClusterState;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// In-process access to a member for `kvorum-embedded`, which bypasses the client port and
+/// authentication (decision 52). A standalone server never uses it.
+///
+/// Every future completes within about the [request timeout][KvorumServer#requestTimeout], on one
+/// of the member's threads, so dependent actions must not block. Thread-safe.
+public final class ServerAdmin {
+  /// A constant, because the proposal tracker keeps state for each executor that it sees.
+  private static final Executor DIRECT = Runnable::run;
+
+  private final Replica replica;
+  private final ClusterServices cluster;
+  private final Runnable crash;
+
+  /// A request failed because the member has no quorum, is overloaded, or has stopped.
+  public static final class UnavailableException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    UnavailableException(String message) {
+      super(message);
+    }
+  }
+
+  ServerAdmin(Replica replica, ClusterServices cluster, Runnable crash) {
+    this.replica = replica;
+    this.cluster = cluster;
+    this.crash = crash;
+  }
+
+  /// Returns this member's ID, role, term, and leader.
+  public RaftStatus status() {
+    return replica.raft().status();
+  }
+
+  /// Returns the members and alarms that this member has applied.
+  public ClusterState clusterState() {
+    return replica.clusterState();
+  }
+
+  /// Returns the store, which must only be read. Once the member has stopped, reads throw
+  /// [IllegalStateException].
+  public MvccStore store() {
+    return replica.storage().store();
+  }
+
+  /// Proposes a command with the member's own authority, and completes once this member has applied
+  /// it. The command must be well formed: it skips the gRPC services' validation, including the
+  /// quorum checks for membership changes.
+  ///
+  /// The future fails with [UnavailableException], in which case the command may still take effect.
+  public CompletableFuture<ApplyResult> propose(LogCommand.Builder command) {
+    CompletableFuture<ApplyResult> result = new CompletableFuture<>();
+    replica
+        .proposals()
+        .submit(
+            Principal.MEMBER,
+            command,
+            DIRECT,
+            new ProposalTracker.Callback() {
+              @Override
+              public void onApplied(ApplyResult applied) {
+                result.complete(applied);
+              }
+
+              @Override
+              public void onFailed(ProposalFailure failure) {
+                result.completeExceptionally(new UnavailableException(failure.description()));
+              }
+            });
+    return result;
+  }
+
+  /// Completes once this member has applied everything that was committed before this call, which
+  /// also proves that a quorum follows its leader. The future fails with [UnavailableException].
+  public CompletableFuture<Void> readBarrier() {
+    CompletableFuture<Void> ready = new CompletableFuture<>();
+    replica
+        .reads()
+        .whenReady(
+            DIRECT,
+            new LinearizableReads.Callback() {
+              @Override
+              public void onReadReady() {
+                ready.complete(null);
+              }
+
+              @Override
+              public void onFailure(ReadFailure failure) {
+                ready.completeExceptionally(new UnavailableException("read failed: " + failure));
+              }
+            });
+    return ready;
+  }
+
+  /// Asks the leader to transfer leadership to this member. The request can be dropped without
+  /// notice, and it is safe to repeat.
+  public void requestLeadership() {
+    cluster.leadershipTransferManager().requestLeadership();
+  }
+
+  /// Stops the member as if its process had been killed: resets its client connections, keeps
+  /// in-flight requests from getting a response, and neither transfers leadership nor flushes the
+  /// store. In all other respects, this method behaves like [KvorumServer#close], and only the first
+  /// call to either has an effect.
+  public void crash() {
+    crash.run();
+  }
+}
