@@ -72,13 +72,17 @@ public interface Kvorum extends AutoCloseable {
   SSLContext sslContext();
 
   /// Prepares a temporary cluster for the next test. Ends all faults, starts the stopped members,
-  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its initial
-  /// settings. The revision keeps increasing.
+  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its
+  /// initial settings. The revision keeps increasing.
   void reset();
 
   /// Fault: applies the next write that any member receives, but fails the call with `UNAVAILABLE`
-  /// instead of responding, so that the client cannot know the outcome. Closing the fault disarms it
-  /// if no write has arrived.
+  /// instead of responding, so that the client cannot know the outcome. Closing the fault disarms
+  /// it if no write has arrived.
+  ///
+  /// A write is a call that can change keys or leases: a put, a delete, a transaction that contains
+  /// either, a lease grant or revocation, or a lock or election update. A write that fails by
+  /// itself does not count. Each fault affects one call, so a client's retry succeeds.
   Fault loseNextResponse();
 
   /// Fault: expires a lease now, and returns once its keys have been deleted.
@@ -119,32 +123,33 @@ public interface Kvorum extends AutoCloseable {
     /// [joins][#join] a cluster uses the password to authenticate instead.
     Builder rootPassword(String password);
 
-    /// Starts a durable member that keeps its data in `directory`. If the directory already contains
-    /// a member's data, that member resumes.
+    /// Starts a durable member that keeps its data in `directory`. If the directory already
+    /// contains a member's data, that member resumes.
     Builder dataDirectory(Path directory);
 
     /// Sets the member's name, which must be unique in its cluster and appears in its thread names.
     /// The members of a larger temporary cluster add a number to it. Default: `kvorum`.
     Builder name(String name);
 
-    /// Sets the URL at which clients reach a single member, and which it listens on. Default: a free
-    /// loopback port.
+    /// Sets the URL at which clients reach a single member, and which it listens on. Default: a
+    /// free loopback port.
     Builder clientUrl(URI url);
 
     /// Sets the URL at which other members reach a durable member, and which it listens on. The
     /// cluster records it, so it must not change across restarts. Default: `localhost:2380`.
     Builder peerUrl(URI url);
 
-    /// Makes a new durable member join the cluster that serves clients at `endpoints`, whose members
-    /// can be embedded or standalone. Has no effect if the data directory is already initialized.
+    /// Makes a new durable member join the cluster that serves clients at `endpoints`, whose
+    /// members can be embedded or standalone. Has no effect if the data directory is already
+    /// initialized.
     Builder join(URI... endpoints);
 
     /// Automatically compacts history that is older than `retention`. Default: never.
     Builder historyRetention(Duration retention);
 
     /// Sets the listener that is called when a member has stopped because of a disk error, an
-    /// internal error, or its removal from the cluster. It runs on a thread of its own, and may call
-    /// [Kvorum#close]. By default, the failure is only logged.
+    /// internal error, or its removal from the cluster. It runs on a thread of its own, and may
+    /// call [Kvorum#close]. By default, the failure is only logged.
     Builder onFailure(Consumer<Throwable> listener);
 
     /// Starts the members, and returns once all of them are serving clients. If this method throws,

@@ -17,8 +17,8 @@ public interface Member {
   /// Returns whether the member has been started, and has not stopped or failed since.
   boolean isRunning();
 
-  /// Returns the member's most recent log lines at `INFO` and above, oldest first, regardless of the
-  /// logging configuration. [Kvorum#reset] clears them.
+  /// Returns the member's most recent log lines at `INFO` and above, oldest first, regardless of
+  /// the logging configuration. [Kvorum#reset] clears them.
   List<String> recentLogs();
 
   /// Transfers leadership to this member, and returns once it is the leader.
@@ -34,26 +34,32 @@ public interface Member {
   /// the next start recovers from the Raft log. Has no effect on a stopped member.
   void crash();
 
-  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once it
-  /// is serving clients, or immediately if too few members are running to form a quorum.
+  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once
+  /// it is serving clients, or immediately if too few members are running to form a quorum.
   void restart();
 
   /// Fault: stops the member and deletes its data, as if its disk had been lost. On [#restart], it
   /// rejoins with a new member ID; the only member of a cluster starts over with an empty store.
   void wipe();
 
-  /// Fault: cuts the member off from the other members. Clients can still connect to it.
+  /// Fault: cuts the member off from the other members. Clients can still connect to it. Peer
+  /// traffic is silently lost in both directions, so the members notice only through timeouts.
   ///
   /// @throws IllegalStateException if the cluster has only one member
   Fault isolate();
 
   /// Fault: holds back all traffic between clients and the member without closing any connection,
-  /// so that calls hang. The traffic is delivered when the fault is closed.
+  /// so that calls hang. The traffic is delivered when the fault is closed, whereas [Kvorum#reset]
+  /// discards it and resets the connections. The member's own timeouts still apply: it closes a new
+  /// connection if no request gets through within 10 seconds.
   Fault blockClients();
 
-  /// Fault: delays all traffic from the member to its clients by `delay`.
+  /// Fault: delays all traffic from the member to its clients by `delay`, preserving its order. If
+  /// delays overlap, the longest one applies.
+  ///
+  /// @throws IllegalArgumentException if `delay` is negative
   Fault delayClients(Duration delay);
 
-  /// Fault: resets all open client connections. Clients can reconnect immediately.
+  /// Fault: closes all open client connections with a TCP reset. Clients can reconnect immediately.
   void resetConnections();
 }

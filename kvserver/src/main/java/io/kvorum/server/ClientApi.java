@@ -84,7 +84,10 @@ final class ClientApi {
   /// @param tracing present if tracing is enabled
   /// @throws StartupException if the token signing keys are unusable
   ListenerSpec.GrpcServices bind(
-      WatchHub watches, Runnable defragmentation, Optional<TracingInterceptor> tracing, ServerHooks hooks)
+      WatchHub watches,
+      Runnable defragmentation,
+      Optional<TracingInterceptor> tracing,
+      ServerHooks hooks)
       throws StartupException {
     MemberConfig.Requests requests = config.requests();
     TokenProvider tokens = tokenProvider();

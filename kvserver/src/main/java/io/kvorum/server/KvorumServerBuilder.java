@@ -137,7 +137,8 @@ public final class KvorumServerBuilder {
   public KvorumServer start() throws StartupException {
     try (PortReservations ports = new PortReservations()) {
       MemberConfig config = new ConfigResolver(this).resolve(ports::assignPort);
-      return new KvorumServer(config, Member.start(config, hooks, failureListener, removalListener));
+      return new KvorumServer(
+          config, Member.start(config, hooks, failureListener, removalListener));
     } catch (UncheckedIOException e) {
       throw new StartupException(e);
     }

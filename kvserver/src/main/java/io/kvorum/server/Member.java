@@ -70,7 +70,8 @@ final class Member implements AutoCloseable {
   ///
   /// @param lifecycle each component is registered with it as soon as the component holds threads,
   ///   files or native memory
-  static Member start(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle) throws StartupException {
+  static Member start(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle)
+      throws StartupException {
     log.atInfo()
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.identity().dataDirectory())
@@ -101,7 +102,8 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private Member(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle) throws StartupException {
+  private Member(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle)
+      throws StartupException {
     this.config = config;
     this.lifecycle = lifecycle;
     this.metrics = new ServerMetrics(config.observability(), CLOCK);

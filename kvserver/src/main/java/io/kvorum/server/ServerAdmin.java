@@ -114,8 +114,8 @@ public final class ServerAdmin {
 
   /// Stops the member as if its process had been killed: resets its client connections, keeps
   /// in-flight requests from getting a response, and neither transfers leadership nor flushes the
-  /// store. In all other respects, this method behaves like [KvorumServer#close], and only the first
-  /// call to either has an effect.
+  /// store. In all other respects, this method behaves like [KvorumServer#close], and only the
+  /// first call to either has an effect.
   public void crash() {
     crash.run();
   }

@@ -139,7 +139,8 @@ class ForceNewClusterRecoveryIT {
     List<Integer> exitCodes = new ArrayList<>();
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
-    try (Member _ = Member.start(config, ServerHooks.NONE, _ -> exitCodes.add(1), () -> exitCodes.add(0))) {
+    try (Member _ =
+        Member.start(config, ServerHooks.NONE, _ -> exitCodes.add(1), () -> exitCodes.add(0))) {
       assertThat(
               KVGrpc.newBlockingStub(channel)
                   .range(RangeRequest.newBuilder().setKey(KEY).build())

@@ -49,7 +49,8 @@ public final class ClientPort implements AutoCloseable {
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<Server> servers = new ArrayList<>();
 
-  private ClientPort(PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, Consumer<Channel> hook) {
+  private ClientPort(
+      PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, Consumer<Channel> hook) {
     this.limits = limits;
     this.loops = loops;
     this.tls = tls;
@@ -65,7 +66,11 @@ public final class ClientPort implements AutoCloseable {
   /// @throws IOException if an address cannot be bound, in which case those already bound are
   ///   closed
   public static ClientPort open(
-      PortLimits limits, NettyEventLoops loops, Optional<Tls> tls, List<ListenerSpec> listeners, Consumer<Channel> hook)
+      PortLimits limits,
+      NettyEventLoops loops,
+      Optional<Tls> tls,
+      List<ListenerSpec> listeners,
+      Consumer<Channel> hook)
       throws IOException {
     ClientPort port = new ClientPort(limits, loops, tls, hook);
     try {

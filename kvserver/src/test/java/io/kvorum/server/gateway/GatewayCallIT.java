@@ -97,7 +97,8 @@ class GatewayCallIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(new ListenerSpec(url, calls, new Gateway(calls, () -> false))), _ -> {});
+            List.of(new ListenerSpec(url, calls, new Gateway(calls, () -> false))),
+            _ -> {});
   }
 
   @AfterEach

@@ -119,7 +119,8 @@ class HttpEndpointsIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(listenerSpec(endpoints), listenerSpec(HttpEndpoints.forMetricsUrl(endpoints))), _ -> {});
+            List.of(listenerSpec(endpoints), listenerSpec(HttpEndpoints.forMetricsUrl(endpoints))),
+            _ -> {});
   }
 
   private static ListenerSpec listenerSpec(HttpExchange.Handler handler) {

@@ -112,7 +112,8 @@ class ClientPortLifecycleIT {
                       TestPort.LIMITS,
                       first.loops(),
                       Optional.empty(),
-                      List.of(new ListenerSpec(url, ListenerSpec.GrpcServices.none(), OK)), _ -> {}))
+                      List.of(new ListenerSpec(url, ListenerSpec.GrpcServices.none(), OK)),
+                      _ -> {}))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("cannot listen on " + url)
           .hasMessageContaining("Address already in use");

@@ -74,7 +74,8 @@ final class TestPort implements AutoCloseable {
             List.of(),
             List.of(),
             UnaryOperator.identity());
-    port = ClientPort.open(limits, loops, tls, List.of(new ListenerSpec(url, calls, http)), _ -> {});
+    port =
+        ClientPort.open(limits, loops, tls, List.of(new ListenerSpec(url, calls, http)), _ -> {});
   }
 
   void setServing(boolean isServing) {

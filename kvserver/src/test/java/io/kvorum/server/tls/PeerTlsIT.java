@@ -97,7 +97,8 @@ class PeerTlsIT {
       this.identity = new PeerIdentity(7, self, new UUID(self.value(), 1), 1);
       PeerTls tls = PeerTls.start(config, started::add);
       this.transport =
-          PeerTransport.start(identity, PeerLimits.defaults(0), tls, ChannelHook.NONE, this, new Random(1));
+          PeerTransport.start(
+              identity, PeerLimits.defaults(0), tls, ChannelHook.NONE, this, new Random(1));
       opened.push(tls);
       opened.push(transport);
     }

@@ -111,7 +111,8 @@ final class WatchTestMember implements AutoCloseable {
                         List.of(),
                         List.of(new StreamResetTracer()),
                         UnaryOperator.identity()),
-                    exchange -> exchange.send(SimpleHttpResponse.text(404, "")))), _ -> {});
+                    exchange -> exchange.send(SimpleHttpResponse.text(404, "")))),
+            _ -> {});
   }
 
   ManagedChannel connect() {

@@ -50,7 +50,8 @@ class PeerTransportIT {
   private PeerTransport start(
       PeerIdentity self, PeerLimits limits, RecordingPeerListener recorder) {
     PeerTransport transport =
-        PeerTransport.start(self, limits, PeerTlsProvider.NONE, ChannelHook.NONE, recorder, new Random(1));
+        PeerTransport.start(
+            self, limits, PeerTlsProvider.NONE, ChannelHook.NONE, recorder, new Random(1));
     opened.push(transport);
     return transport;
   }

@@ -34,7 +34,8 @@ final class TransportNode implements AutoCloseable {
 
   TransportNode(PeerIdentity self, PeerLimits limits, PeerTlsProvider tlsProvider) {
     this.self = self;
-    this.transport = PeerTransport.start(self, limits, tlsProvider, ChannelHook.NONE, events, new Random(1));
+    this.transport =
+        PeerTransport.start(self, limits, tlsProvider, ChannelHook.NONE, events, new Random(1));
   }
 
   /// @param files the directory in which known peers are stored
