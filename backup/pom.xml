@@ -12,6 +12,10 @@
   <name>Kvorum :: backup</name>
 
   <dependencies>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-invariant</artifactId>
+    </dependency>
     <!-- The exclusions keep gRPC and Netty off this module's class path. -->
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.invariant.Threads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -94,7 +95,7 @@ public final class BackupFile implements AutoCloseable {
         },
         bytes < ASYNC_DIGEST_THRESHOLD_BYTES
             ? Runnable::run
-            : task -> Thread.ofPlatform().name("check-digest").daemon().start(task));
+            : Threads.threadPerTask("check-digest"));
   }
 
   private static void join(CompletableFuture<Void> digest) throws IOException {

@@ -1,5 +1,6 @@
 package io.kvorum.backup;
 
+import io.kvorum.invariant.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ final class ChangeStream implements AutoCloseable {
   private final BoltCursor rows;
   private final RevisionSequenceValidator validator;
   private final ExecutorService decoder =
-      Executors.newSingleThreadExecutor(Thread.ofPlatform().name("decode-backup").factory());
+      Executors.newSingleThreadExecutor(Threads.factory("decode-backup"));
   private CompletableFuture<List<StoredChange>> prefetched;
 
   ChangeStream(BackupFile file) throws CorruptBackupException {

@@ -14,11 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// All calls go to a single endpoint, initially the first. If a call fails because of that member,
 /// the client fails over to the next endpoint for this and all later calls.
 public final class Client implements AutoCloseable {
-  private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
-
+  private final ClientThreads threads;
   private final Executor executor;
   private final EndpointPool endpointPool;
   private final Kv kv;
@@ -38,16 +33,18 @@ public final class Client implements AutoCloseable {
   private final Members members;
   private final Maintenance maintenance;
 
-  private Client(Builder builder) {
+  private Client(Builder builder, ClientThreads threads) {
+    this.threads = threads;
     Executor customExecutor = builder.executor;
-    executor = customExecutor == null ? newDefaultExecutor() : customExecutor;
-    ScheduledExecutorService timer = newScheduler();
+    executor = customExecutor == null ? threads.pool() : customExecutor;
+    ScheduledExecutorService timer = threads.timer();
+    Consumer<NettyChannelBuilder> defaultEventLoops = threads::configure;
     endpointPool =
         new EndpointPool(
             builder.endpoints,
             builder.tlsOptions(),
             timer,
-            builder.eventLoops,
+            defaultEventLoops.andThen(builder.eventLoops),
             channel ->
                 channel
                     .executor(executor)
@@ -98,35 +95,6 @@ public final class Client implements AutoCloseable {
         (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
   }
 
-  // Idle threads time out, so tasks are never rejected and the pool needs no shutdown.
-
-  private static Executor newDefaultExecutor() {
-    return new ThreadPoolExecutor(
-        0,
-        Integer.MAX_VALUE,
-        THREAD_KEEP_ALIVE_SECONDS,
-        TimeUnit.SECONDS,
-        new SynchronousQueue<>(),
-        daemonThreadFactory("kvorum-client"));
-  }
-
-  private static ScheduledExecutorService newScheduler() {
-    ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(1, daemonThreadFactory("kvorum-client-timer"));
-    timer.setKeepAliveTime(THREAD_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
-    timer.allowCoreThreadTimeOut(true);
-    timer.setRemoveOnCancelPolicy(true);
-    return timer;
-  }
-
-  private static ThreadFactory daemonThreadFactory(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
-  }
-
   public Kv kv() {
     return kv;
   }
@@ -166,6 +134,7 @@ public final class Client implements AutoCloseable {
     watch.close();
     lease.close();
     endpointPool.close();
+    threads.close();
   }
 
   /// Configures and builds a client.
@@ -197,6 +166,7 @@ public final class Client implements AutoCloseable {
     private RetryPolicy retryPolicy = RetryPolicy.DEFAULT;
     private int maxResponseBytes = 64 << 20;
     private @Nullable Executor executor;
+    private @Nullable ThreadFactory threadFactory;
     private final List<ClientInterceptor> interceptors = new ArrayList<>();
     private Consumer<NettyChannelBuilder> eventLoops = channel -> {};
     private @Nullable Path caFile;
@@ -237,6 +207,15 @@ public final class Client implements AutoCloseable {
     /// must not reject tasks while the client is open.
     public Builder executor(Executor callbackExecutor) {
       executor = callbackExecutor;
+      return this;
+    }
+
+    /// Makes the client create all its threads with `factory`, including an event loop of its own,
+    /// instead of sharing gRPC's threads with the rest of the process. They exit shortly after the
+    /// client is closed. [#executor] and [#eventLoops] take precedence, and Unix domain sockets
+    /// still use shared threads.
+    public Builder threadFactory(ThreadFactory factory) {
+      threadFactory = factory;
       return this;
     }
 
@@ -323,7 +302,14 @@ public final class Client implements AutoCloseable {
     /// @throws IllegalArgumentException if an endpoint is malformed or a certificate file is
     ///   invalid; the message identifies which
     public Client build() {
-      return new Client(this);
+      ClientThreads threads =
+          threadFactory == null ? ClientThreads.defaults() : ClientThreads.from(threadFactory);
+      try {
+        return new Client(this, threads);
+      } catch (RuntimeException e) {
+        threads.close();
+        throw e;
+      }
     }
   }
 }

@@ -15,9 +15,9 @@ import java.util.List;
 /// }
 /// ```
 ///
-/// The server runs on its own threads, which keep the JVM alive until it is [closed][#close]. It
-/// never exits the process, installs shutdown hooks, or changes system properties. It logs through
-/// SLF4J. Several servers can run in one JVM, as members of the same cluster or of different ones.
+/// The server runs on daemon threads, so it does not keep the JVM alive. It never exits the
+/// process, installs shutdown hooks, or changes system properties. It logs through SLF4J. Several
+/// servers can run in one JVM, as members of the same cluster or of different ones.
 ///
 /// Instances are thread-safe.
 public final class KvorumServer implements AutoCloseable {

@@ -550,8 +550,8 @@ public final class KvorumServerBuilder {
         RequestSizes.MAX_REQUEST_BYTES);
     check(
         bytes <= max,
-        "--max-request-bytes must be at most %d with a heap of %d bytes (set to %d); set"
-            + " KVORUM_JAVA_OPTS=-Xmx... for a larger heap",
+        "--max-request-bytes must be at most %d with a heap of %d bytes (set to %d); raise"
+            + " the JVM's -Xmx option (in KVORUM_JAVA_OPTS for the kvorum program)",
         max,
         heapBytes,
         bytes);
@@ -585,7 +585,8 @@ public final class KvorumServerBuilder {
   }
 
   /// Sets the native memory budget for RocksDB's block cache and memtables. Must be at least 16
-  /// MiB. Default: an eighth of the machine's memory, up to 256 MiB.
+  /// MiB. Default: an eighth of the machine's memory, up to 64 MiB per core. That cap is at least
+  /// 128 MiB and at most 512 MiB.
   @CanIgnoreReturnValue
   public KvorumServerBuilder storageMemoryBytes(long bytes) {
     storageMemoryBytes = checkMemory("kvorum-storage-memory-bytes", bytes);

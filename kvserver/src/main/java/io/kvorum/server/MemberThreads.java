@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.net.NettyEventLoops;
@@ -64,11 +65,7 @@ final class MemberThreads {
   }
 
   private ThreadFactory threadFactory(String name) {
-    return Thread.ofPlatform()
-        .name(name + "-", 0)
-        .daemon(true)
-        .uncaughtExceptionHandler(lifecycle)
-        .factory();
+    return Threads.withHandler(Threads.poolFactory(name), lifecycle);
   }
 
   /// The event loops for client connections.

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.invariant.Threads;
 import io.kvorum.mvcc.PurgeQueue.Task;
 import io.kvorum.mvcc.rocks.BlobGarbageCollector;
 import io.kvorum.mvcc.rocks.ColumnFamily;
@@ -51,8 +52,7 @@ final class DbMaintenance implements AutoCloseable {
   private final PurgeQueue purgeQueue;
   private final FailureLatch failureLatch;
   private final ScheduledExecutorService executor =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("state-files").daemon(true).factory());
+      Executors.newSingleThreadScheduledExecutor(Threads.factory("state-files"));
   private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
   private volatile long durableIndex;

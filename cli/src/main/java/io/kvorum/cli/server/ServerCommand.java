@@ -14,6 +14,7 @@ import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.StartupException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,13 @@ public final class ServerCommand {
   private ServerCommand() {}
 
   public static void main(String[] args) {
+    start(args);
+    // The server has only daemon threads. A signal, a fatal error, or its removal ends the process.
+    new Semaphore(0).acquireUninterruptibly();
+  }
+
+  /// Returns once the member is serving clients. Exits the process if it cannot start.
+  static void start(String[] args) {
     DnsCache.disable();
     switch (ServerFlags.parse(List.of(args), System.getenv(), ServerFlags::defaultHost)) {
       case CommandLine.Print(var out, var err, var status) -> {

@@ -29,7 +29,6 @@ public final class StartupTraining {
   private StartupTraining() {}
 
   public static void main(String[] args) throws Exception {
-    // Otherwise the members would keep running after a failure and hang the build.
     Thread.currentThread().setUncaughtExceptionHandler(FatalErrorHandler.forProcess());
     Path directory = Path.of(args[0]);
     MemberSpec first = MemberSpec.create(directory, "first");
@@ -37,7 +36,7 @@ public final class StartupTraining {
     List<String> flags = new ArrayList<>(first.flags("new", first.initialClusterEntry()));
     flags.add("--listen-client-urls=" + first.url() + "," + httpsUrl);
     flags.add("--auto-tls");
-    ServerCommand.main(flags.toArray(String[]::new));
+    ServerCommand.start(flags.toArray(String[]::new));
     var _ = ServerFlags.defaultHost(); // also called when a member is started without flags
     if (args.length > 1) {
       run(List.of(args).subList(1, args.length), first.url());

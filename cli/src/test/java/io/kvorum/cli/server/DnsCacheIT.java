@@ -51,7 +51,7 @@ class DnsCacheIT {
 
     public static void main(String[] flags) throws IOException {
       Thread.currentThread().setUncaughtExceptionHandler(FatalErrorHandler.forProcess());
-      ServerCommand.main(flags);
+      ServerCommand.start(flags);
 
       assertThatThrownBy(() -> InetAddress.getAllByName("peer"))
           .isInstanceOf(UnknownHostException.class);

@@ -67,7 +67,7 @@ class GcWatchdogIT {
     private Leak() {}
 
     public static void main(String[] flags) {
-      ServerCommand.main(flags);
+      ServerCommand.start(flags);
       Runtime heap = Runtime.getRuntime();
       Queue<Object> live = new ConcurrentLinkedQueue<>();
       do {

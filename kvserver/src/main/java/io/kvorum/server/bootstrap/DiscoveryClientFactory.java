@@ -1,6 +1,7 @@
 package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.Client;
+import io.kvorum.invariant.Threads;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
 
@@ -14,7 +15,8 @@ final class DiscoveryClientFactory {
   static Client create(Discovery.ClientConfig cluster) throws DiscoveryException {
     Client.Builder client =
         Client.builder(cluster.endpoints().toArray(String[]::new))
-            .callTimeout(cluster.requestTimeout());
+            .callTimeout(cluster.requestTimeout())
+            .threadFactory(Threads.poolFactory("discovery"));
     cluster.caFile().ifPresent(client::trustedCertificates);
     cluster
         .clientCertificate()

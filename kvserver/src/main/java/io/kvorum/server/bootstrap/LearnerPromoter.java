@@ -2,6 +2,7 @@ package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.Client;
 import io.kvorum.client.ClientException;
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import java.time.Duration;
@@ -26,11 +27,7 @@ final class LearnerPromoter implements AutoCloseable {
   ///
   /// @param isLearner whether this member is still a learner, according to its local state
   static LearnerPromoter start(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
-    return new LearnerPromoter(
-        Thread.ofPlatform()
-            .name("learner-promoter")
-            .daemon(true)
-            .start(() -> run(self, join, isLearner)));
+    return new LearnerPromoter(Threads.start("learner-promoter", () -> run(self, join, isLearner)));
   }
 
   private static void run(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {

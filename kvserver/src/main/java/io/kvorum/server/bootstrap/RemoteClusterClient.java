@@ -1,5 +1,6 @@
 package io.kvorum.server.bootstrap;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.MemberIds;
@@ -144,7 +145,7 @@ final class RemoteClusterClient {
       log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
       return Optional.empty();
     }
-    ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    ExecutorService executor = Executors.newThreadPerTaskExecutor(Threads.factory("peer-request"));
     CompletionService<Optional<T>> responses = new ExecutorCompletionService<>(executor);
     Iterator<String> remaining = urls.iterator();
     int inFlight = 0;

@@ -1,5 +1,6 @@
 package io.kvorum.server.bootstrap;
 
+import io.kvorum.invariant.Threads;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,8 +22,7 @@ public final class StartupProgressLogger implements AutoCloseable {
   ///
   /// @param description what the step is waiting for, as it should appear in the log
   public static StartupProgressLogger begin(String description) {
-    return new StartupProgressLogger(
-        Thread.ofVirtual().name("startup-wait").start(() -> report(description)));
+    return new StartupProgressLogger(Threads.start("startup-wait", () -> report(description)));
   }
 
   private static void report(String description) {

@@ -3,6 +3,9 @@ package io.kvorum.server.net;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.netty.util.concurrent.Promise;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -20,11 +23,37 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
   final TaskQueue livenessQueue = new TaskQueue();
   final TaskQueue writeQueue = new TaskQueue();
 
+  private final Promise<Boolean> termination;
   private long quantumEndNanos;
   private int queueIndex;
 
   ClientEventLoop(IoEventLoopGroup group, Executor executor, IoHandlerFactory ioHandlerFactory) {
-    super(group, executor, ioHandlerFactory);
+    this(group, executor, ioHandlerFactory, ImmediateEventExecutor.INSTANCE.newPromise());
+  }
+
+  private ClientEventLoop(
+      IoEventLoopGroup group,
+      Executor executor,
+      IoHandlerFactory ioHandlerFactory,
+      Promise<Boolean> termination) {
+    super(
+        group, (Executor) loop -> executor.execute(() -> run(loop, termination)), ioHandlerFactory);
+    this.termination = termination;
+  }
+
+  private static void run(Runnable loop, Promise<Boolean> termination) {
+    try {
+      loop.run();
+    } finally {
+      termination.trySuccess(true);
+    }
+  }
+
+  /// Returns a future that notifies its listeners on this loop's own thread. Netty's default starts
+  /// a global non-daemon thread for that, which keeps the JVM alive for another second.
+  @Override
+  public Future<?> terminationFuture() {
+    return termination;
   }
 
   /// One of this loop's task queues. Thread-safe.

@@ -1,6 +1,7 @@
 package io.kvorum.server.net;
 
 import io.kvorum.invariant.Invariant;
+import io.kvorum.invariant.Threads;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admission.FairExecutor;
 import io.netty.channel.EventLoopGroup;
@@ -14,7 +15,7 @@ import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -40,7 +41,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
       int count, IoHandlerFactory ioHandlerFactory, Class<? extends ServerChannel> channelType) {
     this.group =
         new MultiThreadIoEventLoopGroup(
-            count, new DefaultThreadFactory("client"), ioHandlerFactory) {
+            count, Threads.poolFactory("client", FastThreadLocalThread::new), ioHandlerFactory) {
           @Override
           protected IoEventLoop newChild(
               Executor executor, IoHandlerFactory handlerFactory, Object... args) {
@@ -48,7 +49,8 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
           }
         };
     this.handshakeThreads =
-        Executors.newFixedThreadPool(count, new DefaultThreadFactory("handshake", true));
+        Executors.newFixedThreadPool(
+            count, Threads.poolFactory("handshake", FastThreadLocalThread::new));
     this.handshakeExecutor = new FairExecutor(handshakeThreads, System::nanoTime);
     this.channelType = channelType;
     group.forEach(loop -> loops.add((ClientEventLoop) loop));

@@ -1,5 +1,6 @@
 package io.kvorum.server.net;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.Tls;
@@ -9,8 +10,8 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -25,7 +26,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.timeout.ReadTimeoutException;
 import io.netty.handler.timeout.ReadTimeoutHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -76,8 +77,10 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
       return Optional.empty();
     }
     EventLoopGroup loop =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("peer-http", true), NioIoHandler.newFactory());
+        new SingleThreadIoEventLoop(
+            null,
+            Threads.factory("peer-http", FastThreadLocalThread::new),
+            NioIoHandler.newFactory());
     boolean isTls = address.get().security() == PeerAddress.Security.TLS;
     boolean isConnected = false;
     try {

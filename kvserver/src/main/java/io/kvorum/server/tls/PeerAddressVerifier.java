@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /// Verifies an inbound connection's source address against its certificate's SANs, as etcd does.
@@ -22,19 +23,21 @@ import java.util.concurrent.RejectedExecutionException;
 /// DNS or IP SANs is accepted from any address.
 ///
 /// Inbound data is held until the handshake and this check complete. Confined to the connection's
-/// event loop. DNS lookups run on a dedicated thread, because they can block indefinitely.
+/// event loop. DNS lookups run on a separate executor, because they can block indefinitely.
 final class PeerAddressVerifier extends ChannelInboundHandlerAdapter {
   private static final String WILDCARD = "*";
 
   private final Tls tls;
   private final TlsConfig.Trust trust;
+  private final Executor lookupExecutor;
 
   /// Data received during the check; at most one socket read.
   private final Queue<Object> buffered = new ArrayDeque<>();
 
-  PeerAddressVerifier(Tls tls, TlsConfig.Trust trust) {
+  PeerAddressVerifier(Tls tls, TlsConfig.Trust trust, Executor lookupExecutor) {
     this.tls = tls;
     this.trust = trust;
+    this.lookupExecutor = lookupExecutor;
   }
 
   @Override
@@ -58,17 +61,20 @@ final class PeerAddressVerifier extends ChannelInboundHandlerAdapter {
     }
     channel.config().setAutoRead(false);
     CertificateNames sans = names.get();
-    Thread.ofVirtual()
-        .name("peer-dns-lookup")
-        .start(
-            () -> {
-              boolean matches = matchesAnyHost(sans.hosts(), remote.getAddress());
-              try {
-                context.executor().execute(() -> onLookupComplete(context, matches, sans));
-              } catch (RejectedExecutionException e) {
-                // The member has shut down.
-              }
-            });
+    try {
+      lookupExecutor.execute(() -> lookUp(context, sans, remote.getAddress()));
+    } catch (RejectedExecutionException e) {
+      var unused = context.close(); // the peer retries
+    }
+  }
+
+  private void lookUp(ChannelHandlerContext context, CertificateNames sans, InetAddress address) {
+    boolean matches = matchesAnyHost(sans.hosts(), address);
+    try {
+      context.executor().execute(() -> onLookupComplete(context, matches, sans));
+    } catch (RejectedExecutionException e) {
+      // The member has shut down.
+    }
   }
 
   /// Returns whether any of the hostnames resolves to the address. Wildcard names are matched by

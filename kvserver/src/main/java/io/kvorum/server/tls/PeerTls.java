@@ -1,5 +1,6 @@
 package io.kvorum.server.tls;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerTlsProvider;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -24,8 +26,13 @@ import org.jspecify.annotations.Nullable;
 /// uses TLS. Handshake cryptography runs on the `peer-handshake` thread, so that it does not delay
 /// Raft messages. Thread-safe.
 public final class PeerTls implements PeerTlsProvider, AutoCloseable {
-  /// The maximum number of queued handshake tasks. Further handshakes fail.
+  /// The maximum number of queued handshake tasks, and of queued lookups. Further handshakes fail.
   private static final int MAX_QUEUED_TASKS = 4_096;
+
+  /// The maximum number of concurrent DNS lookups, each of which can block for a long time.
+  private static final int MAX_LOOKUP_THREADS = 32;
+
+  private static final long IDLE_THREAD_SECONDS = 10;
 
   private final TlsConfig config;
   private final Consumer<Tls> observer;
@@ -37,7 +44,8 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
           0,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(MAX_QUEUED_TASKS),
-          Thread.ofPlatform().name("peer-handshake").daemon().factory());
+          Threads.factory("peer-handshake"));
+  private final ThreadPoolExecutor lookupExecutor = newLookupExecutor();
   private volatile boolean isClosed;
 
   private PeerTls(TlsConfig config, Consumer<Tls> observer) {
@@ -55,6 +63,19 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
       peerTls.getOrCreateTls();
     }
     return peerTls;
+  }
+
+  private static ThreadPoolExecutor newLookupExecutor() {
+    ThreadPoolExecutor executor =
+        new ThreadPoolExecutor(
+            MAX_LOOKUP_THREADS,
+            MAX_LOOKUP_THREADS,
+            IDLE_THREAD_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(MAX_QUEUED_TASKS),
+            Threads.poolFactory("peer-dns"));
+    executor.allowCoreThreadTimeOut(true);
+    return executor;
   }
 
   private Tls getOrCreateTls() throws IOException {
@@ -81,7 +102,9 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
   @Override
   public void initServerChannel(Channel channel) {
     channel.pipeline().addLast(requireTls().newServerHandler(task -> runWhileOpen(channel, task)));
-    channel.pipeline().addLast(new PeerAddressVerifier(requireTls(), config.trust()));
+    channel
+        .pipeline()
+        .addLast(new PeerAddressVerifier(requireTls(), config.trust(), lookupExecutor));
   }
 
   /// Queues a handshake task, and drops it if the connection closes first. The limit on half-open
@@ -125,6 +148,7 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
   public void close() {
     isClosed = true;
     handshakeExecutor.shutdown();
+    lookupExecutor.shutdownNow();
     Tls current = tls.get();
     if (current != null) {
       current.close();

@@ -2,6 +2,7 @@ package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.invariant.Threads;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.PolicyTrustManager.TlsRole;
 import io.netty.channel.Channel;
@@ -97,8 +98,7 @@ public final class Tls implements AutoCloseable {
     this.protocols = protocols;
     this.tlsCredentials = loadCredentials(endpointType, config, protocols);
     this.reloadExecutor =
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("certificates").daemon().factory());
+        Executors.newSingleThreadScheduledExecutor(Threads.factory("certificates"));
     var unused =
         reloadExecutor.scheduleWithFixedDelay(
             this::reload, RELOAD_INTERVAL_MILLIS, RELOAD_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);

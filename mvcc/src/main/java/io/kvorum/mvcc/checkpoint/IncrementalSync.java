@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.checkpoint;
 
+import io.kvorum.invariant.Threads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -37,7 +38,7 @@ public final class IncrementalSync {
         }
         if (unsyncedBytes >= BYTES_PER_SYNC) {
           awaitSync();
-          sync = CompletableFuture.runAsync(this::sync, Thread::startVirtualThread);
+          sync = CompletableFuture.runAsync(this::sync, Threads.threadPerTask("file-sync"));
           unsyncedBytes = 0;
         }
       }

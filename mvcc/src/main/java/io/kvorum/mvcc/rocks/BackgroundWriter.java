@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import io.kvorum.invariant.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
@@ -17,8 +18,7 @@ final class BackgroundWriter implements AutoCloseable {
   void submit(LongSupplier write) {
     await();
     inFlight =
-        CompletableFuture.supplyAsync(
-            write::getAsLong, task -> Thread.ofPlatform().name("background-writer").start(task));
+        CompletableFuture.supplyAsync(write::getAsLong, Threads.threadPerTask("background-writer"));
   }
 
   /// Waits for the in-flight write. Throws [StorageException] if it failed.

@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.invariant.Invariant;
+import io.kvorum.invariant.Threads;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -70,7 +71,7 @@ public record LogOptions(
         4 * MIB,
         128L * MIB,
         SyncMode.ALWAYS,
-        task -> Thread.ofPlatform().name("log-files").daemon().start(task),
+        Threads.threadPerTask("log-files"),
         nanoClock,
         ignored -> {});
   }

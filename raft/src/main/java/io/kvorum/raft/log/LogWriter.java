@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.invariant.Invariant;
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Persist;
 import java.io.IOException;
@@ -35,7 +36,7 @@ public final class LogWriter implements AutoCloseable {
     this.listener = listener;
     this.maxEntries = limits.entries();
     this.maxBytes = limits.bytes();
-    this.thread = Thread.ofPlatform().name("log").unstarted(this::run);
+    this.thread = Threads.factory("log").newThread(this::run);
   }
 
   /// Starts the writer thread, which takes ownership of `store`.

@@ -1,5 +1,6 @@
 package io.kvorum.raft.node;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Ready.LogRead;
 import io.kvorum.raft.log.LogCompactedException;
@@ -38,7 +39,7 @@ final class AsyncLogReader implements AutoCloseable {
             KEEP_ALIVE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().name("log-reads").factory());
+            Threads.factory("log-reads"));
     pool.allowCoreThreadTimeOut(true);
     this.executor = pool;
   }

@@ -2,6 +2,7 @@ package io.kvorum.raft.node;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.invariant.Invariant;
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input;
@@ -283,7 +284,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
   /// The `raft` thread's event loop and the state confined to it, including the core.
   private final class Loop implements LogWriter.Listener {
-    final Thread thread = Thread.ofPlatform().name("raft").unstarted(this::run);
+    final Thread thread = Threads.factory("raft").newThread(this::run);
     private final RaftListener listener;
     private final RaftMessageSender peers;
     private final LogWriter writer;

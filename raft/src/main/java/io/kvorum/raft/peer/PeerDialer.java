@@ -1,5 +1,6 @@
 package io.kvorum.raft.peer;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.proto.HandshakeReply;
 import io.netty.channel.Channel;
@@ -131,7 +132,7 @@ final class PeerDialer {
       Attempt next = new Attempt(addresses.get(failures % addresses.size()));
       int round = failures / addresses.size();
       attempt = next;
-      Thread.ofVirtual().name("peer-dialer").start(() -> next.run(round));
+      Threads.start("peer-dialer", () -> next.run(round));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.raft.peer;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeCodec.Purpose;
@@ -110,9 +111,7 @@ public final class PeerServer implements AutoCloseable {
     this.context = context;
     this.links = links;
     this.snapshots = snapshots;
-    this.fileExecutor =
-        Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().name("peer-files").daemon(true).factory());
+    this.fileExecutor = Executors.newSingleThreadExecutor(Threads.factory("peer-files"));
     this.pendingLimiter =
         new PendingConnection.Limiter(links.sockets().limits().pendingHandshakes());
     this.channels = new DefaultChannelGroup(links.sockets().loop(), true);
@@ -268,24 +267,22 @@ public final class PeerServer implements AutoCloseable {
       return Optional.of("too many snapshot connections");
     }
     snapshotConnections++;
-    Thread.ofPlatform()
-        .name("snapshot-in")
-        .daemon(true)
-        .start(
-            () -> {
-              try (SnapshotConnection connection = source.open(peer)) {
-                handler.get().serve(peer, connection);
-              } catch (IOException | OutOfMemoryError e) {
-                LOG.atWarn()
-                    .addKeyValue("peer", peer)
-                    .addKeyValue("reason", e)
-                    .log("cannot receive a snapshot");
-              } catch (RuntimeException | Error e) {
-                links.listener().onFailure(e);
-              } finally {
-                links.sockets().runOnLoop(() -> snapshotConnections--);
-              }
-            });
+    Threads.start(
+        "snapshot-in",
+        () -> {
+          try (SnapshotConnection connection = source.open(peer)) {
+            handler.get().serve(peer, connection);
+          } catch (IOException | OutOfMemoryError e) {
+            LOG.atWarn()
+                .addKeyValue("peer", peer)
+                .addKeyValue("reason", e)
+                .log("cannot receive a snapshot");
+          } catch (RuntimeException | Error e) {
+            links.listener().onFailure(e);
+          } finally {
+            links.sockets().runOnLoop(() -> snapshotConnections--);
+          }
+        });
     return Optional.empty();
   }
 

@@ -1,14 +1,15 @@
 package io.kvorum.raft.peer;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -59,8 +60,10 @@ public final class PeerTransport implements AutoCloseable {
       RandomGenerator random) {
     IoHandlerFactory handlers =
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    // Closing a group of event loops would start Netty's global non-daemon thread.
     EventLoopGroup group =
-        new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("peer", true), handlers);
+        new SingleThreadIoEventLoop(
+            null, Threads.factory("peer", FastThreadLocalThread::new), handlers);
     PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider, hook);
     return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
   }

@@ -1,6 +1,7 @@
 package io.kvorum.raft.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
@@ -41,7 +42,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   private final LongSupplier nanoClock;
   private final ExecutorService syncExecutor =
       Executors.newCachedThreadPool(
-          Thread.ofPlatform().name("snapshot-sync-", 0).daemon(true).factory());
+          Threads.poolFactory("snapshot-sync"));
   private final Object lock = new Object();
 
   @GuardedBy("lock")

@@ -1,5 +1,6 @@
 package io.kvorum.raft.snapshot;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
@@ -39,11 +40,9 @@ public final class SnapshotSender implements AutoCloseable {
   private final LongSupplier nanoClock;
   private final SnapshotRateLimiter rateLimiter;
   private final ScheduledExecutorService executor =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("snapshots").daemon(true).factory());
+      Executors.newSingleThreadScheduledExecutor(Threads.factory("snapshots"));
   private final ExecutorService streams =
-      Executors.newCachedThreadPool(
-          Thread.ofPlatform().name("snapshot-out-", 0).daemon(true).factory());
+      Executors.newCachedThreadPool(Threads.poolFactory("snapshot-out"));
   private final Map<MemberId, Long> lastFailureNanos = new TreeMap<>(); // `snapshots` thread only
 
   // Accessed from any thread.

@@ -1,5 +1,6 @@
 package io.kvorum.replica.apply;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.SnapshotMetadata;
@@ -43,7 +44,7 @@ public final class Applier implements AutoCloseable {
   private final SimpleTokenProvider tokens;
   private final BatchApplier batchApplier;
   private final LeaseRequestHandler leases;
-  private final Thread thread = Thread.ofPlatform().name("apply").unstarted(this::run);
+  private final Thread thread = Threads.factory("apply").newThread(this::run);
   private final Queue<LeaseTaskQueue.Task> tasks = new ArrayDeque<>();
   private CommitLookahead lookahead; // this and the following fields are thread-confined
   private long sliceEndNanos;

@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.invariant.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.EntryId;
@@ -12,7 +13,6 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,8 +21,6 @@ import org.slf4j.LoggerFactory;
 /// in the log.
 public record StoreAndLog(MvccStore store, OpenedLog openedLog) implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StoreAndLog.class);
-  private static final Executor DEDICATED_THREAD =
-      task -> Thread.ofPlatform().name("open-state").start(task);
 
   /// Opens the store and the log concurrently. A gap between them means that an earlier process
   /// recorded a received snapshot in the log but exited before installing it, so that snapshot is
@@ -35,7 +33,8 @@ public record StoreAndLog(MvccStore store, OpenedLog openedLog) implements AutoC
       throws IOException {
     CompletableFuture<MvccStore> storeFuture =
         CompletableFuture.supplyAsync(
-            () -> MvccStore.open(directory.database(), storeOptions), DEDICATED_THREAD);
+            () -> MvccStore.open(directory.database(), storeOptions),
+            Threads.threadPerTask("open-state"));
     try {
       OpenedLog openedLog =
           openLog(directory, logOptions, () -> awaitStore(storeFuture).appliedIndex());

@@ -1,6 +1,7 @@
 package io.kvorum.replica.maintenance;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.invariant.Threads;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
@@ -70,11 +71,8 @@ public final class KeyspaceHasher implements Executor, AutoCloseable {
             0,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_QUEUED_SCANS),
-            Thread.ofPlatform()
-                .name("hash")
-                .daemon(true)
-                .uncaughtExceptionHandler((worker, failure) -> failureHandler.accept(failure))
-                .factory());
+            Threads.withHandler(
+                Threads.factory("hash"), (worker, failure) -> failureHandler.accept(failure)));
   }
 
   /// Runs a client-requested full scan of the store on the `hash` thread.
