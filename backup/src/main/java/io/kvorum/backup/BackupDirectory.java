@@ -1,13 +1,12 @@
 package io.kvorum.backup;
 
-import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -61,7 +60,7 @@ public final class BackupDirectory {
   Backup commit(Path tempFile, Instant writtenAt, long revision) throws IOException {
     String name = "%s-%s-%d.db".formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision);
     Path file = Files.move(tempFile, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-    sync();
+    FileOperations.syncDirectory(directory);
     List<Backup> existing =
         listBackups(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
     for (Backup old : allButLast(retentionCount - 1, existing)) {
@@ -103,12 +102,6 @@ public final class BackupDirectory {
 
   private static List<Backup> allButLast(int count, List<Backup> backups) {
     return backups.subList(0, Math.max(0, backups.size() - count));
-  }
-
-  private void sync() throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
   }
 
   /// Returns the latest backup that is not dated after `now`.

@@ -1,9 +1,10 @@
 package io.kvorum.backup;
 
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -145,13 +146,13 @@ public final class EtcdImporter {
       }
       BackupVerifier.verify(memberDirectory.resolve(DATABASE), DigestPolicy.IGNORED);
       PrivateFiles.createDirectories(stagingDirectory);
-      DataDirectory.syncDirectory(memberDirectory);
+      FileOperations.syncDirectory(memberDirectory);
       Files.move(
           memberDirectory.resolve(SNAP),
           stagingDirectory.resolve(SNAP),
           StandardCopyOption.ATOMIC_MOVE);
-      DataDirectory.syncDirectory(stagingDirectory);
-      DataDirectory.syncDirectory(memberDirectory);
+      FileOperations.syncDirectory(stagingDirectory);
+      FileOperations.syncDirectory(memberDirectory);
     }
   }
 
@@ -187,13 +188,13 @@ public final class EtcdImporter {
     try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
       channel.force(true);
     }
-    DataDirectory.syncDirectory(target);
-    DataDirectory.syncDirectory(stagingDirectory);
+    FileOperations.syncDirectory(target);
+    FileOperations.syncDirectory(stagingDirectory);
     for (String preallocated : List.of("0.tmp", "1.tmp")) {
       Files.deleteIfExists(directory.resolve(preallocated));
     }
     Files.delete(file);
-    DataDirectory.syncDirectory(directory);
+    FileOperations.syncDirectory(directory);
   }
 
   private BootstrapInfo readBootstrap() throws DataDirectoryException {
@@ -211,7 +212,7 @@ public final class EtcdImporter {
       original = memberDirectory.resolve(ARCHIVE_DIR + "." + number);
     }
     Files.move(stagingDirectory, original, StandardCopyOption.ATOMIC_MOVE);
-    DataDirectory.syncDirectory(memberDirectory);
+    FileOperations.syncDirectory(memberDirectory);
     log.atInfo()
         .addKeyValue("original", original)
         .log("imported etcd's data directory; the original is no longer needed");

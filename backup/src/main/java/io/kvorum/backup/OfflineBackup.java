@@ -1,12 +1,12 @@
 package io.kvorum.backup;
 
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.raft.snapshot.SnapshotDirectory;
 import io.kvorum.replica.apply.LogReplayer;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.data.DataDirectory;
@@ -74,11 +74,11 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
       Path tempFile = scratch.resolve("backup");
       replayAndSave(scratch, tempFile, logOptions);
       Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
-      DataDirectory.syncDirectory(parent);
+      FileOperations.syncDirectory(parent);
     } catch (StoreOpenException | StorageException | IncompatibleVersionException e) {
       throw new DataDirectoryException(e);
     } finally {
-      SnapshotDirectory.deleteTree(scratch);
+      FileOperations.deleteTree(scratch);
     }
   }
 

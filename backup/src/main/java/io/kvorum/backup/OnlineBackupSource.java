@@ -1,14 +1,13 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
-import io.kvorum.raft.log.DirectoryFiles;
-import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -75,7 +74,7 @@ public final class OnlineBackupSource implements BackupSource {
         digest.writeTo(out);
         out.flush();
         channel.force(true);
-        DirectoryFiles.openDirectory(directory).forceDirectory();
+        FileOperations.syncDirectory(directory);
       } catch (Throwable failure) {
         Files.delete(file);
         throw failure;
@@ -119,7 +118,7 @@ public final class OnlineBackupSource implements BackupSource {
         permit.release(); // the second pass runs at the target's pace
         return send(checkpoint, header, target);
       } finally {
-        SnapshotDirectory.deleteTree(workDirectory);
+        FileOperations.deleteTree(workDirectory);
       }
     } catch (StorageException | StoreOpenException e) {
       store.onCheckpointFailure(e);

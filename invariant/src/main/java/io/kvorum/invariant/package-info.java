@@ -1,4 +1,6 @@
-/// Invariant checks shared by all modules. They remain enabled in production.
+/// The basics that all server modules share: invariant checks, which remain enabled in production,
+/// and the rules for creating [threads][io.kvorum.invariant.Threads] and
+/// [files][io.kvorum.invariant.PrivateFiles].
 ///
 /// A violation (`InvariantViolationException`) indicates a bug. It must propagate to the member's
 /// fatal error handler, which halts the process. Never use it for expected failures. Start reading

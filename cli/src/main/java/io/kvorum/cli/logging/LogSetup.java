@@ -14,7 +14,7 @@ import ch.qos.logback.core.util.FileSize;
 import io.kvorum.cli.logging.LogConfig.LogOutput;
 import io.kvorum.cli.logging.LogConfig.LogRotation;
 import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.invariant.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;

@@ -9,6 +9,7 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.Maintenance;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -20,9 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -106,10 +105,7 @@ public final class SaveCommand implements Callable<Integer> {
   /// Returns the snapshot's storage version.
   private String download(Path target) throws IOException {
     try (FileChannel channel =
-        FileChannel.open(
-            target,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+        PrivateFiles.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       Maintenance member = context.clientWithoutDefaultTimeout().maintenance();
       SnapshotResponse last = await(member.snapshot(chunk -> write(chunk.getBlob(), channel)));
       if (channel.size() % SECTOR_BYTES != SHA256_BYTES) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
-import io.kvorum.raft.snapshot.SnapshotDirectory;
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
 import java.io.IOException;
@@ -65,7 +65,7 @@ class OfflineBackupIT {
       }
     }
     put(member(data).walDir(wal), "logged");
-    SnapshotDirectory.deleteTree(database);
+    FileOperations.deleteTree(database);
     Files.move(flushed, database); // as after a crash, which loses the memtables
     List<Map<Path, Integer>> before = List.of(hashes(data), hashes(wal));
     Path file = Files.createDirectory(directory.resolve("backups")).resolve("backup.db");

@@ -1,7 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.tls.Der;
-import io.kvorum.raft.log.PrivateFiles;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.math.BigInteger;

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.checkpoint;
 
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.IoConsumer;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.BufferedOutputStream;
@@ -11,11 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
-import java.util.Set;
 
 /// An external merge sort that orders key versions by revision in bounded memory.
 ///
@@ -56,14 +55,12 @@ final class VersionSorter implements Closeable {
   /// @param memoryBytes the size of the sort buffer. Its index can double the heap usage
   VersionSorter(Path path, int memoryBytes) throws IOException {
     this.file =
-        FileChannel.open(
+        PrivateFiles.open(
             path,
-            Set.of(
-                StandardOpenOption.CREATE_NEW,
-                StandardOpenOption.READ,
-                StandardOpenOption.WRITE,
-                StandardOpenOption.DELETE_ON_CLOSE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            StandardOpenOption.CREATE_NEW,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.DELETE_ON_CLOSE);
     this.out = new BufferedOutputStream(IncrementalSync.newOutputStream(file), MAX_BUFFER_BYTES);
     this.rows = ByteBuffer.allocate(memoryBytes);
   }

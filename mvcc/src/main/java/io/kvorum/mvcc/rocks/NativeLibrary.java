@@ -1,11 +1,11 @@
 package io.kvorum.mvcc.rocks;
 
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.stream.Stream;
 import org.rocksdb.NativeLibraryLoader;
 
@@ -15,18 +15,26 @@ import org.rocksdb.NativeLibraryLoader;
 /// RocksDB always extracts to the same file name and could overwrite a file that another process is
 /// loading, so each load uses a unique subdirectory. It is deleted right after loading, since the
 /// library stays mapped.
+///
+/// Windows cannot delete a loaded library, so there it is extracted to `java.io.tmpdir` and left
+/// behind. In the data directory, it would keep the member from clearing its temporary files.
 final class NativeLibrary {
   private NativeLibrary() {}
 
   /// Loads the library if this JVM has not already done so.
-  static void load(Path directory) {
+  static void load(Path configuredDirectory) {
+    boolean isWindows = FileOperations.isOnWindows(configuredDirectory);
+    Path directory =
+        isWindows ? Path.of(System.getProperty("java.io.tmpdir")) : configuredDirectory;
     try {
-      Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(StateDb.OWNER_ONLY));
+      PrivateFiles.createDirectories(directory);
       Path tempDir = Files.createTempDirectory(directory, "kvorum-rocksdb-");
       try {
         NativeLibraryLoader.getInstance().loadLibrary(tempDir.toString());
       } finally {
-        deleteDirectory(tempDir);
+        if (!isWindows || isEmpty(tempDir)) { // it is empty if the library was already loaded
+          FileOperations.deleteTree(tempDir);
+        }
       }
     } catch (IOException | UncheckedIOException | UnsatisfiedLinkError e) {
       throw new StoreOpenException(
@@ -36,14 +44,9 @@ final class NativeLibrary {
     }
   }
 
-  private static void deleteDirectory(Path tempDir) throws IOException {
-    List<Path> files;
-    try (Stream<Path> entries = Files.list(tempDir)) {
-      files = entries.toList();
+  private static boolean isEmpty(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.findAny().isEmpty();
     }
-    for (Path file : files) {
-      Files.delete(file);
-    }
-    Files.delete(tempDir);
   }
 }

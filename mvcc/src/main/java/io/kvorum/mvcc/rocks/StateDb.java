@@ -3,19 +3,16 @@ package io.kvorum.mvcc.rocks;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.invariant.Invariant;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -45,9 +42,6 @@ import org.rocksdb.WriteOptions;
 public final class StateDb implements AutoCloseable {
   /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
   private static final int FIRST_FAMILY_INDEX = 1;
-
-  /// Directory permissions. RocksDB has no option for file permissions (decision 41).
-  static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
   private final RocksDB db;
   private final RocksDbConfig config;
@@ -86,7 +80,7 @@ public final class StateDb implements AutoCloseable {
   public static StateDb open(Path directory, StateDbOptions options) {
     NativeLibrary.load(options.nativeLibraryDirectory());
     try {
-      Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+      PrivateFiles.createDirectories(directory); // RocksDB has no option for file permissions
       DbDirectory.checkNoOrphanedSstFiles(directory);
     } catch (IOException e) {
       throw DbDirectory.toUnreadableException(directory, e);
@@ -361,7 +355,7 @@ public final class StateDb implements AutoCloseable {
   public void checkpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(directory.toString());
-      Files.setPosixFilePermissions(directory, OWNER_ONLY);
+      PrivateFiles.restrict(directory);
     } catch (RocksDBException e) {
       throw StorageException.of("checkpoint", e);
     } catch (IOException e) {

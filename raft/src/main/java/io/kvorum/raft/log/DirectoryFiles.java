@@ -5,6 +5,8 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -123,8 +125,8 @@ public final class DirectoryFiles implements LogFiles {
   }
 
   private static void force(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, READ)) {
-      channel.force(true);
+    try {
+      FileOperations.syncDirectory(directory);
     } catch (IOException e) {
       throw withPath(directory, e);
     }

@@ -1,5 +1,6 @@
 package io.kvorum.raft.snapshot;
 
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
@@ -126,7 +127,7 @@ public final class OutgoingSnapshotRegistry {
 
   private static void delete(Path directory) {
     try {
-      SnapshotDirectory.deleteTree(directory);
+      FileOperations.deleteTree(directory);
     } catch (IOException | RuntimeException e) {
       LOG.atWarn().setCause(e).log("failed to delete outgoing snapshot");
     }

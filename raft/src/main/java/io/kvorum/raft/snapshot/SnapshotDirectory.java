@@ -1,5 +1,6 @@
 package io.kvorum.raft.snapshot;
 
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
@@ -44,7 +45,7 @@ public final class SnapshotDirectory {
     SnapshotDirectory snapshots = new SnapshotDirectory(root);
     for (String name : snapshots.listFileNames()) {
       if (name.startsWith(OUTGOING) || name.equals(INCOMING)) {
-        deleteTree(root.resolve(name));
+        FileOperations.deleteTree(root.resolve(name));
       }
     }
     return snapshots;
@@ -63,7 +64,7 @@ public final class SnapshotDirectory {
 
   /// Returns an empty directory for a new incoming snapshot, deleting any previous files.
   LogFiles newIncoming() throws IOException {
-    deleteTree(incoming());
+    FileOperations.deleteTree(incoming());
     return DirectoryFiles.openDirectory(incoming());
   }
 
@@ -106,7 +107,7 @@ public final class SnapshotDirectory {
   public void deleteReceivedUpTo(long index) throws IOException {
     for (EntryId lastEntry : received()) {
       if (lastEntry.index() <= index) {
-        deleteTree(receivedPath(lastEntry));
+        FileOperations.deleteTree(receivedPath(lastEntry));
       }
     }
   }
@@ -122,18 +123,6 @@ public final class SnapshotDirectory {
   private List<String> listFileNames() throws IOException {
     try (Stream<Path> paths = Files.list(root)) {
       return paths.map(path -> String.valueOf(path.getFileName())).sorted().toList();
-    }
-  }
-
-  /// Recursively deletes a directory, if it exists.
-  public static void deleteTree(Path directory) throws IOException {
-    if (!Files.exists(directory)) {
-      return;
-    }
-    try (Stream<Path> paths = Files.walk(directory)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
     }
   }
 }

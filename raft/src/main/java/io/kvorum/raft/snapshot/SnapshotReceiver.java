@@ -1,6 +1,7 @@
 package io.kvorum.raft.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.Threads;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
@@ -41,8 +42,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   private final SnapshotTransferListener listener;
   private final LongSupplier nanoClock;
   private final ExecutorService syncExecutor =
-      Executors.newCachedThreadPool(
-          Threads.poolFactory("snapshot-sync"));
+      Executors.newCachedThreadPool(Threads.poolFactory("snapshot-sync"));
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -205,7 +205,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     } catch (IOException e) {
       if (files.isComplete()) {
         incoming = Optional.empty(); // verification failed, so do not resume
-        SnapshotDirectory.deleteTree(directory.incoming());
+        FileOperations.deleteTree(directory.incoming());
       }
       throw e;
     } finally {

@@ -1,8 +1,8 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;
-import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -118,14 +118,14 @@ public final class DataDirectory implements AutoCloseable {
           new DataDirectory(memberDirectory, wal, lockFile, identity, Optional.of(bootstrap));
       identity.writeTo(memberDirectory);
       clear(wal);
-      SnapshotDirectory.deleteTree(directory.database());
+      FileOperations.deleteTree(directory.database());
     } else {
       directory =
           new DataDirectory(memberDirectory, wal, lockFile, existing.get(), Optional.empty());
       requireDirectories(wal, memberDirectory);
       requireLogAndDatabase(directory);
     }
-    SnapshotDirectory.deleteTree(directory.tempDirectory());
+    FileOperations.deleteTree(directory.tempDirectory());
     PrivateFiles.createDirectories(directory.tempDirectory());
     createEtcdGuardFile(wal);
     createEtcdGuardFile(memberDirectory.resolve(WAL)); // etcd's default when --wal-dir is not set
@@ -139,7 +139,7 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
         for (Path entry : entries.filter(path -> !path.endsWith(LOST_AND_FOUND)).toList()) {
-          SnapshotDirectory.deleteTree(entry);
+          FileOperations.deleteTree(entry);
         }
       }
     }
@@ -240,7 +240,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (!Files.exists(memberDirectory)) {
       PrivateFiles.createDirectories(memberDirectory);
-      syncDirectory(dataDirectory);
+      FileOperations.syncDirectory(dataDirectory);
     }
   }
 
@@ -343,7 +343,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Fsyncs the parent directory to make database renames durable.
   void syncDatabases() throws IOException {
-    syncDirectory(memberDirectory);
+    FileOperations.syncDirectory(memberDirectory);
   }
 
   /// The directory for inbound and outbound snapshots.
@@ -372,12 +372,6 @@ public final class DataDirectory implements AutoCloseable {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries.anyMatch(
           entry -> !entry.endsWith(ETCD_GUARD_FILE) && !entry.endsWith(LOST_AND_FOUND));
-    }
-  }
-
-  public static void syncDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 }

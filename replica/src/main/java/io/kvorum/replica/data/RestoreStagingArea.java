@@ -1,7 +1,7 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.raft.log.PrivateFiles;
-import io.kvorum.raft.snapshot.SnapshotDirectory;
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -114,12 +114,12 @@ public final class RestoreStagingArea implements AutoCloseable {
         stagedDataDirectory().resolve(DataDirectory.MEMBER_DIRECTORY),
         dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY),
         StandardCopyOption.ATOMIC_MOVE);
-    DataDirectory.syncDirectory(dataDirectory);
+    FileOperations.syncDirectory(dataDirectory);
     isCommitted = true;
   }
 
   private void deleteFiles() throws IOException {
-    SnapshotDirectory.deleteTree(stagedDataDirectory());
+    FileOperations.deleteTree(stagedDataDirectory());
     if (logDirectory.isPresent()) {
       DataDirectory.clear(logDirectory.get());
     }
@@ -135,7 +135,7 @@ public final class RestoreStagingArea implements AutoCloseable {
       } else {
         deleteFiles();
       }
-      SnapshotDirectory.deleteTree(dataDirectory.resolve(NAME));
+      FileOperations.deleteTree(dataDirectory.resolve(NAME));
       if (isNew && !isCommitted) {
         Files.deleteIfExists(dataDirectory);
       }

@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;
@@ -46,7 +47,7 @@ public final class SnapshotFiles {
     Path database = directory.databaseForSnapshot(lastEntry.index());
     Files.move(received, database, StandardCopyOption.ATOMIC_MOVE);
     directory.syncDatabases();
-    DataDirectory.syncDirectory(directory.snapshots());
+    FileOperations.syncDirectory(directory.snapshots());
     return database;
   }
 
@@ -56,7 +57,7 @@ public final class SnapshotFiles {
     snapshotDirectory.deleteReceivedUpTo(Long.MAX_VALUE);
     List<Path> databases = directory.databases();
     for (Path obsoleteDatabase : databases.subList(0, databases.size() - 1)) {
-      SnapshotDirectory.deleteTree(obsoleteDatabase);
+      FileOperations.deleteTree(obsoleteDatabase);
     }
   }
 }

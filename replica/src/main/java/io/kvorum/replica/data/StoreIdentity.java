@@ -1,8 +1,9 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogIdentity;
-import io.kvorum.raft.log.PrivateFiles;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -145,6 +146,6 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
       channel.force(true);
     }
     Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    DataDirectory.syncDirectory(directory);
+    FileOperations.syncDirectory(directory);
   }
 }

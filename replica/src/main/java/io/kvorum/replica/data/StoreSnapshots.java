@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.MvccStore;
@@ -109,7 +110,7 @@ public final class StoreSnapshots implements SnapshotStore {
 
   private static void delete(Path oldDatabase) {
     try {
-      SnapshotDirectory.deleteTree(oldDatabase);
+      FileOperations.deleteTree(oldDatabase);
     } catch (IOException e) {
       log.atWarn().setCause(e).log("failed to delete the database replaced by a snapshot");
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
@@ -16,7 +17,6 @@ import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.snapshot.SnapshotDirectory;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.storage.Member;
@@ -253,7 +253,7 @@ class SnapshotRecoveryTest {
           assertThatThrownBy(
                   () -> state.verify(dir, new SnapshotMetadata(LAST, marker.configuration())))
               .isInstanceOf(IOException.class);
-          SnapshotDirectory.deleteTree(dir);
+          FileOperations.deleteTree(dir);
         });
   }
 }

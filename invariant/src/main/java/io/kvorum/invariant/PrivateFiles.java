@@ -1,16 +1,20 @@
-package io.kvorum.raft.log;
+package io.kvorum.invariant;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /// Creates files and directories with owner-only permissions, regardless of the umask (decision
 /// 41). The mode is set at creation, so there is no window in which another user could open them.
+///
+/// On a file system without POSIX permissions, such as NTFS, they inherit their parent's access
+/// control list instead.
 public final class PrivateFiles {
   private static final Set<PosixFilePermission> DIRECTORY_PERMISSIONS =
       PosixFilePermissions.fromString("rwx------");
@@ -21,24 +25,35 @@ public final class PrivateFiles {
 
   /// Creates a directory and its missing parents with mode 700. Existing ones keep their mode.
   public static void createDirectories(Path directory) throws IOException {
-    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_PERMISSIONS));
+    Files.createDirectories(directory, attributes(directory, DIRECTORY_PERMISSIONS));
   }
 
   /// Sets the mode of an existing directory to 700.
   public static void restrict(Path directory) throws IOException {
-    Files.setPosixFilePermissions(directory, DIRECTORY_PERMISSIONS);
+    if (supportsPermissions(directory)) {
+      Files.setPosixFilePermissions(directory, DIRECTORY_PERMISSIONS);
+    }
   }
 
   /// Opens a file, with mode 600 if `options` cause it to be created.
   public static FileChannel open(Path file, OpenOption... options) throws IOException {
-    return FileChannel.open(
-        file, Set.of(options), PosixFilePermissions.asFileAttribute(FILE_PERMISSIONS));
+    return FileChannel.open(file, Set.of(options), attributes(file, FILE_PERMISSIONS));
   }
 
   /// Writes `content` to a new file with mode 600. An existing file is unlinked, not overwritten.
   public static void writeString(Path file, String content) throws IOException {
     Files.deleteIfExists(file);
-    Files.createFile(file, PosixFilePermissions.asFileAttribute(FILE_PERMISSIONS));
+    Files.createFile(file, attributes(file, FILE_PERMISSIONS));
     Files.writeString(file, content);
+  }
+
+  private static FileAttribute<?>[] attributes(Path path, Set<PosixFilePermission> permissions) {
+    return supportsPermissions(path)
+        ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(permissions)}
+        : new FileAttribute<?>[0];
+  }
+
+  private static boolean supportsPermissions(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix");
   }
 }
