@@ -19,6 +19,9 @@ import org.slf4j.LoggerFactory;
 final class RaftEventDispatcher implements RaftListener {
   private static final Logger log = LoggerFactory.getLogger(RaftEventDispatcher.class);
 
+  /// Shorter delays are routine on a busy machine, even if the heartbeat interval is shorter still.
+  private static final Duration MIN_LOGGED_HEARTBEAT_DELAY = Duration.ofMillis(100);
+
   private final Replica replica;
   private final LeadershipTransferManager transfers;
   private final ServerMetrics metrics;
@@ -91,8 +94,11 @@ final class RaftEventDispatcher implements RaftListener {
 
   @Override
   public void onHeartbeatDelayed(long nanos) {
-    if (replica.clusterState().membership().getMembersCount() > 1) {
-      metrics.recordDelayedHeartbeat();
+    if (replica.clusterState().membership().getMembersCount() <= 1) {
+      return;
+    }
+    metrics.recordDelayedHeartbeat();
+    if (nanos >= MIN_LOGGED_HEARTBEAT_DELAY.toNanos()) {
       log.atWarn()
           .addKeyValue("exceeded-duration", Duration.ofNanos(nanos))
           .log(
