@@ -46,11 +46,21 @@ final class SelfSignedCertificate {
     if (Files.exists(files.certificate()) && Files.exists(files.key())) {
       return;
     }
-    Instant notBefore = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    Instant notAfter = notBefore.plus((long) DAYS_PER_YEAR * options.years(), ChronoUnit.DAYS);
     log.atWarn()
-        .addKeyValue("certificate-validity-bound-not-after", notAfter)
+        .addKeyValue("certificate-validity-bound-not-after", expiry(Instant.now(), options))
         .log("automatically generate certificates");
+    generate(files, options);
+  }
+
+  private static Instant expiry(Instant notBefore, TlsConfig.SelfSigned options) {
+    return notBefore
+        .truncatedTo(ChronoUnit.SECONDS)
+        .plus((long) DAYS_PER_YEAR * options.years(), ChronoUnit.DAYS);
+  }
+
+  static void generate(TlsConfig.KeyPair files, TlsConfig.SelfSigned options) throws IOException {
+    Instant notBefore = Instant.now();
+    Instant notAfter = expiry(notBefore, options);
     PrivateFiles.createDirectories(
         Objects.requireNonNull(files.certificate().toAbsolutePath().getParent()));
     try {
