@@ -48,12 +48,13 @@ public interface Kvorum extends AutoCloseable {
   /// Returns the members in this JVM, whether they are running or not.
   List<Member> members();
 
-  /// Returns the running member that is currently the leader.
+  /// Returns the running member that is currently the leader. An [isolated][Member#isolate] member
+  /// does not count, even if it still believes that it is the leader.
   ///
   /// @throws IllegalStateException if there is none; see [#awaitLeader]
   Member leader();
 
-  /// Returns a running member that is not the leader.
+  /// Returns a running member that is not the leader, preferably one that is not isolated.
   ///
   /// @throws IllegalStateException if there is none
   Member follower();
@@ -61,7 +62,8 @@ public interface Kvorum extends AutoCloseable {
   /// Waits up to 30 seconds until a member in this JVM is the leader and a quorum follows it.
   Member awaitLeader();
 
-  /// Returns the PEM file of the CA that signed the members' certificates.
+  /// Returns the PEM file that clients must trust as their CA. It contains the members' self-signed
+  /// certificate, which is valid for `localhost`, `127.0.0.1`, and the host of the endpoints.
   ///
   /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
   Path caCertificate();
@@ -72,8 +74,11 @@ public interface Kvorum extends AutoCloseable {
   SSLContext sslContext();
 
   /// Prepares a temporary cluster for the next test. Ends all faults, starts the stopped members,
-  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its
-  /// initial settings. The revision keeps increasing.
+  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its initial
+  /// settings.
+  ///
+  /// The revision keeps increasing, unless the cluster has to start over because half of its members
+  /// or more have been [wiped][Member#wipe], or because a client has changed its membership.
   void reset();
 
   /// Fault: applies the next write that any member receives, but fails the call with `UNAVAILABLE`
@@ -98,7 +103,8 @@ public interface Kvorum extends AutoCloseable {
   /// @throws IllegalStateException if authentication is disabled
   void invalidateTokens();
 
-  /// Fault: raises the `NOSPACE` alarm, which rejects puts until the fault is closed.
+  /// Fault: raises the `NOSPACE` alarm, which rejects puts and lease grants until the fault is
+  /// closed. Both raising and clearing the alarm require a quorum.
   Fault raiseNoSpace();
 
   /// Stops all members, and returns once their threads have exited and their files are closed.
@@ -119,7 +125,8 @@ public interface Kvorum extends AutoCloseable {
     /// are reloaded when they change.
     Builder tls(Path certificate, Path privateKey, Path trustedCas);
 
-    /// Enables authentication with the user `root` when a new cluster is created. A member that
+    /// Makes [#start] enable authentication with the user `root`, unless it is already enabled. A
+    /// new cluster accepts unauthenticated clients for a moment before `start` returns. A member that
     /// [joins][#join] a cluster uses the password to authenticate instead.
     Builder rootPassword(String password);
 
@@ -131,12 +138,14 @@ public interface Kvorum extends AutoCloseable {
     /// The members of a larger temporary cluster add a number to it. Default: `kvorum`.
     Builder name(String name);
 
-    /// Sets the URL at which clients reach a single member, and which it listens on. Default: a
-    /// free loopback port.
+    /// Sets the URL at which clients reach a single member, and which it listens on. The scheme must
+    /// be `https` with TLS and `http` without. Port 0 selects a free port. Default: a free loopback
+    /// port.
     Builder clientUrl(URI url);
 
     /// Sets the URL at which other members reach a durable member, and which it listens on. The
-    /// cluster records it, so it must not change across restarts. Default: `localhost:2380`.
+    /// cluster records it, so it must not change across restarts. Port 0 selects a free port, which
+    /// only suits a member that has no peers or never restarts. Default: `localhost:2380`.
     Builder peerUrl(URI url);
 
     /// Makes a new durable member join the cluster that serves clients at `endpoints`, whose
@@ -148,16 +157,20 @@ public interface Kvorum extends AutoCloseable {
     Builder historyRetention(Duration retention);
 
     /// Sets the listener that is called when a member has stopped because of a disk error, an
-    /// internal error, or its removal from the cluster. It runs on a thread of its own, and may
-    /// call [Kvorum#close]. By default, the failure is only logged.
+    /// internal error, or its removal from the cluster. By then, the member has released its ports
+    /// and its data directory. The listener runs on a thread of its own, and may call
+    /// [Kvorum#close]. By default, the failure is only logged.
     Builder onFailure(Consumer<Throwable> listener);
 
     /// Starts the members, and returns once all of them are serving clients. If this method throws,
     /// nothing is left running.
     ///
+    /// There is no timeout: a durable member waits until its cluster is reachable and has a quorum,
+    /// and after joining, until it has become a voter. Interrupt the calling thread to give up.
+    ///
     /// @throws IllegalStateException if settings conflict
-    /// @throws KvorumException if a port or the data directory is in use, the cluster cannot be
-    ///   joined, or the calling thread is interrupted
+    /// @throws KvorumException if a port or the data directory is in use, the cluster rejects the
+    ///   member, or the calling thread is interrupted
     Kvorum start();
   }
 }

@@ -6,7 +6,9 @@ import java.util.List;
 
 /// A member of an embedded cluster. It keeps its name and endpoint across restarts.
 ///
-/// The rules for faults and exceptions in [Kvorum] apply. Instances are thread-safe.
+/// The rules for faults and exceptions in [Kvorum] apply, except that [#name], [#endpoint],
+/// [#isRunning], and [#recentLogs] also work after the cluster has been closed. Instances are
+/// thread-safe.
 public interface Member {
   /// Returns the name that appears in the cluster's member list.
   String name();
@@ -23,7 +25,7 @@ public interface Member {
 
   /// Transfers leadership to this member, and returns once it is the leader.
   ///
-  /// @throws IllegalStateException if it is not running
+  /// @throws IllegalStateException if it is not running, or is isolated
   void becomeLeader();
 
   /// Fault: shuts the member down gracefully, as `SIGTERM` would. A leader transfers its leadership
@@ -34,12 +36,17 @@ public interface Member {
   /// the next start recovers from the Raft log. Has no effect on a stopped member.
   void crash();
 
-  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once
-  /// it is serving clients, or immediately if too few members are running to form a quorum.
+  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once it
+  /// is serving clients. If it cannot reach a quorum, this method returns immediately, and the
+  /// member refuses connections until it can.
+  ///
+  /// @throws IllegalStateException if the member has been [wiped][#wipe] and cannot reach a quorum
+  ///   of the others, which it needs in order to rejoin
   void restart();
 
   /// Fault: stops the member and deletes its data, as if its disk had been lost. On [#restart], it
-  /// rejoins with a new member ID; the only member of a cluster starts over with an empty store.
+  /// rejoins with a new member ID. If every member has been wiped, the cluster starts over with an
+  /// empty store instead.
   void wipe();
 
   /// Fault: cuts the member off from the other members. Clients can still connect to it. Peer

@@ -1,0 +1,179 @@
+package io.kvorum.embedded.runtime;
+
+import static java.util.stream.Collectors.toMap;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.runtime.fault.FaultInjector;
+import io.kvorum.embedded.runtime.fault.MemberFaults;
+import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.Threads;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.auth.PasswordHasher;
+import io.kvorum.server.ConnectionOptions;
+import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.TlsOptions;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/// Assembles and starts one cluster from a builder's settings. The cluster keeps no reference to the
+/// builder, which the application can go on to change.
+final class ClusterLauncher {
+  private static final int DURABLE_BCRYPT_COST = 10;
+  private static final int TEMPORARY_BCRYPT_COST = 4;
+
+  /// The first election, an election after a crash, and a leader's shutdown each take a few
+  /// heartbeats. The election timeout keeps its default, so a slow machine does not cause elections.
+  private static final Duration TEMPORARY_HEARTBEAT_INTERVAL = Duration.ofMillis(20);
+
+  /// The default budgets assume that the member has the machine to itself.
+  private static final long TEMPORARY_BUDGET_BYTES = 32L << 20;
+
+  private final ClusterBuilder settings;
+  private final ClusterResources resources = new ClusterResources();
+  private final ReservedPorts ports = resources.add(new ReservedPorts());
+
+  ClusterLauncher(ClusterBuilder settings) {
+    this.settings = settings;
+  }
+
+  /// See [Kvorum.Builder#start].
+  Kvorum launch() {
+    try {
+      return settings.dataDirectory.isPresent()
+          ? launchDurable(settings.dataDirectory.get())
+          : launchTemporary();
+    } catch (IOException e) {
+      resources.close();
+      throw new KvorumException("cannot start " + settings.name + ": " + ErrorMessages.of(e), e);
+    } catch (RuntimeException | Error e) {
+      resources.close();
+      throw e;
+    }
+  }
+
+  private Kvorum launchDurable(Path directory) throws IOException {
+    URI peerUrl = settings.peerUrl.orElse(URI.create(settings.scheme() + "://localhost:2380"));
+    MemberSpec spec = newSpec(settings.name, directory, peerUrl);
+    Optional<TlsOptions> tls = settings.mutualTls;
+    Optional<ConnectionOptions> join = joinOptions();
+    Consumer<KvorumServerBuilder> configuration =
+        server -> {
+          tls.ifPresent(options -> server.clientTls(options).peerTls(options));
+          join.ifPresent(server::join);
+        };
+    Optional<ByteString> rootPasswordHash =
+        settings
+            .rootPassword
+            .filter(password -> join.isEmpty())
+            .map(password -> hash(password, DURABLE_BCRYPT_COST));
+
+    MemberSupervisor member = newMember(spec, configuration, Optional.empty());
+    ClusterAdmin admin = start(List.of(member));
+    if (join.isPresent()) {
+      admin.awaitPromotion(member);
+    }
+    rootPasswordHash.ifPresent(admin::enableAuth);
+    return new EmbeddedCluster(admin, Optional.empty(), Optional.empty(), resources);
+  }
+
+  private Optional<ConnectionOptions> joinOptions() {
+    if (settings.joinEndpoints.isEmpty()) {
+      return Optional.empty();
+    }
+    ConnectionOptions cluster =
+        ConnectionOptions.to(
+            settings.joinEndpoints.stream().map(URI::toString).toArray(String[]::new));
+    return Optional.of(
+        settings
+            .rootPassword
+            .map(password -> cluster.withUser(AuthState.ROOT, password))
+            .orElse(cluster));
+  }
+
+  private Kvorum launchTemporary() throws IOException {
+    Path directory = Files.createTempDirectory("kvorum-");
+    resources.add(() -> FileOperations.deleteTree(directory));
+    List<MemberSpec> specs = new ArrayList<>();
+    for (int i = 1; i <= settings.size; i++) {
+      String name = settings.size == 1 ? settings.name : settings.name + "-" + i;
+      specs.add(newSpec(name, directory.resolve("member-" + i), URI.create("http://127.0.0.1:0")));
+    }
+    Optional<GeneratedCertificate> certificate =
+        settings.generatesCertificate
+            ? Optional.of(GeneratedCertificate.generate(directory, specs.getFirst().clientUrl()))
+            : Optional.empty();
+    Consumer<KvorumServerBuilder> configuration = temporaryConfiguration(specs, certificate);
+    Optional<ByteString> rootPasswordHash =
+        settings.rootPassword.map(password -> hash(password, TEMPORARY_BCRYPT_COST));
+    FaultInjector faults = new FaultInjector();
+
+    ClusterAdmin admin =
+        start(
+            specs.stream()
+                .map(spec -> newMember(spec, configuration, Optional.of(faults.newMember())))
+                .toList());
+    rootPasswordHash.ifPresent(admin::enableAuth);
+    TemporaryCluster temporary = new TemporaryCluster(admin, faults, rootPasswordHash);
+    return new EmbeddedCluster(admin, Optional.of(temporary), certificate, resources);
+  }
+
+  private static Consumer<KvorumServerBuilder> temporaryConfiguration(
+      List<MemberSpec> specs, Optional<GeneratedCertificate> certificate) {
+    Map<String, List<URI>> peerUrls =
+        specs.stream().collect(toMap(MemberSpec::name, spec -> List.of(spec.peerUrl())));
+    return server -> {
+      server
+          .initialCluster(peerUrls)
+          .unsafeNoFsync(true)
+          .heartbeatInterval(TEMPORARY_HEARTBEAT_INTERVAL)
+          .bcryptCost(TEMPORARY_BCRYPT_COST)
+          .storageMemoryBytes(TEMPORARY_BUDGET_BYTES)
+          .readMemoryBytes(TEMPORARY_BUDGET_BYTES)
+          .networkMemoryBytes(TEMPORARY_BUDGET_BYTES);
+      certificate.ifPresent(generated -> server.clientTls(generated.serverOptions()));
+    };
+  }
+
+  private static ByteString hash(String password, int bcryptCost) {
+    return new PasswordHasher(Runnable::run, bcryptCost).hash(password, () -> false).join();
+  }
+
+  private MemberSpec newSpec(String name, Path directory, URI peerUrl) throws IOException {
+    URI clientUrl = settings.clientUrl.orElse(URI.create(settings.scheme() + "://127.0.0.1:0"));
+    return new MemberSpec(name, directory, ports.reserve(clientUrl), ports.reserve(peerUrl));
+  }
+
+  private MemberSupervisor newMember(
+      MemberSpec spec, Consumer<KvorumServerBuilder> configuration, Optional<MemberFaults> faults) {
+    Duration retention = settings.historyRetention;
+    Consumer<Throwable> listener = settings.failureListener;
+    // Created on the application's thread, so the listener gets the application's class loader.
+    Executor listenerThread = Threads.threadPerTask(spec.name() + "-failure-listener");
+    return resources.add(
+        new MemberSupervisor(
+            spec,
+            configuration.andThen(server -> server.periodicCompaction(retention)),
+            faults,
+            cause -> listenerThread.execute(() -> listener.accept(cause))));
+  }
+
+  private ClusterAdmin start(List<MemberSupervisor> members) throws IOException {
+    ClusterAdmin admin = new ClusterAdmin(members);
+    ports.prepareForListeners();
+    members.forEach(MemberSupervisor::start);
+    admin.awaitServing(members, Deadline.never("the members to start"));
+    return admin;
+  }
+}

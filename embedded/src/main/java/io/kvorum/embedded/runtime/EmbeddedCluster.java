@@ -1,0 +1,167 @@
+package io.kvorum.embedded.runtime;
+
+import static java.util.Comparator.comparing;
+
+import io.kvorum.embedded.Fault;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.Member;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
+
+/// Implements [Kvorum]. It rejects the calls that are not allowed on a closed or durable cluster.
+final class EmbeddedCluster implements Kvorum {
+  private final ClusterAdmin admin;
+  private final Optional<TemporaryCluster> temporary;
+  private final Optional<GeneratedCertificate> certificate;
+  private final ClusterResources resources;
+  private final List<Member> members;
+
+  /// Held while members are started or stopped. The members' own threads never take it.
+  private final Object lifecycleLock = new Object();
+
+  /// @param temporary empty for a durable member
+  EmbeddedCluster(
+      ClusterAdmin admin,
+      Optional<TemporaryCluster> temporary,
+      Optional<GeneratedCertificate> certificate,
+      ClusterResources resources) {
+    this.admin = admin;
+    this.temporary = temporary;
+    this.certificate = certificate;
+    this.resources = resources;
+    this.members =
+        admin.members().stream().<Member>map(member -> new EmbeddedMember(this, member)).toList();
+  }
+
+  @Override
+  public List<URI> endpoints() {
+    return members().stream().map(Member::endpoint).toList();
+  }
+
+  @Override
+  public List<Member> members() {
+    admin.checkOpen();
+    return members;
+  }
+
+  @Override
+  public Member leader() {
+    return admin()
+        .leader()
+        .map(this::toMember)
+        .orElseThrow(
+            () -> new IllegalStateException("no member in this JVM is the leader; see awaitLeader()"));
+  }
+
+  @Override
+  public Member follower() {
+    Optional<MemberSupervisor> leader = admin().leader();
+    return admin.members().stream()
+        .filter(member -> member.isRunning() && !leader.equals(Optional.of(member)))
+        .min(comparing(MemberSupervisor::isIsolated))
+        .map(this::toMember)
+        .orElseThrow(
+            () -> new IllegalStateException("no follower is running in this JVM; see members(int)"));
+  }
+
+  @Override
+  public Member awaitLeader() {
+    return toMember(admin.awaitLeader());
+  }
+
+  private Member toMember(MemberSupervisor member) {
+    return members.get(admin.members().indexOf(member));
+  }
+
+  @Override
+  public Path caCertificate() {
+    return certificate().certificate();
+  }
+
+  @Override
+  public SSLContext sslContext() {
+    return certificate().newClientContext();
+  }
+
+  private GeneratedCertificate certificate() {
+    admin.checkOpen();
+    return certificate.orElseThrow(
+        () -> new IllegalStateException("the cluster has no generated certificate; see tls()"));
+  }
+
+  @Override
+  public void reset() {
+    exclusively(TemporaryCluster::reset);
+  }
+
+  @Override
+  public Fault loseNextResponse() {
+    return temporary().faults().loseNextResponse();
+  }
+
+  @Override
+  public void expireLease(long leaseId) {
+    temporary().expireLease(leaseId);
+  }
+
+  @Override
+  public long compact() {
+    return temporary().compact();
+  }
+
+  @Override
+  public void invalidateTokens() {
+    temporary().invalidateTokens();
+  }
+
+  @Override
+  public Fault raiseNoSpace() {
+    return temporary().raiseNoSpace();
+  }
+
+  @Override
+  public void close() {
+    admin.markClosed();
+    synchronized (lifecycleLock) {
+      resources.close();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "Kvorum" + members;
+  }
+
+  /// @throws IllegalStateException if the cluster is closed
+  ClusterAdmin admin() {
+    admin.checkOpen();
+    return admin;
+  }
+
+  /// Runs an action that starts or stops members.
+  ///
+  /// @throws IllegalStateException if the cluster is closed or durable
+  void exclusively(Consumer<TemporaryCluster> action) {
+    synchronized (lifecycleLock) {
+      action.accept(temporary());
+    }
+  }
+
+  /// @throws IllegalStateException if the cluster is closed or durable
+  void checkTemporary() {
+    admin.checkOpen();
+    if (temporary.isEmpty()) {
+      throw new IllegalStateException(
+          "faults and reset() require a temporary cluster, but this member has a data directory");
+    }
+  }
+
+  private TemporaryCluster temporary() {
+    checkTemporary();
+    return temporary.orElseThrow();
+  }
+}

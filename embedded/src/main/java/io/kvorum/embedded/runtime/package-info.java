@@ -1,0 +1,16 @@
+/// Implements the embedded API on top of `KvorumServer`, inside the private class loader. Internal.
+///
+/// ```
+/// ClusterBuilder → ClusterLauncher → EmbeddedCluster, EmbeddedMember   check the caller's request
+///                                    TemporaryCluster                  restart, wipe, and reset
+///                                    ClusterAdmin                      leadership and commands
+///                                    MemberSupervisor                  one member, across restarts
+///                                    ServerRunner                      one run of that member
+/// ```
+///
+/// A server is started and closed on its `ServerRunner`'s thread. Everything else runs on the
+/// application's threads, and `EmbeddedCluster` serializes the calls that start or stop members.
+@NullMarked
+package io.kvorum.embedded.runtime;
+
+import org.jspecify.annotations.NullMarked;
