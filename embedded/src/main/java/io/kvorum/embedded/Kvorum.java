@@ -74,11 +74,12 @@ public interface Kvorum extends AutoCloseable {
   SSLContext sslContext();
 
   /// Prepares a temporary cluster for the next test. Ends all faults, starts the stopped members,
-  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its initial
-  /// settings.
+  /// clears alarms, and deletes all keys, leases, and history. Authentication returns to its
+  /// initial settings.
   ///
-  /// The revision keeps increasing, unless the cluster has to start over because half of its members
-  /// or more have been [wiped][Member#wipe], or because a client has changed its membership.
+  /// The revision keeps increasing, unless the cluster has to start over because half of its
+  /// members or more have been [wiped][Member#wipe], or because a client has changed its
+  /// membership.
   void reset();
 
   /// Fault: applies the next write that any member receives, but fails the call with `UNAVAILABLE`
@@ -126,8 +127,8 @@ public interface Kvorum extends AutoCloseable {
     Builder tls(Path certificate, Path privateKey, Path trustedCas);
 
     /// Makes [#start] enable authentication with the user `root`, unless it is already enabled. A
-    /// new cluster accepts unauthenticated clients for a moment before `start` returns. A member that
-    /// [joins][#join] a cluster uses the password to authenticate instead.
+    /// new cluster accepts unauthenticated clients for a moment before `start` returns. A member
+    /// that [joins][#join] a cluster uses the password to authenticate instead.
     Builder rootPassword(String password);
 
     /// Starts a durable member that keeps its data in `directory`. If the directory already
@@ -138,9 +139,9 @@ public interface Kvorum extends AutoCloseable {
     /// The members of a larger temporary cluster add a number to it. Default: `kvorum`.
     Builder name(String name);
 
-    /// Sets the URL at which clients reach a single member, and which it listens on. The scheme must
-    /// be `https` with TLS and `http` without. Port 0 selects a free port. Default: a free loopback
-    /// port.
+    /// Sets the URL at which clients reach a single member, and which it listens on. The scheme
+    /// must be `https` with TLS and `http` without. Port 0 selects a free port. Default: a free
+    /// loopback port.
     Builder clientUrl(URI url);
 
     /// Sets the URL at which other members reach a durable member, and which it listens on. The

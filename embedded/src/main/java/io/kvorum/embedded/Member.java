@@ -36,8 +36,8 @@ public interface Member {
   /// the next start recovers from the Raft log. Has no effect on a stopped member.
   void crash();
 
-  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once it
-  /// is serving clients. If it cannot reach a quorum, this method returns immediately, and the
+  /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once
+  /// it is serving clients. If it cannot reach a quorum, this method returns immediately, and the
   /// member refuses connections until it can.
   ///
   /// @throws IllegalStateException if the member has been [wiped][#wipe] and cannot reach a quorum

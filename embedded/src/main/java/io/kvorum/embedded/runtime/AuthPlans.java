@@ -51,8 +51,8 @@ final class AuthPlans {
     return toCommands(changes);
   }
 
-  /// Disables authentication, and deletes all users and roles. If `root` is still set up as [#enable]
-  /// left it, it is spared instead, so that its tokens remain valid.
+  /// Disables authentication, and deletes all users and roles. If `root` is still set up as
+  /// [#enable] left it, it is spared instead, so that its tokens remain valid.
   static List<LogCommand.Builder> reset(ServerAdmin server, Optional<ByteString> rootPasswordHash) {
     AuthState auth = server.store().auth(AuthState::of);
     boolean keepsRoot = rootPasswordHash.filter(hash -> isRootUnchanged(auth, hash)).isPresent();

@@ -76,8 +76,8 @@ final class ClusterAdmin {
     }
   }
 
-  /// Returns the leader. A member that is isolated, or whose term is behind another member's,
-  /// does not count, even if it has not noticed yet.
+  /// Returns the leader. A member that is isolated, or whose term is behind another member's, does
+  /// not count, even if it has not noticed yet.
   Optional<MemberSupervisor> leader() {
     long term =
         reachableServers().stream().mapToLong(server -> server.status().term()).max().orElse(0);
@@ -170,8 +170,8 @@ final class ClusterAdmin {
         .findFirst();
   }
 
-  /// Waits until all reachable members have applied everything that is committed, and returns one of
-  /// them, preferably the leader.
+  /// Waits until all reachable members have applied everything that is committed, and returns one
+  /// of them, preferably the leader.
   ServerAdmin awaitCaughtUp(Deadline deadline) {
     while (true) {
       checkOpen();
@@ -201,7 +201,10 @@ final class ClusterAdmin {
 
   private String describeMembers() {
     long reachable = members.stream().filter(MemberSupervisor::isReachable).count();
-    return reachable + " of " + members.size() + " members in this JVM are running and not isolated";
+    return reachable
+        + " of "
+        + members.size()
+        + " members in this JVM are running and not isolated";
   }
 
   /// Makes [#checkOpen] throw from now on.

@@ -27,14 +27,15 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Assembles and starts one cluster from a builder's settings. The cluster keeps no reference to the
-/// builder, which the application can go on to change.
+/// Assembles and starts one cluster from a builder's settings. The cluster keeps no reference to
+/// the builder, which the application can go on to change.
 final class ClusterLauncher {
   private static final int DURABLE_BCRYPT_COST = 10;
   private static final int TEMPORARY_BCRYPT_COST = 4;
 
   /// The first election, an election after a crash, and a leader's shutdown each take a few
-  /// heartbeats. The election timeout keeps its default, so a slow machine does not cause elections.
+  /// heartbeats. The election timeout keeps its default, so a slow machine does not cause
+  /// elections.
   private static final Duration TEMPORARY_HEARTBEAT_INTERVAL = Duration.ofMillis(20);
 
   /// The default budgets assume that the member has the machine to itself.

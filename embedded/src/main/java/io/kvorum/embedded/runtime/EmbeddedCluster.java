@@ -54,7 +54,9 @@ final class EmbeddedCluster implements Kvorum {
         .leader()
         .map(this::toMember)
         .orElseThrow(
-            () -> new IllegalStateException("no member in this JVM is the leader; see awaitLeader()"));
+            () ->
+                new IllegalStateException(
+                    "no member in this JVM is the leader; see awaitLeader()"));
   }
 
   @Override
@@ -65,7 +67,8 @@ final class EmbeddedCluster implements Kvorum {
         .min(comparing(MemberSupervisor::isIsolated))
         .map(this::toMember)
         .orElseThrow(
-            () -> new IllegalStateException("no follower is running in this JVM; see members(int)"));
+            () ->
+                new IllegalStateException("no follower is running in this JVM; see members(int)"));
   }
 
   @Override

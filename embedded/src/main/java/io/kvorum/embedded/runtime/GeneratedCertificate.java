@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/// The certificate that all members of a temporary cluster present to clients. It is self-signed, so
-/// it also serves as their CA.
+/// The certificate that all members of a temporary cluster present to clients. It is self-signed,
+/// so it also serves as their CA.
 record GeneratedCertificate(Path certificate, Path key) {
   private static final int VALIDITY_YEARS = 1;
 

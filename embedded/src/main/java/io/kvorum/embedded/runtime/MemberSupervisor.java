@@ -103,7 +103,8 @@ final class MemberSupervisor implements Closeable {
         new ServerRunner(
             spec,
             threads,
-            configuration.andThen(server -> faults.ifPresent(server.existingCluster(isAdded)::hooks)),
+            configuration.andThen(
+                server -> faults.ifPresent(server.existingCluster(isAdded)::hooks)),
             failureListener);
     next.start();
     runner = Optional.of(next);

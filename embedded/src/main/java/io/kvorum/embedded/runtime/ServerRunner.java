@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs a member once, as the `main` thread of a standalone server does: it starts the server, waits
-/// for a reason to exit, and closes it. The server's threads inherit this thread's group and context
-/// class loader, and nothing from the application's thread.
+/// Runs a member once, as the `main` thread of a standalone server does: it starts the server,
+/// waits for a reason to exit, and closes it. The server's threads inherit this thread's group and
+/// context class loader, and nothing from the application's thread.
 ///
 /// Thread-safe.
 final class ServerRunner {
@@ -92,7 +92,8 @@ final class ServerRunner {
     return !exit.isDone();
   }
 
-  /// Also reports a failure to start to the listener, for a caller that does not wait for the start.
+  /// Also reports a failure to start to the listener, for a caller that does not wait for the
+  /// start.
   void reportStartFailure() {
     var unused =
         serving.whenComplete(
@@ -179,8 +180,8 @@ final class ServerRunner {
     requestExit(new Exit.Failure(new KvorumException(message)));
   }
 
-  /// An executor reports its termination just before its last thread exits. The JDK's shared threads
-  /// can also end up in the group, but they do not carry the member's name.
+  /// An executor reports its termination just before its last thread exits. The JDK's shared
+  /// threads can also end up in the group, but they do not carry the member's name.
   private void awaitOtherThreads() {
     Thread.interrupted();
     ThreadGroup group = thread.getThreadGroup();

@@ -27,7 +27,8 @@ final class StorePlans {
 
   private StorePlans() {}
 
-  /// Clears all alarms, and then deletes all keys and leases, which a `CORRUPT` alarm would prevent.
+  /// Clears all alarms, and then deletes all keys and leases, which a `CORRUPT` alarm would
+  /// prevent.
   static List<LogCommand.Builder> emptyStore(ServerAdmin server) {
     List<LogCommand.Builder> commands =
         new ArrayList<>(deactivate(server.clusterState().alarms().all()));

@@ -36,7 +36,8 @@ final class TemporaryCluster {
   /// Whether the cluster has started over, and has not had a quorum since.
   private boolean isBootstrapping;
 
-  TemporaryCluster(ClusterAdmin admin, FaultInjector faults, Optional<ByteString> rootPasswordHash) {
+  TemporaryCluster(
+      ClusterAdmin admin, FaultInjector faults, Optional<ByteString> rootPasswordHash) {
     this.admin = admin;
     this.members = admin.members();
     this.faults = faults;

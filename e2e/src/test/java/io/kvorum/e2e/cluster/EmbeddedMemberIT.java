@@ -1,0 +1,100 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.Ports;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.TestCertificateAuthority;
+import io.kvorum.embedded.Kvorum;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Forms clusters of an embedded member and a standalone one.
+@Tag("slow")
+class EmbeddedMemberIT {
+  @TempDir private Path directory;
+
+  private Kvorum.Builder embedded(String scheme) throws IOException {
+    return Kvorum.builder()
+        .name("embedded")
+        .dataDirectory(directory.resolve("embedded"))
+        .peerUrl(URI.create(scheme + "://127.0.0.1:" + Ports.allocate()));
+  }
+
+  private static void awaitKey(Client client, String key) {
+    await("the key").ignoreExceptions().until(() -> client.kv().get(key).join().getCount() == 1);
+  }
+
+  @Test
+  void standaloneMemberWithMutualTls_joinedByEmbeddedMember_replicatesAcrossItsRestart()
+      throws IOException {
+    CertificateFiles files =
+        new TestCertificateAuthority("ca").issueTo(directory.resolve("tls"), "member", "127.0.0.1");
+    try (ServerProcess standalone = ServerProcess.withTls(directory, files, List.of())) {
+      URI standaloneUrl = URI.create("https://" + standalone.endpoint());
+      try (Client client = connect(standaloneUrl, files)) {
+        client.kv().put("key", "value").join();
+      }
+      Kvorum.Builder builder =
+          embedded("https")
+              .tls(files.certificate(), files.key(), files.trustedCas())
+              .join(standaloneUrl);
+
+      try (Kvorum joined = builder.start()) {
+        joined.members().getFirst().becomeLeader();
+      }
+
+      try (Kvorum resumed = builder.start();
+          Client client = connect(resumed.endpoints().getFirst(), files)) {
+        awaitKey(client, "key");
+        assertThat(client.members().list().join().getMembersList())
+            .hasSize(2)
+            .noneMatch(member -> member.getIsLearner());
+      }
+    }
+  }
+
+  private static Client connect(URI url, CertificateFiles files) {
+    return Client.builder(url.toString())
+        .trustedCertificates(files.trustedCas())
+        .certificate(files.certificate(), files.key())
+        .build();
+  }
+
+  @Test
+  void embeddedMember_joinedByStandaloneMember_replicatesToIt() throws IOException {
+    int port = Ports.allocate();
+    String peerUrl = "http://127.0.0.1:" + Ports.allocate();
+    try (Kvorum kvorum = embedded("http").start();
+        Client client = Client.of(kvorum.endpoints().getFirst().toString())) {
+      client.kv().put("key", "value").join();
+      List<String> flags =
+          List.of(
+              "--name=standalone",
+              "--data-dir=" + directory.resolve("standalone"),
+              "--listen-client-urls=http://127.0.0.1:" + port,
+              "--advertise-client-urls=http://127.0.0.1:" + port,
+              "--listen-peer-urls=" + peerUrl,
+              "--initial-advertise-peer-urls=" + peerUrl,
+              "--join=" + kvorum.endpoints().getFirst());
+
+      try (ServerProcess standalone =
+              ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), port, flags);
+          Client other = Client.of(standalone.endpoint())) {
+        standalone.awaitHealthy();
+
+        awaitKey(other, "key"); // a learner would reject this read
+      }
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.kvorum.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Checks that mistakes get an exception that explains them in terms of the API.
+class MisuseIT {
+  private static final URI HTTP = URI.create("http://127.0.0.1:0");
+  private static final URI HTTPS = URI.create("https://127.0.0.1:0");
+
+  @TempDir private Path directory;
+
+  private Kvorum.Builder durable() {
+    return Kvorum.builder().dataDirectory(directory).peerUrl(HTTP);
+  }
+
+  private static List<ThrowingCallable> faults(Kvorum kvorum, Member member) {
+    return List.of(
+        kvorum::reset,
+        kvorum::loseNextResponse,
+        () -> kvorum.expireLease(17),
+        kvorum::compact,
+        kvorum::invalidateTokens,
+        kvorum::raiseNoSpace,
+        member::stop,
+        member::crash,
+        member::restart,
+        member::wipe,
+        member::isolate,
+        member::blockClients,
+        () -> member.delayClients(Duration.ofSeconds(1)),
+        member::resetConnections);
+  }
+
+  private static void assertRejected(ThrowingCallable call, String message) {
+    assertThatIllegalStateException().isThrownBy(call).withMessageContaining(message);
+  }
+
+  @Test
+  void portInUse_started_failsAndNamesTheUrl() throws IOException {
+    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      URI url = URI.create("http://127.0.0.1:" + other.getLocalPort());
+
+      assertThatExceptionOfType(KvorumException.class)
+          .isThrownBy(Kvorum.builder().clientUrl(url)::start)
+          .withMessageContaining("cannot listen on " + url);
+    }
+  }
+
+  @Test
+  void directoryInUse_started_failsAndLeavesItsOwnerRunning() {
+    try (Kvorum owner = durable().start()) {
+      assertThatExceptionOfType(KvorumException.class)
+          .isThrownBy(durable().dataDirectory(directory.resolve("."))::start)
+          .withMessageContaining("data directory is in use by another member in this JVM");
+
+      Calls.put(owner.leader(), "key", "value");
+    }
+  }
+
+  @Test
+  void closedCluster_called_rejectsEverythingButCloseAndAccessors() {
+    Kvorum kvorum = Kvorum.start();
+    Member member = kvorum.leader();
+    Fault fault = kvorum.raiseNoSpace();
+    List<ThrowingCallable> calls = new ArrayList<>(faults(kvorum, member));
+    calls.addAll(
+        List.of(
+            kvorum::endpoints,
+            kvorum::members,
+            kvorum::leader,
+            kvorum::follower,
+            kvorum::awaitLeader,
+            kvorum::caCertificate,
+            kvorum::sslContext,
+            member::becomeLeader));
+
+    kvorum.close();
+
+    calls.forEach(call -> assertRejected(call, "has been closed"));
+    assertThat(member.isRunning()).isFalse();
+    fault.close();
+    kvorum.close();
+  }
+
+  @Test
+  void durableMember_faultInjected_isRejected() {
+    try (Kvorum kvorum = durable().start()) {
+      faults(kvorum, kvorum.leader())
+          .forEach(fault -> assertRejected(fault, "require a temporary cluster"));
+    }
+  }
+
+  @Test
+  void plainSingleMember_askedForWhatItLacks_saysWhatIsMissing() {
+    try (Kvorum kvorum = Kvorum.start()) {
+      Member member = kvorum.leader();
+
+      assertRejected(member::isolate, "members(3)");
+      assertRejected(kvorum::follower, "no follower");
+      assertRejected(kvorum::caCertificate, "tls()");
+      member.stop();
+      assertRejected(kvorum::leader, "awaitLeader()");
+      assertRejected(member::becomeLeader, "not running");
+    }
+  }
+
+  @Test
+  void conflictingSettings_started_areNamed() {
+    Path pem = directory.resolve("any.pem");
+
+    assertRejected(durable().members(3)::start, "members() conflicts with dataDirectory()");
+    assertRejected(durable().tls()::start, "tls() conflicts with dataDirectory()");
+    assertRejected(durable().tls(pem, pem, pem)::start, HTTP + " conflicts with tls()");
+    assertRejected(durable().clientUrl(HTTPS)::start, HTTPS + " requires tls()");
+    assertRejected(Kvorum.builder().join(HTTP)::start, "join() requires dataDirectory()");
+    assertRejected(Kvorum.builder().peerUrl(HTTP)::start, "peerUrl() requires dataDirectory()");
+    assertRejected(Kvorum.builder().tls(pem, pem, pem)::start, "requires dataDirectory()");
+    assertRejected(Kvorum.builder().members(3).clientUrl(HTTP)::start, "a single member");
+  }
+
+  @Test
+  void invalidArguments_set_areRejected() {
+    Kvorum.Builder builder = Kvorum.builder();
+    List<ThrowingCallable> calls =
+        List.of(
+            () -> builder.members(0),
+            () -> builder.members(8),
+            () -> builder.name(" "),
+            () -> builder.rootPassword(""),
+            () -> builder.rootPassword("x".repeat(73)),
+            () -> builder.clientUrl(URI.create("localhost:2379")),
+            () -> builder.clientUrl(URI.create("http://localhost")),
+            () -> builder.peerUrl(URI.create("http://localhost:2380/path")),
+            () -> builder.join(),
+            () -> builder.historyRetention(Duration.ZERO));
+
+    calls.forEach(call -> assertThatIllegalArgumentException().isThrownBy(call));
+  }
+}
