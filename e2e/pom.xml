@@ -83,7 +83,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-testkit</artifactId>
+      <artifactId>kvorum-testcontainers</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -12,7 +12,7 @@ import io.kvorum.client.Client;
 import io.kvorum.client.Get;
 import io.kvorum.client.Put;
 import io.kvorum.proto.etcd.Member;
-import io.kvorum.testkit.KvorumContainer;
+import io.kvorum.testcontainers.KvorumContainer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.kvorum.testkit;
+package io.kvorum.testcontainers;
 
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.Ports.Binding;
@@ -20,7 +20,7 @@ import org.testcontainers.utility.DockerImageName;
 /// try (KvorumContainer kvorum = new KvorumContainer()) {
 ///   kvorum.start();
 ///   try (Client client = Client.of(kvorum.endpoint())) {
-///     client.put("greeting", "hello");
+///     client.kv().put("greeting", "hello").join();
 ///   }
 /// }
 /// ```

@@ -8,12 +8,12 @@
     <artifactId>kvorum</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
-  <artifactId>kvorum-testkit</artifactId>
-  <name>Kvorum :: testkit</name>
+  <artifactId>kvorum-testcontainers</artifactId>
+  <name>Kvorum :: testcontainers</name>
   <description>Runs Kvorum in an application's tests, with Testcontainers.</description>
 
   <properties>
-    <!-- Any application that can use the client can use the testkit. -->
+    <!-- Any application that can use the client can use this module. -->
     <java.release>${client.java.release}</java.release>
     <test.java.release>${client.java.release}</test.java.release>
   </properties>

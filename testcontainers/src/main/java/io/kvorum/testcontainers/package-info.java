@@ -1,7 +1,7 @@
 /// Runs Kvorum in an application's tests. Requires Java 17 and a Docker daemon.
 ///
-/// Start with [io.kvorum.testkit.KvorumContainer].
+/// Start with [io.kvorum.testcontainers.KvorumContainer].
 @NullMarked
-package io.kvorum.testkit;
+package io.kvorum.testcontainers;
 
 import org.jspecify.annotations.NullMarked;
