@@ -7,6 +7,7 @@ import io.kvorum.client.tls.ReloadingTlsContext;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ public final class Client implements AutoCloseable {
   }
 
   /// Creates a client with default settings. With `https`, server certificates must be issued by a
-  /// CA in the JDK's trust store; use [#builder] to trust other CAs.
+  /// CA in the JDK's trust store; use a [Builder] to trust other CAs.
   ///
   /// @param endpoints `https://host:port`, `http://host:port`, `host:port` or any other [Endpoint]
   ///   syntax, in order of preference
@@ -85,9 +86,20 @@ public final class Client implements AutoCloseable {
     return builder(endpoints).build();
   }
 
-  /// Returns a builder for a client with custom settings. See [#of] for the endpoint syntax.
+  /// Like [#of(String...)], for a list of URLs.
+  public static Client of(List<URI> endpoints) {
+    return builder(endpoints).build();
+  }
+
+  /// Returns a builder for a client with custom settings. See [#of(String...)] for the endpoint
+  /// syntax.
   public static Builder builder(String... endpoints) {
     return new Builder(List.of(endpoints));
+  }
+
+  /// Like [#builder(String...)], for a list of URLs.
+  public static Builder builder(List<URI> endpoints) {
+    return new Builder(endpoints.stream().map(URI::toString).toList());
   }
 
   private static SynchronizationContext newSyncContext() {
