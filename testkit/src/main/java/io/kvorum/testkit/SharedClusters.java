@@ -1,0 +1,68 @@
+package io.kvorum.testkit;
+
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.KvorumException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+
+/// The clusters of one test run, one for each combination of settings. Not thread-safe.
+final class SharedClusters implements StoredResource {
+  private final Map<Settings, Kvorum> clusters = new HashMap<>();
+
+  Kvorum getOrStart(KvorumTest annotation) {
+    return clusters.computeIfAbsent(
+        Settings.of(annotation), settings -> settings.builder().start());
+  }
+
+  Optional<Kvorum> find(KvorumTest annotation) {
+    return Optional.ofNullable(clusters.get(Settings.of(annotation)));
+  }
+
+  /// Resets the cluster, if it has been started. If that fails, the cluster is discarded, so that
+  /// only the test that broke it fails.
+  void reset(KvorumTest annotation) {
+    Settings settings = Settings.of(annotation);
+    Kvorum kvorum = clusters.get(settings);
+    if (kvorum == null) {
+      return;
+    }
+    // A test may leave its thread interrupted. JUnit clears the flag too, but only later.
+    Thread.interrupted();
+    try {
+      kvorum.reset();
+    } catch (RuntimeException e) {
+      clusters.remove(settings);
+      kvorum.close();
+      throw new KvorumException("cannot reset the shared cluster: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public void close() {
+    clusters.values().forEach(Kvorum::close);
+  }
+
+  private record Settings(int members, boolean tls, String rootPassword) {
+    static Settings of(KvorumTest annotation) {
+      return new Settings(annotation.members(), annotation.tls(), annotation.rootPassword());
+    }
+
+    Kvorum.Builder builder() {
+      Kvorum.Builder builder = Kvorum.builder();
+      try {
+        builder.members(members);
+        if (tls) {
+          builder.tls();
+        }
+        if (!rootPassword.isEmpty()) {
+          builder.rootPassword(rootPassword);
+        }
+        return builder;
+      } catch (IllegalArgumentException e) {
+        throw new ExtensionConfigurationException("invalid @KvorumTest: " + e.getMessage(), e);
+      }
+    }
+  }
+}
