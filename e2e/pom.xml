@@ -19,7 +19,7 @@
   </properties>
 
   <dependencies>
-    <!-- The tests run the server as a separate process, so it is not on their class path. This entry makes Maven
+    <!-- The tests run the program as a separate process, so it is not on their class path. This entry makes Maven
          package it first. -->
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -80,6 +80,16 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcprov-jdk18on</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-embedded</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-testkit</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

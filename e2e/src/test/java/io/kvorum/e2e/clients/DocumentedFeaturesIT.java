@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.embedded.Kvorum;
 import io.kvorum.proto.election.ElectionGrpc;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc;
@@ -34,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Checks the "Supported APIs" table in `docs/reference/etcd.md` against a running server.
 class DocumentedFeaturesIT {
@@ -58,8 +59,6 @@ class DocumentedFeaturesIT {
   /// calls do not block.
   private static final byte[] NAME = {0x0a, 0x01, 'e'};
 
-  @TempDir Path directory;
-
   /// Returns the table's entry for each service, method and path.
   private static Map<String, String> documented() throws Exception {
     Map<String, String> documentedSupport = new TreeMap<>();
@@ -82,8 +81,11 @@ class DocumentedFeaturesIT {
     Map<String, String> expected = new TreeMap<>();
     Map<String, String> found = new TreeMap<>();
 
-    try (ServerProcess server = ServerProcess.kvorum(directory)) {
-      ManagedChannel channel = server.newChannel();
+    try (Kvorum kvorum = Kvorum.start()) {
+      URI endpoint = kvorum.endpoints().getFirst();
+      ManagedChannel channel =
+          Grpc.newChannelBuilder(endpoint.getAuthority(), InsecureChannelCredentials.create())
+              .build();
       for (ServiceDescriptor service : API) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String name = method.getFullMethodName();
@@ -96,7 +98,7 @@ class DocumentedFeaturesIT {
       for (String path : documentedSupport.keySet()) {
         if (path.startsWith("/")) {
           expected.put(path, documentedSupport.get(path));
-          found.put(path, isServed(server, path) ? "yes" : "no");
+          found.put(path, isServed(endpoint, path) ? "yes" : "no");
         }
       }
     }
@@ -132,9 +134,8 @@ class DocumentedFeaturesIT {
     return outcome.join() != Status.Code.UNIMPLEMENTED;
   }
 
-  private static boolean isServed(ServerProcess server, String path) throws Exception {
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create("http://" + server.endpoint() + path));
+  private static boolean isServed(URI endpoint, String path) throws Exception {
+    HttpRequest.Builder request = HttpRequest.newBuilder(endpoint.resolve(path));
     if (path.startsWith("/v3/")) {
       request.POST(HttpRequest.BodyPublishers.ofString("{}"));
     }

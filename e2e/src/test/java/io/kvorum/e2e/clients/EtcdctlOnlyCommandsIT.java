@@ -1,7 +1,7 @@
 package io.kvorum.e2e.clients;
 
 import io.kvorum.e2e.Polling;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.embedded.Kvorum;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -29,13 +29,13 @@ class EtcdctlOnlyCommandsIT {
   @Test
   void makeMirror_withPrefix_copiesExistingKeysAndUpdates() throws Exception {
     ExternalProgram program = ExternalProgram.etcdctl(directory);
-    try (ServerProcess server = ServerProcess.kvorum(directory)) {
-      ExternalProgram etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());
+    try (Kvorum kvorum = Kvorum.start()) {
+      String endpoint = kvorum.endpoints().getFirst().getAuthority();
+      ExternalProgram etcdctl = program.with("ETCDCTL_ENDPOINTS", endpoint);
       etcdctl.runChecked("put", "original/a", "1");
       Process mirror =
           etcdctl.startReadable(
-              List.of(
-                  "make-mirror", "--prefix=original/", "--dest-prefix=copy/", server.endpoint()));
+              List.of("make-mirror", "--prefix=original/", "--dest-prefix=copy/", endpoint));
       try {
         awaitMirrored(etcdctl, "copy/a\n1\n");
         etcdctl.runChecked("put", "original/b", "2");

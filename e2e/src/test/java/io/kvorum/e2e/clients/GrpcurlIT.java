@@ -2,43 +2,37 @@ package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.testkit.KvorumTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs grpcurl without proto files, so it discovers the API through server reflection.
+@KvorumTest
 class GrpcurlIT {
   @TempDir static Path directory;
   private static ExternalProgram grpcurl;
-  private static ServerProcess server;
+  private static String endpoint;
 
   @BeforeAll
-  static void start() throws Exception {
+  static void start(Kvorum kvorum) throws Exception {
     grpcurl =
         ExternalProgram.required(
             "grpcurl", "go install github.com/fullstorydev/grpcurl/cmd/grpcurl", directory);
-    server = ServerProcess.kvorum(directory);
-  }
-
-  @AfterAll
-  static void stop() {
-    if (server != null) {
-      server.close();
-    }
+    endpoint = kvorum.endpoints().getFirst().getAuthority();
   }
 
   private static String call(String method, String message) throws Exception {
-    return grpcurl.runChecked("-plaintext", "-d", message, server.endpoint(), method);
+    return grpcurl.runChecked("-plaintext", "-d", message, endpoint, method);
   }
 
   @Test
   void services_listedByReflection_matchServedServices() throws Exception {
-    assertThat(grpcurl.runChecked("-plaintext", server.endpoint(), "list").lines())
+    assertThat(grpcurl.runChecked("-plaintext", endpoint, "list").lines())
         .containsExactlyInAnyOrder(
             "etcdserverpb.Auth",
             "etcdserverpb.Cluster",
@@ -55,9 +49,7 @@ class GrpcurlIT {
 
   @Test
   void message_describedByReflection_showsItsFields() throws Exception {
-    assertThat(
-            grpcurl.runChecked(
-                "-plaintext", server.endpoint(), "describe", "etcdserverpb.RangeRequest"))
+    assertThat(grpcurl.runChecked("-plaintext", endpoint, "describe", "etcdserverpb.RangeRequest"))
         .contains("bytes range_end = 2", "int64 max_create_revision = 13");
   }
 
@@ -71,15 +63,16 @@ class GrpcurlIT {
   }
 
   @Test
-  void watch_fromPastRevision_streamsEvent() throws Exception {
+  void watch_fromPastRevision_streamsEvent(Kvorum kvorum) throws Exception {
+    long start = kvorum.compact();
     call("etcdserverpb.KV/Put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}");
     Process watch =
         grpcurl.startReadable(
             List.of(
                 "-plaintext",
                 "-d",
-                "{\"create_request\":{\"key\":\"Zm9v\",\"start_revision\":1}}",
-                server.endpoint(),
+                "{\"create_request\":{\"key\":\"Zm9v\",\"start_revision\":%d}}".formatted(start),
+                endpoint,
                 "etcdserverpb.Watch/Watch"));
 
     List<String> lines = new ArrayList<>();
@@ -99,7 +92,7 @@ class GrpcurlIT {
   @Test
   void failedCall_showsCodeAndMessage() throws Exception {
     ExternalProgram.Outcome outcome =
-        grpcurl.run("-plaintext", "-d", "{}", server.endpoint(), "etcdserverpb.Auth/AuthEnable");
+        grpcurl.run("-plaintext", "-d", "{}", endpoint, "etcdserverpb.Auth/AuthEnable");
 
     assertThat(outcome.output())
         .contains("Code: FailedPrecondition", "Message: etcdserver: root user does not exist");

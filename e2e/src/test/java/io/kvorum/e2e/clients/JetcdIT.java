@@ -21,8 +21,8 @@ import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
-import io.kvorum.e2e.ServerProcess;
-import java.nio.file.Path;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.testkit.KvorumTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -32,14 +32,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests an unmodified jetcd, the etcd client most JVM applications use.
+@KvorumTest
 class JetcdIT {
   private static final ByteSequence KEY = bytes("jetcd/k");
 
-  @TempDir static Path directory;
-  private static ServerProcess server;
   private static Client client;
 
   private static ByteSequence bytes(String text) {
@@ -47,15 +45,13 @@ class JetcdIT {
   }
 
   @BeforeAll
-  static void connect() throws Exception {
-    server = ServerProcess.kvorum(directory);
-    client = Client.builder().endpoints("http://" + server.endpoint()).build();
+  static void connect(Kvorum kvorum) {
+    client = Client.builder().endpoints(kvorum.endpoints()).build();
   }
 
   @AfterAll
   static void close() {
     client.close();
-    server.close();
   }
 
   @Test

@@ -17,7 +17,8 @@ import io.kvorum.client.Put;
 import io.kvorum.client.Txn;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.WatchSpec;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.Member;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
@@ -25,7 +26,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
-import java.nio.file.Path;
+import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,30 +40,26 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests Kvorum's own Java client with a real server.
 @Tag("slow")
+@KvorumTest
 class KvorumClientIT {
   private static final int WAIT_SECONDS = 30;
 
-  @TempDir Path directory;
-  private ServerProcess server;
+  private Member server;
   private Client client;
 
   @BeforeEach
-  void connect() throws Exception {
-    server = ServerProcess.kvorum(directory);
+  void connect(Kvorum kvorum) {
+    server = kvorum.members().getFirst();
     client =
-        Client.builder("http://" + server.endpoint())
-            .callTimeout(Duration.ofSeconds(WAIT_SECONDS))
-            .build();
+        Client.builder(kvorum.endpoints()).callTimeout(Duration.ofSeconds(WAIT_SECONDS)).build();
   }
 
   @AfterEach
   void close() {
     client.close();
-    server.close();
   }
 
   private static ByteString bytes(String text) {
@@ -186,7 +183,7 @@ class KvorumClientIT {
   }
 
   @Test
-  void watch_serverKilledAndRestarted_seesEveryRevisionOnce() throws Exception {
+  void watch_serverCrashedAndRestarted_seesEveryRevisionOnce() throws Exception {
     RecordingListener recordingListener = new RecordingListener();
     long start = client.watch().watch(WatchSpec.prefix("w/"), recordingListener).created().get();
     for (int i = 0; i < 20; i++) {
@@ -194,11 +191,11 @@ class KvorumClientIT {
     }
     List<CompletableFuture<?>> inFlight = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      inFlight.add(client.kv().put("w/" + i, "when it is killed"));
+      inFlight.add(client.kv().put("w/" + i, "when it crashes"));
     }
 
-    server.kill();
-    server = server.restart();
+    server.crash();
+    server.restart();
 
     for (CompletableFuture<?> put : inFlight) {
       Throwable failure =
@@ -220,12 +217,12 @@ class KvorumClientIT {
 
   @Test
   void watch_ofCompactedHistory_reportsCompactRevision() throws Exception {
-    client.kv().put("k", "1").get();
+    long first = client.kv().put("k", "1").get().getHeader().getRevision();
     long revision = client.kv().put("k", "2").get().getHeader().getRevision();
     client.kv().compact(revision).get();
     RecordingListener recordingListener = new RecordingListener();
 
-    client.watch().watch(WatchSpec.of("k").from(1), recordingListener);
+    client.watch().watch(WatchSpec.of("k").from(first), recordingListener);
 
     assertThat(take(recordingListener.errors))
         .isInstanceOfSatisfying(
@@ -238,7 +235,7 @@ class KvorumClientIT {
   @Test
   void watch_ofLargeRevision_deliversItInOneCallback() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[1 << 20]);
-    client.kv().put("l/0", "first").get();
+    long first = client.kv().put("l/0", "first").get().getHeader().getRevision();
     for (int i = 0; i < 6; i++) {
       client.kv().put(Put.of(bytes("l/" + i), value)).get();
     }
@@ -263,7 +260,7 @@ class KvorumClientIT {
           }
         };
 
-    client.watch().watch(WatchSpec.prefix("l/").from(2).withPrevKv(), listener);
+    client.watch().watch(WatchSpec.prefix("l/").from(first).withPrevKv(), listener);
 
     assertThat(take(sizes)).as("MiB of previous values in one call").isEqualTo(6);
   }
@@ -286,8 +283,8 @@ class KvorumClientIT {
     KeepAlive keepAlive = client.lease().keepAlive(id, Duration.ofSeconds(60));
     awaitRenewals(keepAlive, 1);
 
-    server.kill();
-    server = server.restart();
+    server.crash();
+    server.restart();
 
     awaitRenewals(keepAlive, 2);
     assertThat(client.lease().timeToLiveWithKeys(id).get().getKeysList())

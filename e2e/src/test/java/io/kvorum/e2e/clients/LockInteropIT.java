@@ -3,18 +3,22 @@ package io.kvorum.e2e.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.kvorum.client.Client;
 import io.kvorum.client.Get;
 import io.kvorum.client.coordination.LeaderObserver;
 import io.kvorum.client.coordination.LockHandle;
 import io.kvorum.client.coordination.Session;
-import io.kvorum.e2e.ServerProcess;
+import io.kvorum.embedded.Kvorum;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
 import io.kvorum.proto.lock.UnlockRequest;
+import io.kvorum.testkit.KvorumTest;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,30 +34,29 @@ import org.junit.jupiter.api.io.TempDir;
 /// Locks taken through the Go client (etcdctl), our client, and the `Lock` service are mutually
 /// exclusive.
 @Tag("slow")
+@KvorumTest
 class LockInteropIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir private Path directory;
   private ExternalProgram etcdctl;
-  private ServerProcess server;
+  private String endpoint;
   private Client client;
   private Session session;
 
   @BeforeEach
-  void start() throws Exception {
-    ExternalProgram program = ExternalProgram.etcdctl(directory);
-    server = ServerProcess.kvorum(directory);
-    etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());
-    client = Client.of(server.endpoint());
+  void start(Kvorum kvorum) throws Exception {
+    endpoint = kvorum.endpoints().getFirst().getAuthority();
+    etcdctl = ExternalProgram.etcdctl(directory).with("ETCDCTL_ENDPOINTS", endpoint);
+    client = Client.of(endpoint);
     session = Session.open(client, Duration.ofMinutes(10)).join();
   }
 
   @AfterEach
   void stop() {
-    if (server != null) {
+    if (session != null) {
       session.close();
       client.close();
-      server.close();
     }
   }
 
@@ -65,6 +68,15 @@ class LockInteropIT {
     }
   }
 
+  /// Reads both the key and the value. Closing the pipe earlier could kill etcdctl with `SIGPIPE`,
+  /// which would leave its key in place until its lease expires.
+  private static void awaitAcquired(Process process, String name) throws IOException {
+    try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+      assertThat(lines.readLine()).startsWith(name + "/");
+      assertThat(lines.readLine()).isNotNull();
+    }
+  }
+
   private static void interrupt(Process process) throws Exception {
     new ProcessBuilder("kill", "-INT", Long.toString(process.pid())).start().onExit().join();
     assertThat(process.onExit()).succeedsWithin(TIMEOUT);
@@ -73,15 +85,14 @@ class LockInteropIT {
   @Test
   void lock_contendedByThreeClientTypes_isAcquiredInOrder() throws Exception {
     Process first = etcdctl.startReadable(List.of("lock", "shared"));
-    try (BufferedReader lines = first.inputReader(StandardCharsets.UTF_8)) {
-      assertThat(lines.readLine()).startsWith("shared/");
-    }
+    awaitAcquired(first, "shared");
     awaitWaiters("shared", 1);
     CompletableFuture<LockHandle> second = session.lock("shared");
     awaitWaiters("shared", 2);
     Process third = etcdctl.startReadable(List.of("lock", "shared", "echo", "third"));
     awaitWaiters("shared", 3);
-    ManagedChannel channel = server.newChannel();
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(endpoint, InsecureChannelCredentials.create()).build();
     LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(channel);
     CompletableFuture<LockResponse> fourth =
         CompletableFuture.supplyAsync(
@@ -111,9 +122,7 @@ class LockInteropIT {
   @Test
   void election_withTwoClientTypes_hasOneLeader() throws Exception {
     Process first = etcdctl.startReadable(List.of("elect", "office", "etcdctl"));
-    try (BufferedReader lines = first.inputReader(StandardCharsets.UTF_8)) {
-      assertThat(lines.readLine()).startsWith("office/");
-    }
+    awaitAcquired(first, "office");
     CompletableFuture<LockHandle> second = session.campaign("office", "kvorum");
     awaitWaiters("office", 2);
 

@@ -2,27 +2,26 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 
-import java.nio.file.Path;
+import io.kvorum.client.Client;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.Member;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Checks the peer connection metrics. Followers must also report on each other (spec/operations.md
 /// §3).
 class PeerMetricsIT {
-
-  @TempDir private Path directory;
-
   @Test
-  void threeMembers_scraped_eachReportsBytesAndRttForBothPeers() throws Exception {
-    try (Cluster cluster = Cluster.start(directory)) {
-      for (ClusterMember member : cluster.members()) {
-        String self = hex(member.id());
-        List<String> others =
-            cluster.members().stream()
-                .map(other -> hex(other.id()))
-                .filter(other -> !other.equals(self))
-                .toList();
+  void threeMembers_scraped_eachReportsBytesAndRttForBothPeers() {
+    try (Kvorum kvorum = Kvorum.builder().members(3).start()) {
+      List<String> ids = kvorum.members().stream().map(PeerMetricsIT::hexId).toList();
+      for (Member member : kvorum.members()) {
+        String self = hexId(member);
+        List<String> others = ids.stream().filter(other -> !other.equals(self)).toList();
 
         for (String other : others) {
           awaitPositive(member, "peer_sent_bytes_total{To=\"%s\"}".formatted(other));
@@ -35,11 +34,27 @@ class PeerMetricsIT {
     }
   }
 
-  private static String hex(long memberId) {
-    return Long.toHexString(memberId);
+  private static String hexId(Member member) {
+    try (Client client =
+        Client.builder(List.of(member.endpoint())).callTimeout(Duration.ofMinutes(1)).build()) {
+      return Long.toHexString(client.maintenance().status().join().getHeader().getMemberId());
+    }
   }
 
-  private static void awaitPositive(ClusterMember member, String series) {
-    await(series).until(() -> member.process().metric("etcd_network_" + series) > 0);
+  private static void awaitPositive(Member member, String series) {
+    String prefix = "etcd_network_" + series + " ";
+    await(series)
+        .until(
+            () ->
+                scrape(member)
+                    .lines()
+                    .filter(line -> line.startsWith(prefix))
+                    .anyMatch(line -> Double.parseDouble(line.substring(prefix.length())) > 0));
+  }
+
+  private static String scrape(Member member) throws IOException {
+    try (InputStream body = member.endpoint().resolve("/metrics").toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 }
