@@ -55,8 +55,8 @@ nav:
       - develop/leases.md
       - develop/locks.md
       - develop/json-gateway.md
+      - develop/testing.md
       - develop/embedding.md
-      - develop/testcontainers.md
   - Operate:
       - operate/install.md
       - operate/sizing.md

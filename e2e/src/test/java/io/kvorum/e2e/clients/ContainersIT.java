@@ -54,51 +54,65 @@ class ContainersIT {
   }
 
   @Test
+  void defaultContainer_started_acceptsWrites() {
+    try (KvorumContainer kvorum = new KvorumContainer()) {
+      kvorum.start();
+      try (Client client = Client.of(kvorum.endpoint())) {
+        client.kv().put("greeting", "hello").join();
+      }
+    }
+  }
+
+  @Test
   void threeMembers_failingOneAtATime_stayAvailableAndRecover() throws Exception {
     try (Network network = Network.newNetwork()) {
       List<KvorumContainer> members = KvorumContainer.cluster(network, List.of("n1", "n2", "n3"));
       try {
         Startables.deepStart(members).join();
-        KvorumContainer first = members.get(0);
-        KvorumContainer second = members.get(1);
-        KvorumContainer third = members.get(2);
-        DockerClient engine = first.getDockerClient();
-
-        engine.killContainerCmd(first.getContainerId()).exec();
-        put("killed", second, third);
-        engine.startContainerCmd(first.getContainerId()).exec();
-        awaitKey("killed", first);
-
-        engine.pauseContainerCmd(second.getContainerId()).exec();
-        put("paused", first, third);
-        engine.unpauseContainerCmd(second.getContainerId()).exec();
-        awaitKey("paused", second);
-
-        disconnect(engine, network, third);
-        put("cut off", first, second);
-        connect(engine, network, third, "n3");
-        awaitKey("cut off", third);
-
-        third.stop(); // this also deletes its data
-        removeMember("n3", first);
-        try (KvorumContainer replacement =
-            new KvorumContainer()
-                .asMember(
-                    network,
-                    "n3",
-                    "--join="
-                        + KvorumContainer.clientUrl("n1")
-                        + ","
-                        + KvorumContainer.clientUrl("n2"))) {
-          put("wiped", first, second);
-          replacement.start();
-          awaitKey("wiped", replacement);
-          awaitVoters(3, first);
-          runClientsInThreeLanguages(replacement);
-        }
+        failOneAtATime(network, members);
       } finally {
         members.forEach(KvorumContainer::stop);
       }
+    }
+  }
+
+  private void failOneAtATime(Network network, List<KvorumContainer> members) throws Exception {
+    KvorumContainer first = members.get(0);
+    KvorumContainer second = members.get(1);
+    KvorumContainer third = members.get(2);
+    DockerClient engine = first.getDockerClient();
+
+    engine.killContainerCmd(first.getContainerId()).exec();
+    put("killed", second, third);
+    engine.startContainerCmd(first.getContainerId()).exec();
+    awaitKey("killed", first);
+
+    engine.pauseContainerCmd(second.getContainerId()).exec();
+    put("paused", first, third);
+    engine.unpauseContainerCmd(second.getContainerId()).exec();
+    awaitKey("paused", second);
+
+    disconnect(engine, network, third);
+    put("cut off", first, second);
+    connect(engine, network, third, "n3");
+    awaitKey("cut off", third);
+
+    third.stop(); // this also deletes its data
+    removeMember("n3", first);
+    try (KvorumContainer replacement =
+        new KvorumContainer()
+            .asMember(
+                network,
+                "n3",
+                "--join="
+                    + KvorumContainer.clientUrl("n1")
+                    + ","
+                    + KvorumContainer.clientUrl("n2"))) {
+      put("wiped", first, second);
+      replacement.start();
+      awaitKey("wiped", replacement);
+      awaitVoters(3, first);
+      runClientsInThreeLanguages(replacement);
     }
   }
 

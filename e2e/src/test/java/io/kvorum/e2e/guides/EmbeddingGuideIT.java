@@ -1,0 +1,76 @@
+package io.kvorum.e2e.guides;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.Client;
+import io.kvorum.e2e.Ports;
+import io.kvorum.embedded.Kvorum;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EmbeddingGuideIT {
+  private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+  private final Consumer<Throwable> alert = failures::add;
+
+  @Test
+  void secondMember_joinsTheFirst_servesItsData(@TempDir Path a, @TempDir Path b)
+      throws IOException {
+    try (Kvorum first = start(a, freeUrl(), freeUrl())) {
+      URI endpoint = first.endpoints().getFirst();
+      greet(endpoint.toString());
+
+      try (Kvorum second = join(b, freeUrl(), freeUrl(), endpoint);
+          Client client =
+              Client.builder(second.endpoints()).callTimeout(Duration.ofMinutes(1)).build()) {
+        assertThat(client.kv().get("greeting").join().getCount()).isOne();
+      }
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  private Kvorum start(Path directory, URI clientUrl, URI peerUrl) {
+    Kvorum kvorum =
+        Kvorum.builder()
+            .name("a")
+            .dataDirectory(directory)
+            .clientUrl(clientUrl) // such as http://10.0.0.1:2379
+            .peerUrl(peerUrl) // such as http://10.0.0.1:2380
+            .historyRetention(Duration.ofHours(8))
+            .onFailure(alert)
+            .start();
+    return kvorum;
+  }
+
+  private Kvorum join(Path directory, URI clientUrl, URI peerUrl, URI existingMember) {
+    Kvorum kvorum =
+        Kvorum.builder()
+            .name("b")
+            .dataDirectory(directory)
+            .clientUrl(clientUrl)
+            .peerUrl(peerUrl)
+            .join(existingMember) // its client URL
+            .historyRetention(Duration.ofHours(8))
+            .onFailure(alert)
+            .start();
+    return kvorum;
+  }
+
+  private static void greet(String endpoint) {
+    try (Client client = Client.of(endpoint)) { // such as "127.0.0.1:2379"
+      client.kv().put("greeting", "hello").join();
+      var response = client.kv().get("greeting").join();
+      System.out.println(response.getKvs(0).getValue().toStringUtf8());
+    }
+  }
+
+  private static URI freeUrl() throws IOException {
+    return URI.create("http://127.0.0.1:" + Ports.allocate());
+  }
+}
