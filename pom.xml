@@ -27,7 +27,10 @@
     <module>backup</module>
     <module>kvserver</module>
     <module>cli</module>
+    <module>embedded/natives</module>
+    <module>embedded</module>
     <module>testkit</module>
+    <module>testcontainers</module>
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
@@ -89,6 +92,7 @@
     <resources-plugin.version>3.3.1</resources-plugin.version>
     <clean-plugin.version>3.4.1</clean-plugin.version>
     <install-plugin.version>3.1.4</install-plugin.version>
+    <invoker-plugin.version>3.10.1</invoker-plugin.version>
     <deploy-plugin.version>3.1.4</deploy-plugin.version>
     <enforcer-plugin.version>3.5.0</enforcer-plugin.version>
 
@@ -122,7 +126,17 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-embedded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
         <artifactId>kvorum-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-testcontainers</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -485,9 +499,12 @@
   </build>
 
   <profiles>
-    <!-- The integration tests tagged "slow", on top of the default ones. .ci/run uses this profile. -->
+    <!-- The integration tests tagged "slow", and the consumer projects, on top of the default tests. .ci/run uses this profile. -->
     <profile>
       <id>ci</id>
+      <modules>
+        <module>consumers</module>
+      </modules>
       <properties>
         <test.excluded.tags>soak</test.excluded.tags>
       </properties>
@@ -495,6 +512,9 @@
     <!-- Every test, with larger workloads and a new seed. The modules raft and e2e add their mutants. -->
     <profile>
       <id>soak</id>
+      <modules>
+        <module>consumers</module>
+      </modules>
       <properties>
         <test.excluded.tags/>
         <mutants.skip>false</mutants.skip>
@@ -677,8 +697,9 @@
                     <ignored>ch.qos.logback:logback-classic</ignored>
                     <!-- The native library, loaded by netty-transport-classes-epoll. -->
                     <ignored>io.netty:netty-transport-native-epoll</ignored>
-                    <!-- The same for netty-handler. -->
+                    <!-- The same for netty-handler and kvorum-embedded. -->
                     <ignored>io.netty:netty-tcnative-boringssl-static</ignored>
+                    <ignored>io.kvorum:kvorum-embedded-natives</ignored>
                     <!-- Loaded at run time by jjwt-api. -->
                     <ignored>io.jsonwebtoken:jjwt-impl</ignored>
                     <ignored>io.jsonwebtoken:jjwt-gson</ignored>
