@@ -499,12 +499,9 @@
   </build>
 
   <profiles>
-    <!-- The integration tests tagged "slow", and the consumer projects, on top of the default tests. .ci/run uses this profile. -->
+    <!-- The integration tests tagged "slow", on top of the default ones. .ci/run uses this profile. -->
     <profile>
       <id>ci</id>
-      <modules>
-        <module>consumers</module>
-      </modules>
       <properties>
         <test.excluded.tags>soak</test.excluded.tags>
       </properties>
@@ -512,9 +509,6 @@
     <!-- Every test, with larger workloads and a new seed. The modules raft and e2e add their mutants. -->
     <profile>
       <id>soak</id>
-      <modules>
-        <module>consumers</module>
-      </modules>
       <properties>
         <test.excluded.tags/>
         <mutants.skip>false</mutants.skip>
@@ -542,6 +536,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Builds sample applications against the installed artifacts. Requires -Djdk17.home and -Djdk21.home. -->
+    <profile>
+      <id>consumers</id>
+      <modules>
+        <module>consumers</module>
+      </modules>
     </profile>
     <!-- Writes a JaCoCo report for all modules to target/coverage. -->
     <profile>

@@ -46,4 +46,5 @@ jobs:
           path: |
             */target/surefire-reports
             */target/failsafe-reports
+            consumers/target/build/projects/build.log
             target/coverage

@@ -15,8 +15,8 @@ import java.util.zip.ZipFile;
 import org.jspecify.annotations.Nullable;
 
 /// A jar that is itself a resource. Random access requires a file, so it is copied to a temporary
-/// one that is deleted as soon as it is open (on Windows, when the process exits). It stays open for
-/// as long as it is reachable. Thread-safe.
+/// one that is deleted as soon as it is open (on Windows, when the process exits). It stays open
+/// for as long as it is reachable. Thread-safe.
 final class NestedJar {
   private final JarFile file;
 

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 /// The projects in `consumers` test the packaged server against real applications.
 class ServerClassLoaderTest {
   private static final String LIBRARY_CLASS = "org/junit/jupiter/api/Test.class";
-  private static final String SERVICE_FILE = "META-INF/services/org.junit.platform.engine.TestEngine";
+  private static final String SERVICE_FILE =
+      "META-INF/services/org.junit.platform.engine.TestEngine";
 
   private final ServerClassLoader loader;
 

@@ -7,8 +7,9 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
-/// Forwards gRPC's `java.util.logging` records like the server's own events. gRPC warns about normal
-/// client behavior, such as canceling a stream during a write, so its warnings count as `INFO`.
+/// Forwards gRPC's `java.util.logging` records like the server's own events. gRPC warns about
+/// normal client behavior, such as canceling a stream during a write, so its warnings count as
+/// `INFO`.
 final class GrpcLogHandler extends Handler {
   /// The package to which the build relocates gRPC. Logger names are global to the JVM, and the
   /// application's gRPC owns `io.grpc`. The field keeps the logger from being garbage collected.

@@ -24,7 +24,8 @@ class ForwardingLoggerTest {
     log.info("three {}", 3);
     log.debug("four");
 
-    assertThat(forwarded).containsExactly("ERROR one", "WARNING two", "DEBUG three 3", "TRACE four");
+    assertThat(forwarded)
+        .containsExactly("ERROR one", "WARNING two", "DEBUG three 3", "TRACE four");
   }
 
   @Test

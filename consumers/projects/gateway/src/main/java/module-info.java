@@ -1,0 +1,5 @@
+module com.example.gateway {
+  requires java.net.http;
+
+  exports com.example.gateway;
+}

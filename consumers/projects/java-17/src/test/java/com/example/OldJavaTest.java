@@ -1,0 +1,17 @@
+package com.example;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.KvorumException;
+import org.junit.jupiter.api.Test;
+
+class OldJavaTest {
+  @Test
+  void java17_start_namesTheRequiredVersion() {
+    String message = assertThrows(KvorumException.class, Kvorum::start).getMessage();
+
+    assertTrue(message.contains("requires Java 21 or later, but this is Java 17"), message);
+  }
+}

@@ -1,0 +1,25 @@
+package com.example;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.testkit.KvorumTest;
+import org.junit.jupiter.api.Test;
+
+@KvorumTest
+class JetcdTest {
+  @Test
+  void injectedCluster_putAndGet_returnsTheValue(Kvorum kvorum) throws Exception {
+    ByteSequence key = ByteSequence.from("greeting", UTF_8);
+    ByteSequence value = ByteSequence.from("hello", UTF_8);
+
+    try (Client client = Client.builder().endpoints(kvorum.endpoints()).build()) {
+      client.getKVClient().put(key, value).get();
+
+      assertEquals(value, client.getKVClient().get(key).get().getKvs().getFirst().getValue());
+    }
+  }
+}
