@@ -167,16 +167,15 @@ class ClientTrafficIT {
   }
 
   @Test
-  void pendingPut_connectionsReset_failsAndClientReconnects() {
-    Fault block = member.blockClients();
-    CompletableFuture<PutResponse> put = client.put("key", "value");
-    assertHangs(put);
+  void pendingCall_connectionsReset_failsAndClientReconnects() {
+    try (JetcdClient waiter = JetcdClient.withoutRetries(member)) {
+      var pending = waiter.contendForLock("lock");
 
-    member.resetConnections();
-    block.close();
+      member.resetConnections();
 
-    assertThatThrownBy(put::join).hasMessageContaining("UNAVAILABLE");
-    assertThat(client.get("key")).isEmpty();
+      assertThatThrownBy(pending::join).hasMessageContaining("UNAVAILABLE: io exception");
+      assertThat(waiter.put("key", "value")).succeedsWithin(TIMEOUT);
+    }
   }
 
   /// Returns an HTTP/1.1 connection that the member has accepted and responded on.

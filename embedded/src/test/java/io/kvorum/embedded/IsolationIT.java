@@ -1,7 +1,7 @@
 package io.kvorum.embedded;
 
 import static io.kvorum.embedded.Calls.eventually;
-import static io.kvorum.embedded.JetcdClient.assertHangs;
+import static io.kvorum.embedded.JetcdClient.HANG;
 import static io.kvorum.embedded.JetcdClient.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,7 +43,7 @@ class IsolationIT {
 
       assertThat(newLeader).isNotEqualTo(oldLeader);
       assertThat(minority.getSerializable("key")).isEmpty();
-      assertHangs(minority.jetcd().getKVClient().get(bytes("key")));
+      assertThat(minority.jetcd().getKVClient().get(bytes("key"))).failsWithin(HANG);
 
       partition.close();
 
@@ -62,7 +62,7 @@ class IsolationIT {
       first.close();
       first.close();
 
-      assertHangs(client.jetcd().getKVClient().get(bytes("key")));
+      assertThat(client.jetcd().getKVClient().get(bytes("key"))).failsWithin(HANG);
       second.close();
       assertThat(eventually(() -> client.get("key"))).isEmpty();
     }

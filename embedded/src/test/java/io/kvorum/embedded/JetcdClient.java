@@ -3,6 +3,7 @@ package io.kvorum.embedded;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -10,6 +11,7 @@ import io.etcd.jetcd.ClientBuilder;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.kv.PutResponse;
+import io.etcd.jetcd.lock.LockResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
 import java.time.Duration;
@@ -24,10 +26,15 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /// How long a call must stay pending to count as hanging.
-  private static final long HANG_MILLIS = 200;
+  static final Duration HANG = Duration.ofMillis(200);
 
   static JetcdClient of(Member member) {
     return new JetcdClient(builder(member).build());
+  }
+
+  /// Returns a client that waits for a connection, but does not retry a failed call.
+  static JetcdClient withoutRetries(Member member) {
+    return new JetcdClient(builder(member).retryMaxAttempts(0).build());
   }
 
   static ClientBuilder builder(Member member) {
@@ -40,7 +47,7 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
 
   static void assertHangs(Future<?> call) {
     assertThatExceptionOfType(TimeoutException.class)
-        .isThrownBy(() -> call.get(HANG_MILLIS, MILLISECONDS));
+        .isThrownBy(() -> call.get(HANG.toMillis(), MILLISECONDS));
   }
 
   CompletableFuture<PutResponse> put(String key, String value) {
@@ -56,6 +63,17 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
   List<KeyValue> getSerializable(String key) {
     GetOption serializable = GetOption.builder().withSerializable(true).build();
     return jetcd.getKVClient().get(bytes(key), serializable).join().getKvs();
+  }
+
+  /// Acquires the lock `name` with one lease, and returns the call of a second lease once the
+  /// member has queued it.
+  CompletableFuture<LockResponse> contendForLock(String name) {
+    long holder = jetcd.getLeaseClient().grant(600).join().getID();
+    long waiter = jetcd.getLeaseClient().grant(600).join().getID();
+    jetcd.getLockClient().lock(bytes(name), holder).join();
+    CompletableFuture<LockResponse> call = jetcd.getLockClient().lock(bytes(name), waiter);
+    await().atMost(TIMEOUT).until(() -> !get(name + "/" + Long.toHexString(waiter)).isEmpty());
+    return call;
   }
 
   /// Returns a live list of the key's events from `revision` on, such as `PUT value`.

@@ -104,12 +104,14 @@ class LostResponseIT {
   }
 
   @Test
-  void lock_responseLost_failsButIsHeld() {
+  void lockWithoutRetries_responseLost_failsButIsHeld() {
     long lease = client.jetcd().getLeaseClient().grant(600).join().getID();
     var unused = kvorum.loseNextResponse();
 
-    assertThatThrownBy(client.jetcd().getLockClient().lock(bytes("lock"), lease)::join)
-        .hasMessageContaining(LOST);
+    try (JetcdClient locker = JetcdClient.withoutRetries(kvorum.leader())) {
+      assertThatThrownBy(locker.jetcd().getLockClient().lock(bytes("lock"), lease)::join)
+          .hasMessageContaining(LOST);
+    }
 
     assertThat(client.get("lock/" + Long.toHexString(lease))).hasSize(1);
   }

@@ -52,7 +52,7 @@ class MisuseIT {
 
   @Test
   void portInUse_started_failsAndNamesTheUrl() throws IOException {
-    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       URI url = URI.create("http://127.0.0.1:" + other.getLocalPort());
 
       assertThatExceptionOfType(KvorumException.class)

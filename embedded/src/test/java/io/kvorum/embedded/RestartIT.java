@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
@@ -77,6 +78,22 @@ class RestartIT {
     assertThatThrownBy(() -> localValue(crashed, "key")).hasMessageContaining("UNAVAILABLE");
     assertThat(crashed.recentLogs()).noneMatch(line -> line.contains(TRANSFER));
     put(kvorum.follower(), "key", "value");
+  }
+
+  @Test
+  void connectedClient_memberCrashesAndRestarts_losesItsPendingCallAndThenResumes() {
+    try (Kvorum single = Kvorum.start();
+        JetcdClient client = JetcdClient.withoutRetries(single.leader())) {
+      Member member = single.leader();
+      client.put("key", "acknowledged").join();
+      var pending = client.contendForLock("lock");
+
+      member.crash();
+      member.restart();
+
+      assertThatThrownBy(pending::join).hasMessageContaining("UNAVAILABLE: io exception");
+      assertThat(client.get("key")).hasSize(1);
+    }
   }
 
   @Test
@@ -189,7 +206,8 @@ class RestartIT {
 
       single.leader().crash();
 
-      assertThatThrownBy(() -> other.bind(new InetSocketAddress("127.0.0.1", port)))
+      assertThatThrownBy(
+              () -> other.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)))
           .isInstanceOf(BindException.class);
     }
   }

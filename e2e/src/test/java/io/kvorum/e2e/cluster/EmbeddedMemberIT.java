@@ -2,6 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.kvorum.client.Client;
 import io.kvorum.e2e.CertificateFiles;
@@ -10,6 +11,7 @@ import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.KvorumException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -61,6 +63,19 @@ class EmbeddedMemberIT {
             .hasSize(2)
             .noneMatch(member -> member.getIsLearner());
       }
+    }
+  }
+
+  @Test
+  void directoryOfStandaloneMember_usedByEmbeddedMember_startFails() throws IOException {
+    try (ServerProcess standalone = ServerProcess.kvorum(directory)) {
+      Kvorum.Builder builder = embedded("http").dataDirectory(directory.resolve("default.etcd"));
+
+      assertThatExceptionOfType(KvorumException.class)
+          .isThrownBy(builder::start)
+          .withMessageContaining("data directory is in use by another process");
+
+      standalone.awaitHealthy();
     }
   }
 

@@ -1,5 +1,7 @@
 package io.kvorum.embedded.runtime;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.kvorum.embedded.KvorumException;
@@ -57,7 +59,9 @@ final class ClusterAdmin {
     try {
       deadline.await(all);
     } catch (ExecutionException e) {
-      throw new KvorumException(ErrorMessages.of(e), e.getCause()); // with the caller's stack trace
+      // Rethrown with the caller's stack trace.
+      Throwable failure = requireNonNull(e.getCause());
+      throw new KvorumException(requireNonNull(failure.getMessage()), failure);
     }
   }
 
