@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.badinput.InvalidRequests.InvalidRequest;
+import io.kvorum.embedded.Kvorum;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -17,15 +17,12 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -36,13 +33,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class BadRequestsIT {
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
-  @TempDir private static Path directory;
-  private static ServerProcess server;
+  private static Kvorum server;
   private static TestClient client;
 
   @BeforeAll
-  static void start() throws IOException {
-    server = ServerProcess.kvorum(directory);
+  static void start() {
+    server = Kvorum.start();
     client = TestClient.of(server);
     for (String key : new String[] {"a", "b", "c", "d", "e", "b"}) {
       client.put(key, "value of " + key);

@@ -6,6 +6,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.embedded.Kvorum;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -26,8 +27,17 @@ record TestClient(ManagedChannel channel) implements AutoCloseable {
   }
 
   static TestClient of(ServerProcess server, ChannelCredentials credentials) {
+    return connect(server.endpoint(), credentials);
+  }
+
+  static TestClient of(Kvorum kvorum) {
+    return connect(
+        kvorum.endpoints().getFirst().getAuthority(), InsecureChannelCredentials.create());
+  }
+
+  private static TestClient connect(String endpoint, ChannelCredentials credentials) {
     return new TestClient(
-        Grpc.newChannelBuilder(server.endpoint(), credentials)
+        Grpc.newChannelBuilder(endpoint, credentials)
             .maxInboundMessageSize(MAX_RESPONSE_BYTES)
             .build());
   }
