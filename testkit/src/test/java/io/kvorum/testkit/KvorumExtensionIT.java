@@ -288,7 +288,7 @@ class KvorumExtensionIT {
       System.setErr(original);
     }
 
-    assertThat(failures(summary)).hasSize(1);
+    assertThat(failures(summary)).hasSize(1).hasOnlyElementsOfType(AssertionError.class);
     String lastLogLine = failures(summary).getFirst().getMessage();
     assertThat(output.toString(UTF_8))
         .containsOnlyOnce("Recent logs")
