@@ -5,50 +5,68 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Checks that every Java snippet in a document is an excerpt of an integration test in this
-/// package or of `ContainersIT`, apart from whitespace.
+/// Checks that the snippets in the documents are excerpts of code that the build runs, apart from
+/// whitespace and Maven versions.
 class SnippetsTest {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
-  private static final Path TESTS = ROOT.resolve("e2e/src/test/java/io/kvorum/e2e");
-  private static final Pattern SNIPPET = Pattern.compile("(?s)```java(.*?)```");
 
   @ParameterizedTest
   @ValueSource(strings = {"README.md", "docs/develop/testing.md", "docs/develop/embedding.md"})
-  void everySnippet_inDocument_isPartOfATest(String document) throws IOException {
-    String examples = withoutWhitespace(readExamples());
+  void everyJavaSnippet_inDocument_isPartOfATest(String document) throws IOException {
+    String tests =
+        read("e2e/src/test/java/io/kvorum/e2e", "{guides/*IT.java,clients/ContainersIT.java}");
 
-    List<String> snippets =
-        SNIPPET
-            .matcher(Files.readString(ROOT.resolve(document)))
-            .results()
-            .map(match -> match.group(1))
-            .toList();
-
-    assertThat(snippets)
+    assertThat(snippets(document, "java"))
         .isNotEmpty()
-        .filteredOn(snippet -> !examples.contains(withoutWhitespace(snippet)))
+        .filteredOn(snippet -> !tests.contains(normalize(snippet)))
         .as("snippets that no test contains")
         .isEmpty();
   }
 
-  private static String readExamples() throws IOException {
-    StringBuilder examples =
-        new StringBuilder(Files.readString(TESTS.resolve("clients/ContainersIT.java")));
-    try (Stream<Path> files = Files.list(TESTS.resolve("guides"))) {
-      for (Path file : files.filter(path -> path.toString().endsWith("IT.java")).toList()) {
-        examples.append(Files.readString(file));
-      }
-    }
-    return examples.toString();
+  @ParameterizedTest
+  @ValueSource(strings = {"docs/develop/testing.md", "docs/develop/embedding.md"})
+  void everyDependencySnippet_inDocument_isPartOfAProject(String document) throws IOException {
+    String projects = read("consumers/projects", "*/pom.xml") + read("e2e/pom.xml");
+
+    assertThat(snippets(document, "xml"))
+        .isNotEmpty()
+        .filteredOn(snippet -> !projects.contains(normalize(snippet)))
+        .as("snippets that no project contains")
+        .isEmpty();
   }
 
-  private static String withoutWhitespace(String code) {
-    return code.replaceAll("\\s", "");
+  private static List<String> snippets(String document, String language) throws IOException {
+    return Pattern.compile("(?s)```" + language + "(.*?)```")
+        .matcher(Files.readString(ROOT.resolve(document)))
+        .results()
+        .map(match -> match.group(1))
+        .toList();
+  }
+
+  private static String read(String directory, String glob) throws IOException {
+    Path base = ROOT.resolve(directory);
+    PathMatcher matcher = base.getFileSystem().getPathMatcher("glob:" + glob);
+    StringBuilder contents = new StringBuilder();
+    try (Stream<Path> files = Files.walk(base)) {
+      for (Path file : files.filter(path -> matcher.matches(base.relativize(path))).toList()) {
+        contents.append(Files.readString(file));
+      }
+    }
+    return normalize(contents.toString());
+  }
+
+  private static String read(String file) throws IOException {
+    return normalize(Files.readString(ROOT.resolve(file)));
+  }
+
+  private static String normalize(String code) {
+    return code.replaceAll("\\s|<version>.*?</version>", "");
   }
 }
