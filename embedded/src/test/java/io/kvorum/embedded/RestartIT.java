@@ -62,6 +62,7 @@ class RestartIT {
     stopped.stop();
 
     assertThat(stopped.isRunning()).isFalse();
+    assertThat(stopped.recentLogs()).anyMatch(line -> line.contains(TRANSFER));
     assertThatThrownBy(() -> localValue(stopped, "key")).hasMessageContaining("UNAVAILABLE");
     put(kvorum.awaitLeader(), "key", "missed");
     stopped.restart();

@@ -38,9 +38,6 @@ final class ClusterLauncher {
   /// elections.
   private static final Duration TEMPORARY_HEARTBEAT_INTERVAL = Duration.ofMillis(20);
 
-  /// The first requests in a JVM wait for class loading, and would exceed the default thresholds.
-  private static final Duration TEMPORARY_SLOW_REQUEST_THRESHOLD = Duration.ofSeconds(5);
-
   /// The default budgets assume that the member has the machine to itself.
   private static final long TEMPORARY_BUDGET_BYTES = 32L << 20;
 
@@ -142,8 +139,6 @@ final class ClusterLauncher {
           .initialCluster(peerUrls)
           .unsafeNoFsync(true)
           .heartbeatInterval(TEMPORARY_HEARTBEAT_INTERVAL)
-          .warningUnaryRequestDuration(TEMPORARY_SLOW_REQUEST_THRESHOLD)
-          .warningApplyDuration(TEMPORARY_SLOW_REQUEST_THRESHOLD)
           .bcryptCost(TEMPORARY_BCRYPT_COST)
           .storageMemoryBytes(TEMPORARY_BUDGET_BYTES)
           .readMemoryBytes(TEMPORARY_BUDGET_BYTES)

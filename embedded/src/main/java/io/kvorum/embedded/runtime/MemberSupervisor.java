@@ -4,6 +4,7 @@ import io.kvorum.embedded.KvorumException;
 import io.kvorum.embedded.runtime.ServerRunner.Exit;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import io.kvorum.embedded.runtime.logging.RecentLogs;
+import io.kvorum.embedded.runtime.logging.RecentLogs.Warnings;
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.Threads;
 import io.kvorum.server.KvorumServerBuilder;
@@ -48,7 +49,8 @@ final class MemberSupervisor implements Closeable {
     this.faults = faults;
     this.failureListener = failureListener;
     this.threads = Threads.newGroup(spec.name());
-    this.logs = RecentLogs.open(threads);
+    this.logs =
+        RecentLogs.open(threads, faults.isPresent() ? Warnings.EXPECTED : Warnings.REPORTED);
   }
 
   MemberSpec spec() {

@@ -15,6 +15,7 @@ import org.slf4j.spi.LoggingEventAware;
 
 /// An SLF4J logger that forwards to a [System.Logger], and records `INFO` and above in
 /// [RecentLogs]. The levels below `WARN` are lowered by one, so that a healthy server is quiet.
+/// [Expected][RecentLogs.Warnings#EXPECTED] warnings are forwarded like `INFO` messages.
 final class ForwardingLogger extends LegacyAbstractLogger implements LoggingEventAware {
   /// Values can contain client input, so their length must be bounded.
   static final int MAX_VALUE_CHARS = 2 << 10;
@@ -82,10 +83,13 @@ final class ForwardingLogger extends LegacyAbstractLogger implements LoggingEven
   }
 
   private void forward(Level level, String message, @Nullable Throwable cause) {
+    Optional<RecentLogs> recent = RecentLogs.current();
     if (level.toInt() >= Level.INFO.toInt()) {
-      RecentLogs.record(level, message, cause);
+      recent.ifPresent(logs -> logs.record(level, message, cause));
     }
-    System.Logger.Level systemLevel = toSystemLevel(level);
+    boolean isExpected =
+        level == Level.WARN && recent.filter(RecentLogs::expectsWarnings).isPresent();
+    System.Logger.Level systemLevel = toSystemLevel(isExpected ? Level.INFO : level);
     if (target.isLoggable(systemLevel)) {
       // The JDK's default format omits the thread's name, which would identify the member.
       String member = Threads.currentMemberGroup().map(group -> group.getName() + ": ").orElse("");

@@ -8,7 +8,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -21,36 +24,47 @@ public final class RecentLogs implements AutoCloseable {
   private static final Map<ThreadGroup, RecentLogs> OPEN = new ConcurrentHashMap<>();
 
   private final ThreadGroup memberThreads;
+  private final Warnings warnings;
   private final Deque<Event> events = new ArrayDeque<>();
 
-  private RecentLogs(ThreadGroup memberThreads) {
+  private RecentLogs(ThreadGroup memberThreads, Warnings warnings) {
     this.memberThreads = memberThreads;
+    this.warnings = warnings;
+  }
+
+  /// Whether the application should hear about a member's warnings. They are recorded either way.
+  public enum Warnings {
+    REPORTED,
+    /// They are routine in a test, which starts and stops members and injects faults.
+    EXPECTED
   }
 
   /// Starts recording the events that are logged by `memberThreads` and its subgroups.
-  public static RecentLogs open(ThreadGroup memberThreads) {
-    RecentLogs logs = new RecentLogs(memberThreads);
+  public static RecentLogs open(ThreadGroup memberThreads, Warnings warnings) {
+    RecentLogs logs = new RecentLogs(memberThreads, warnings);
     OPEN.put(memberThreads, logs);
     return logs;
   }
 
-  /// Records an event for the member that owns the current thread, if there is one.
-  static void record(Level level, String message, @Nullable Throwable cause) {
-    Thread thread = Thread.currentThread();
-    for (ThreadGroup group = thread.getThreadGroup(); group != null; group = group.getParent()) {
-      RecentLogs logs = OPEN.get(group);
-      if (logs != null) {
-        logs.add(new Event(Instant.now(), level, thread.getName(), message, cause));
-        return;
-      }
-    }
+  /// Returns the logs of the member that owns the current thread, if there is one.
+  static Optional<RecentLogs> current() {
+    return Stream.iterate(
+            Thread.currentThread().getThreadGroup(), Objects::nonNull, ThreadGroup::getParent)
+        .flatMap(group -> Stream.ofNullable(OPEN.get(group)))
+        .findFirst();
   }
 
-  private synchronized void add(Event event) {
+  boolean expectsWarnings() {
+    return warnings == Warnings.EXPECTED;
+  }
+
+  /// Records an event of the current thread.
+  synchronized void record(Level level, String message, @Nullable Throwable cause) {
     if (events.size() == MAX_EVENTS) {
       events.removeFirst();
     }
-    events.addLast(event);
+    events.addLast(
+        new Event(Instant.now(), level, Thread.currentThread().getName(), message, cause));
   }
 
   /// Returns one string per event, oldest first. It includes the stack trace, if there is one.

@@ -2,6 +2,7 @@ package io.kvorum.embedded.runtime.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.embedded.runtime.logging.RecentLogs.Warnings;
 import io.kvorum.invariant.Threads;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,8 +70,19 @@ class ForwardingLoggerTest {
   }
 
   @Test
+  void warningsExpected_memberLogs_onlyErrorsAreReported() throws InterruptedException {
+    try (RecentLogs logs = RecentLogs.open(member, Warnings.EXPECTED)) {
+      runIn(member, () -> log.warn("peer is down"));
+      runIn(member, () -> log.error("failed"));
+
+      assertThat(forwarded).containsExactly("DEBUG a: peer is down", "ERROR a: failed");
+      assertThat(logs.lines().getFirst()).endsWith("WARN  [raft] peer is down");
+    }
+  }
+
+  @Test
   void severalThreads_log_recentLogsKeepOnlyTheMembersInfoAndAbove() throws InterruptedException {
-    try (RecentLogs logs = RecentLogs.open(member)) {
+    try (RecentLogs logs = RecentLogs.open(member, Warnings.REPORTED)) {
       log.info("from the application");
       runIn(Threads.newGroup("b"), () -> log.info("from another member"));
       runIn(member, () -> log.debug("too detailed"));
@@ -85,7 +97,7 @@ class ForwardingLoggerTest {
 
   @Test
   void recentLogsFull_anotherEvent_dropsTheOldest() throws InterruptedException {
-    try (RecentLogs logs = RecentLogs.open(member)) {
+    try (RecentLogs logs = RecentLogs.open(member, Warnings.REPORTED)) {
       runIn(
           member,
           () -> {
@@ -101,7 +113,7 @@ class ForwardingLoggerTest {
 
   @Test
   void recentLogsClosed_memberLogs_recordsNothing() throws InterruptedException {
-    RecentLogs logs = RecentLogs.open(member);
+    RecentLogs logs = RecentLogs.open(member, Warnings.REPORTED);
     logs.close();
 
     runIn(member, () -> log.info("late"));
