@@ -7,6 +7,7 @@ import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,10 @@ final class StartupChecks {
   ///
   /// @throws StartupException if another process responds as this member at its peer URLs
   void checkNotAlreadyRunning() throws StartupException {
+    if (replica.storage().isFirstStart()
+        && replica.storage().configuration().members().equals(Set.of(replica.self()))) {
+      return; // a new single-member cluster has no peers to mislead
+    }
     List<String> localUrls =
         replica.clusterState().membership().getMembersList().stream()
             .filter(member -> member.getId() == replica.self().value())

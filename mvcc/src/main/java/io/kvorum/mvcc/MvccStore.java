@@ -77,16 +77,41 @@ public final class MvccStore implements AutoCloseable {
   /// Opens or creates the store in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException] on
   /// failure.
   public static MvccStore open(Path directory, StoreOptions options) {
-    StateDb db =
-        StateDb.open(
-            directory,
-            new StateDbOptions(options.nativeBudgetBytes(), options.nativeLibraryDirectory()));
+    StateDb db = openDb(directory, options);
     try {
       return new MvccStore(db, options);
     } catch (Throwable failure) {
       db.close();
       throw failure;
     }
+  }
+
+  /// Creates a store with an initial state, which is durable on return. The calling thread does not
+  /// become the store's `apply` thread.
+  ///
+  /// @param initializer writes the initial state to a batch, and commits it
+  public static MvccStore create(
+      Path directory, StoreOptions options, Consumer<ApplyBatch> initializer) {
+    StateDb db = openDb(directory, options);
+    try {
+      MvccStore initial = new MvccStore(db, options.withRecordCacheBytes(0));
+      try {
+        initializer.accept(initial.newBatch());
+        initial.flush();
+      } finally {
+        initial.releaseDb();
+      }
+      return new MvccStore(db, options);
+    } catch (Throwable failure) {
+      db.close();
+      throw failure;
+    }
+  }
+
+  private static StateDb openDb(Path directory, StoreOptions options) {
+    return StateDb.open(
+        directory,
+        new StateDbOptions(options.nativeBudgetBytes(), options.nativeLibraryDirectory()));
   }
 
   StoreOptions options() {
@@ -491,11 +516,17 @@ public final class MvccStore implements AutoCloseable {
     if (closed) {
       return;
     }
+    StateDb db = view.db;
+    try (db) {
+      releaseDb();
+    }
+  }
+
+  /// Closes everything except the database.
+  private void releaseDb() {
     closed = true;
     ApplierView currentView = view;
-    StateDb db = currentView.db;
-    try (db;
-        currentView) {
+    try (currentView) {
       try (maintenance) {
         purgeQueue.close();
         replacedDbsClosed.join();

@@ -44,7 +44,8 @@ public final class Bootstrapper {
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
     EtcdImporter.convertIfPresent(identity.dataDirectory(), wal, logOptions);
     return MemberStorage.open(
-        DataDirectory.open(identity.dataDirectory(), wal, () -> bootstrap(config, version)),
+        DataDirectory.open(
+            identity.dataDirectory(), wal, logOptions.syncMode(), () -> bootstrap(config, version)),
         new MemberStorage.Options(
             version,
             config.storage().engineMemoryBytes(),

@@ -137,10 +137,13 @@ final class RemoteClusterClient {
   /// rest.
   private static <T> Optional<T> hedgedRequest(
       List<String> urls, TlsConfig tls, Function<String, Optional<T>> request) {
+    if (urls.isEmpty()) {
+      return Optional.empty();
+    }
     try {
-      Tls.generateCertificate(
-          tls); // done up front, because concurrent requests would race to generate it and can be
-      // interrupted
+      // Done up front, because concurrent requests would race to generate it and can be
+      // interrupted.
+      Tls.generateCertificate(tls);
     } catch (IOException e) {
       log.atWarn().addKeyValue("error", e).log("cannot generate the peer certificate");
       return Optional.empty();

@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.raft.log.LogOptions.SyncMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -30,22 +31,31 @@ import org.jspecify.annotations.Nullable;
 /// writer's.
 public final class DirectoryFiles implements LogFiles {
   private final Path directory;
+  private final SyncMode syncMode;
   private final Set<ChannelFile> openFiles = ConcurrentHashMap.newKeySet();
 
-  private DirectoryFiles(Path directory) {
+  private DirectoryFiles(Path directory, SyncMode syncMode) {
     this.directory = directory;
+    this.syncMode = syncMode;
   }
 
   /// Opens `directory`, creating it durably if it does not exist.
   public static DirectoryFiles openDirectory(Path directory) throws IOException {
+    return openDirectory(directory, SyncMode.ALWAYS);
+  }
+
+  /// Like [#openDirectory(Path)]. With [SyncMode#NEVER], neither the directory nor its files are
+  /// ever synced.
+  public static DirectoryFiles openDirectory(Path directory, SyncMode syncMode) throws IOException {
+    DirectoryFiles files = new DirectoryFiles(directory, syncMode);
     if (!Files.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
       Path parent = directory.toAbsolutePath().getParent();
       if (parent != null) {
-        force(parent);
+        files.force(parent);
       }
     }
-    return new DirectoryFiles(directory);
+    return files;
   }
 
   @Override
@@ -124,11 +134,13 @@ public final class DirectoryFiles implements LogFiles {
     return Files.getFileStore(directory).getUsableSpace();
   }
 
-  private static void force(Path directory) throws IOException {
+  private void force(Path path) throws IOException {
     try {
-      FileOperations.syncDirectory(directory);
+      if (syncMode == SyncMode.ALWAYS) {
+        FileOperations.syncDirectory(path);
+      }
     } catch (IOException e) {
-      throw withPath(directory, e);
+      throw withPath(path, e);
     }
   }
 
@@ -180,17 +192,19 @@ public final class DirectoryFiles implements LogFiles {
 
     @Override
     public void forceData() throws IOException {
-      try {
-        channel.force(false);
-      } catch (IOException e) {
-        throw withPath(path, e);
-      }
+      sync(/* includeMetadata= */ false);
     }
 
     @Override
     public void forceAll() throws IOException {
+      sync(/* includeMetadata= */ true);
+    }
+
+    private void sync(boolean includeMetadata) throws IOException {
       try {
-        channel.force(true);
+        if (syncMode == SyncMode.ALWAYS) {
+          channel.force(includeMetadata);
+        }
       } catch (IOException e) {
         throw withPath(path, e);
       }

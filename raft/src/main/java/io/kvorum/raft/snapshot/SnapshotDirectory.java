@@ -4,6 +4,7 @@ import io.kvorum.invariant.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
+import io.kvorum.raft.log.LogOptions.SyncMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,16 +34,23 @@ public final class SnapshotDirectory {
   private static final int HEX_RADIX = 16;
 
   private final Path root;
+  private final SyncMode syncMode;
 
-  private SnapshotDirectory(Path root) {
+  private SnapshotDirectory(Path root, SyncMode syncMode) {
     this.root = root;
+    this.syncMode = syncMode;
   }
 
   /// Opens the directory, creating it if necessary, and deletes unfinished snapshots left by a
   /// previous run.
   public static SnapshotDirectory open(Path root) throws IOException {
-    DirectoryFiles.openDirectory(root).forceDirectory();
-    SnapshotDirectory snapshots = new SnapshotDirectory(root);
+    return open(root, SyncMode.ALWAYS);
+  }
+
+  /// Like [#open(Path)]. With [SyncMode#NEVER], received snapshots are not synced.
+  public static SnapshotDirectory open(Path root, SyncMode syncMode) throws IOException {
+    DirectoryFiles.openDirectory(root, syncMode).forceDirectory();
+    SnapshotDirectory snapshots = new SnapshotDirectory(root, syncMode);
     for (String name : snapshots.listFileNames()) {
       if (name.startsWith(OUTGOING) || name.equals(INCOMING)) {
         FileOperations.deleteTree(root.resolve(name));
@@ -65,7 +73,7 @@ public final class SnapshotDirectory {
   /// Returns an empty directory for a new incoming snapshot, deleting any previous files.
   LogFiles newIncoming() throws IOException {
     FileOperations.deleteTree(incoming());
-    return DirectoryFiles.openDirectory(incoming());
+    return DirectoryFiles.openDirectory(incoming(), syncMode);
   }
 
   /// The free space available, in bytes.
@@ -76,9 +84,9 @@ public final class SnapshotDirectory {
   /// Durably marks the incoming snapshot as complete. Its files must already be durable, and no
   /// complete snapshot with the same last entry may exist.
   void markComplete(EntryId lastEntry) throws IOException {
-    DirectoryFiles.openDirectory(incoming()).forceDirectory();
+    DirectoryFiles.openDirectory(incoming(), syncMode).forceDirectory();
     Files.move(incoming(), receivedPath(lastEntry), StandardCopyOption.ATOMIC_MOVE);
-    DirectoryFiles.openDirectory(root).forceDirectory();
+    DirectoryFiles.openDirectory(root, syncMode).forceDirectory();
   }
 
   /// The complete snapshot whose last entry is `lastEntry`, if any.

@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -26,5 +27,17 @@ class DirectoryFilesTest {
       assertThatThrownBy(() -> file.writeFully(ByteBuffer.allocate(1), 0))
           .hasMessageStartingWith(directory.resolve("17.segment") + ": ");
     }
+  }
+
+  @Test
+  void deletedDirectory_forced_failsUnlessSyncsAreDisabled() throws IOException {
+    Path log = directory.resolve("log");
+    DirectoryFiles synced = DirectoryFiles.openDirectory(log);
+    DirectoryFiles unsynced = DirectoryFiles.openDirectory(log, LogOptions.SyncMode.NEVER);
+
+    Files.delete(log);
+
+    assertThatThrownBy(synced::forceDirectory).isInstanceOf(IOException.class);
+    assertThatCode(unsynced::forceDirectory).doesNotThrowAnyException();
   }
 }

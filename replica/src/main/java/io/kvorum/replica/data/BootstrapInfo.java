@@ -1,11 +1,9 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.SnapshotMetadata;
-import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.membership.Configuration;
@@ -74,12 +72,12 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
             () -> new IllegalStateException("local member not found in the initial cluster"));
   }
 
-  /// Durably creates the log and the store.
+  /// Durably creates the log and the store, and returns them open.
   ///
   /// Every initial member starts from the same state: a snapshot at index 1, term 1 that contains
   /// only the configuration (raft-M14). A joining member starts empty and receives a snapshot from
   /// the leader.
-  void initialize(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
+  StoreAndLog initialize(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
       throws IOException {
     SnapshotMetadata initialSnapshot =
         switch (kind) {
@@ -88,17 +86,26 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
           case EXISTING_CLUSTER -> new SnapshotMetadata(EntryId.NONE, Configuration.EMPTY);
         };
     SegmentedLog.create(
-        DirectoryFiles.openDirectory(directory.wal()),
+        directory.files(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
         initialSnapshot);
-    // This store is closed immediately; it is reopened later for the `apply` thread.
-    try (MvccStore store =
-        MvccStore.open(directory.database(), storeOptions.withRecordCacheBytes(0))) {
-      ApplyBatch batch = store.newBatch();
-      ClusterState.bootstrap(batch, members);
-      batch.commit(initialSnapshot.id().index(), initialSnapshot.id().term());
+    MvccStore store =
+        MvccStore.create(
+            directory.database(),
+            storeOptions,
+            batch -> {
+              ClusterState.bootstrap(batch, members);
+              batch.commit(initialSnapshot.id().index(), initialSnapshot.id().term());
+            });
+    try {
+      directory.markBootstrapped();
+      return new StoreAndLog(
+          store, StoreAndLog.openLog(directory, logOptions, store::appliedIndex));
+    } catch (Throwable failure) {
+      try (store) {
+        throw failure;
+      }
     }
-    directory.markBootstrapped();
   }
 }

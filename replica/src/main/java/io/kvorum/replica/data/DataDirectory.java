@@ -3,6 +3,8 @@ package io.kvorum.replica.data;
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogFiles;
+import io.kvorum.raft.log.LogOptions.SyncMode;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -47,6 +49,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Path memberDirectory;
   private final Path wal;
   private final FileChannel lockFile;
+  private final SyncMode syncMode;
   private StoreIdentity identity;
   private Optional<BootstrapInfo> bootstrap;
 
@@ -54,11 +57,13 @@ public final class DataDirectory implements AutoCloseable {
       Path memberDirectory,
       Path wal,
       FileChannel lockFile,
+      SyncMode syncMode,
       StoreIdentity identity,
       Optional<BootstrapInfo> bootstrap) {
     this.memberDirectory = memberDirectory;
     this.wal = wal;
     this.lockFile = lockFile;
+    this.syncMode = syncMode;
     this.identity = identity;
     this.bootstrap = bootstrap;
   }
@@ -78,13 +83,21 @@ public final class DataDirectory implements AutoCloseable {
   public static DataDirectory open(
       Path dataDirectory, Optional<Path> walDirectory, Bootstrapper bootstrapper)
       throws DataDirectoryException {
+    return open(dataDirectory, walDirectory, SyncMode.ALWAYS, bootstrapper);
+  }
+
+  /// Like [#open(Path, Optional, Bootstrapper)]. With [SyncMode#NEVER], only RocksDB syncs its
+  /// files.
+  public static DataDirectory open(
+      Path dataDirectory, Optional<Path> walDirectory, SyncMode syncMode, Bootstrapper bootstrapper)
+      throws DataDirectoryException {
     Path memberDirectory = dataDirectory.resolve(MEMBER_DIRECTORY);
     Path wal = walDirectory.orElse(memberDirectory.resolve(WAL));
     try {
-      prepare(dataDirectory, memberDirectory);
+      prepare(dataDirectory, memberDirectory, syncMode);
       FileChannel lockFile = lock(memberDirectory.resolve("LOCK"));
       try {
-        return openLocked(memberDirectory, wal, lockFile, bootstrapper);
+        return openLocked(memberDirectory, wal, lockFile, syncMode, bootstrapper);
       } catch (Throwable failure) {
         lockFile.close();
         throw failure;
@@ -100,7 +113,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static DataDirectory openLocked(
-      Path memberDirectory, Path wal, FileChannel lockFile, Bootstrapper bootstrapper)
+      Path memberDirectory,
+      Path wal,
+      FileChannel lockFile,
+      SyncMode syncMode,
+      Bootstrapper bootstrapper)
       throws IOException, DataDirectoryException {
     Path file = memberDirectory.resolve(StoreIdentity.FILE_NAME);
     Optional<StoreIdentity> existing = StoreIdentity.read(file);
@@ -115,20 +132,22 @@ public final class DataDirectory implements AutoCloseable {
               UUID.randomUUID(),
               StoreIdentity.State.BOOTSTRAPPING);
       directory =
-          new DataDirectory(memberDirectory, wal, lockFile, identity, Optional.of(bootstrap));
-      identity.writeTo(memberDirectory);
+          new DataDirectory(
+              memberDirectory, wal, lockFile, syncMode, identity, Optional.of(bootstrap));
+      identity.writeTo(directory.files(memberDirectory));
       clear(wal);
       FileOperations.deleteTree(directory.database());
     } else {
       directory =
-          new DataDirectory(memberDirectory, wal, lockFile, existing.get(), Optional.empty());
+          new DataDirectory(
+              memberDirectory, wal, lockFile, syncMode, existing.get(), Optional.empty());
       requireDirectories(wal, memberDirectory);
       requireLogAndDatabase(directory);
     }
     FileOperations.deleteTree(directory.tempDirectory());
     PrivateFiles.createDirectories(directory.tempDirectory());
-    createEtcdGuardFile(wal);
-    createEtcdGuardFile(memberDirectory.resolve(WAL)); // etcd's default when --wal-dir is not set
+    directory.createEtcdGuardFile(wal);
+    directory.createEtcdGuardFile(memberDirectory.resolve(WAL)); // etcd's default without --wal-dir
     restrictPermissions(wal);
     return directory;
   }
@@ -146,9 +165,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Durably creates a log directory and its [#ETCD_GUARD_FILE] if they do not exist.
-  private static void createEtcdGuardFile(Path wal) throws IOException {
-    if (!Files.exists(wal.resolve(ETCD_GUARD_FILE))) {
-      DirectoryFiles files = DirectoryFiles.openDirectory(wal);
+  private void createEtcdGuardFile(Path logDirectory) throws IOException {
+    if (!Files.exists(logDirectory.resolve(ETCD_GUARD_FILE))) {
+      LogFiles files = files(logDirectory);
       files.create(ETCD_GUARD_FILE).close();
       files.forceDirectory();
     }
@@ -209,7 +228,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static void prepare(Path dataDirectory, Path memberDirectory)
+  private static void prepare(Path dataDirectory, Path memberDirectory, SyncMode syncMode)
       throws IOException, DataDirectoryException {
     if (!Files.exists(dataDirectory)) {
       PrivateFiles.createDirectories(dataDirectory);
@@ -240,7 +259,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (!Files.exists(memberDirectory)) {
       PrivateFiles.createDirectories(memberDirectory);
-      FileOperations.syncDirectory(dataDirectory);
+      DirectoryFiles.openDirectory(dataDirectory, syncMode).forceDirectory();
     }
   }
 
@@ -284,7 +303,7 @@ public final class DataDirectory implements AutoCloseable {
   /// startup.
   public void markBootstrapped() throws IOException {
     identity = identity.withState(StoreIdentity.State.MEMBER);
-    identity.writeTo(memberDirectory);
+    identity.writeTo(files(memberDirectory));
     bootstrap = Optional.empty();
   }
 
@@ -305,6 +324,15 @@ public final class DataDirectory implements AutoCloseable {
 
   public Path wal() {
     return wal;
+  }
+
+  /// Opens one of the member's directories, creating it if necessary.
+  LogFiles files(Path directory) throws IOException {
+    return DirectoryFiles.openDirectory(directory, syncMode);
+  }
+
+  SyncMode syncMode() {
+    return syncMode;
   }
 
   /// The path of the current state database.
@@ -343,7 +371,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Fsyncs the parent directory to make database renames durable.
   void syncDatabases() throws IOException {
-    FileOperations.syncDirectory(memberDirectory);
+    files(memberDirectory).forceDirectory();
   }
 
   /// The directory for inbound and outbound snapshots.

@@ -6,7 +6,6 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.UnusableLogException;
@@ -81,16 +80,12 @@ public record MemberStorage(
             .withNativeLibraryDirectory(directory.tempDirectory());
     boolean isForced = options.forceNewCluster().isPresent();
     try {
-      Optional<BootstrapInfo> bootstrap = directory.bootstrap();
-      if (bootstrap.isPresent()) {
-        if (isForced) {
-          log.atWarn().log("--force-new-cluster has no effect on a new data directory");
-        }
-        bootstrap.get().initialize(directory, storeOptions, options.log());
+      if (isForced && directory.bootstrap().isPresent()) {
+        log.atWarn().log("--force-new-cluster has no effect on a new data directory");
       } else if (isForced) {
         forceNewCluster(directory, options, storeOptions);
       }
-      return openExisting(directory, options, storeOptions);
+      return openFiles(directory, options, storeOptions);
     } catch (UnusableLogException
         | UnusableKnownPeersException
         | StoreOpenException
@@ -117,16 +112,18 @@ public record MemberStorage(
     }
   }
 
-  private static MemberStorage openExisting(
+  private static MemberStorage openFiles(
       DataDirectory directory, Options options, StoreOptions storeOptions)
       throws IOException, DataDirectoryException {
     KnownPeers knownPeers =
         KnownPeers.open(
-            DirectoryFiles.openDirectory(directory.knownPeersDirectory()),
-            directory.identity().storeUuid());
+            directory.files(directory.knownPeersDirectory()), directory.identity().storeUuid());
     SnapshotFiles snapshotFiles = SnapshotFiles.open(directory);
+    Optional<BootstrapInfo> bootstrap = directory.bootstrap();
     StoreAndLog storeAndLog =
-        StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log());
+        bootstrap.isPresent()
+            ? bootstrap.get().initialize(directory, storeOptions, options.log())
+            : StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log());
     try {
       snapshotFiles.deleteObsolete();
       MvccStore store = storeAndLog.store();

@@ -24,7 +24,8 @@ public final class SnapshotFiles {
 
   /// Opens the snapshot directory and deletes incomplete snapshots left by an earlier process.
   public static SnapshotFiles open(DataDirectory directory) throws IOException {
-    return new SnapshotFiles(directory, SnapshotDirectory.open(directory.snapshots()));
+    return new SnapshotFiles(
+        directory, SnapshotDirectory.open(directory.snapshots(), directory.syncMode()));
   }
 
   SnapshotDirectory snapshotDirectory() {
@@ -47,7 +48,7 @@ public final class SnapshotFiles {
     Path database = directory.databaseForSnapshot(lastEntry.index());
     Files.move(received, database, StandardCopyOption.ATOMIC_MOVE);
     directory.syncDatabases();
-    FileOperations.syncDirectory(directory.snapshots());
+    directory.files(directory.snapshots()).forceDirectory();
     return database;
   }
 

@@ -4,7 +4,6 @@ import io.kvorum.invariant.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.EntryId;
-import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.SegmentedLog;
@@ -102,11 +101,11 @@ public record StoreAndLog(MvccStore store, OpenedLog openedLog) implements AutoC
     }
   }
 
-  private static OpenedLog openLog(
+  static OpenedLog openLog(
       DataDirectory directory, LogOptions logOptions, LongSupplier appliedIndex)
       throws IOException {
     return SegmentedLog.open(
-        DirectoryFiles.openDirectory(directory.wal()),
+        directory.files(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
         appliedIndex);

@@ -1,18 +1,15 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.raft.log.LogFile;
+import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogIdentity;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -133,19 +130,16 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
 
   /// Atomically and durably replaces the file in `directory`: writes and fsyncs a temporary file,
   /// renames it, and fsyncs the directory.
-  void writeTo(Path directory) throws IOException {
-    Path file = directory.resolve(FILE_NAME);
-    Path temp = directory.resolve(FILE_NAME + ".tmp");
-    Files.deleteIfExists(temp);
-    try (FileChannel channel =
-        PrivateFiles.open(temp, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(encode().getBytes(StandardCharsets.UTF_8));
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
+  void writeTo(LogFiles directory) throws IOException {
+    String temp = FILE_NAME + ".tmp";
+    if (directory.list().contains(temp)) {
+      directory.delete(temp);
     }
-    Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    FileOperations.syncDirectory(directory);
+    try (LogFile file = directory.create(temp)) {
+      file.writeFully(ByteBuffer.wrap(encode().getBytes(StandardCharsets.UTF_8)), 0);
+      file.forceAll();
+    }
+    directory.rename(temp, FILE_NAME);
+    directory.forceDirectory();
   }
 }
