@@ -34,6 +34,7 @@
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
+    <module>benchmarks/embedded</module>
   </modules>
 
   <!-- All dependency versions. docs/decisions/0005-libraries.md explains what each library is for. -->
@@ -53,6 +54,7 @@
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <bouncycastle.version>1.84</bouncycastle.version>
+    <curator.version>5.9.0</curator.version>
     <docker-java.version>3.7.1</docker-java.version>
     <error-prone.version>2.50.0</error-prone.version>
     <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
