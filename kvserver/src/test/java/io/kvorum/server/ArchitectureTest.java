@@ -111,14 +111,4 @@ class ArchitectureTest {
         .callMethod(MvccStore.class, "read")
         .check(CLASSES);
   }
-
-  @Test
-  void library_compiled_neverExitsTheProcess() {
-    noClasses()
-        .should()
-        .callMethod(System.class, "exit", int.class)
-        .orShould()
-        .callMethod(Runtime.class, "halt", int.class)
-        .check(CLASSES);
-  }
 }

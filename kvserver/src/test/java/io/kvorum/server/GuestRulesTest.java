@@ -1,0 +1,64 @@
+package io.kvorum.server;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import org.junit.jupiter.api.Test;
+
+/// Checks that the server, including the modules that it builds on, is a good guest in another
+/// application's JVM and on any operating system (decision 52).
+class GuestRulesTest {
+  private static final JavaClasses CLASSES =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(
+              location -> !location.contains("-tests.jar") && !location.contains("/proto/"))
+          .importPackages(
+              "io.kvorum.raft",
+              "io.kvorum.mvcc",
+              "io.kvorum.replica",
+              "io.kvorum.backup",
+              "io.kvorum.server");
+
+  /// Forbids the methods and constructors whose full signature matches one of the patterns.
+  private static void assertNeverUsed(String... patterns) {
+    String regex = String.join("|", patterns);
+    noClasses()
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "it matches " + regex,
+                (JavaAccess<?> access) -> access.getTarget().getFullName().matches(regex)))
+        .check(CLASSES);
+  }
+
+  @Test
+  void threads_areCreatedOnlyByTheSharedFactory() {
+    assertNeverUsed(
+        "java.lang.Thread.(<init>|ofPlatform|ofVirtual|startVirtualThread).*",
+        "java.util.Timer.*",
+        "java.util.concurrent.(Executors.new|\\w*ThreadPoolExecutor.<init>)(?!.*ThreadFactory).*",
+        "java.util.concurrent.CompletableFuture.\\w+Async\\((?!.*Executor).*",
+        "java.util.concurrent.ForkJoinPool.*",
+        "java.util.*\\.parallel(Stream)?\\(.*",
+        "io.netty.util.concurrent.DefaultThreadFactory.*");
+  }
+
+  @Test
+  void globalState_isNeverChanged() {
+    assertNeverUsed(
+        "java.lang.System.(exit|gc|set\\w+|clearProperty)\\(.*",
+        "java.lang.Runtime.(exit|halt|addShutdownHook).*",
+        "java.security.Security.(set|add|insert|remove).*",
+        "javax?\\..*\\.setDefault\\w*\\(.*");
+  }
+
+  @Test
+  void posixPermissions_areSetOnlyByPrivateFiles() {
+    assertNeverUsed("java.nio.file.*Posix.*");
+  }
+}
