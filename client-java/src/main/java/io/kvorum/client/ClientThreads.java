@@ -5,6 +5,9 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.netty.util.concurrent.Promise;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -52,8 +55,29 @@ final class ClientThreads implements AutoCloseable {
 
   /// Uses only threads from `factory`.
   static ClientThreads from(ThreadFactory factory) {
-    return new ClientThreads(
-        factory, factory, new SingleThreadIoEventLoop(null, factory, NioIoHandler.newFactory()));
+    return new ClientThreads(factory, factory, newEventLoop(factory));
+  }
+
+  /// Returns an event loop that notifies its termination listeners on its own thread. Netty's
+  /// default starts a global non-daemon thread for that, and gRPC's connections always add one.
+  private static EventLoop newEventLoop(ThreadFactory factory) {
+    Promise<Boolean> termination = ImmediateEventExecutor.INSTANCE.newPromise();
+    ThreadFactory notifying =
+        loop ->
+            factory.newThread(
+                () -> {
+                  try {
+                    loop.run();
+                  } finally {
+                    termination.trySuccess(true);
+                  }
+                });
+    return new SingleThreadIoEventLoop(null, notifying, NioIoHandler.newFactory()) {
+      @Override
+      public Future<?> terminationFuture() {
+        return termination;
+      }
+    };
   }
 
   private static ThreadFactory daemons(String name) {

@@ -85,7 +85,8 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
     boolean isConnected = false;
     try {
       ResponseHandler handler = new ResponseHandler();
-      Channel channel = connect(loop, address.get().socket(), handler, timeout);
+      PeerAddress resolved = await(loop.submit(() -> address.get().resolve()), timeout);
+      Channel channel = connect(loop, resolved.socket(), handler, timeout);
       isConnected = true;
       if (isTls) {
         channel.pipeline().addFirst(Tls.peerClientHandler(tls, channel, address.get().host()));
@@ -117,6 +118,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
     ChannelFuture connection =
         new Bootstrap()
             .group(loop)
+            .disableResolver() // it would start Netty's global thread when the loop terminates
             .channel(
                 address instanceof UnixDomainSocketAddress
                     ? NioDomainSocketChannel.class

@@ -116,6 +116,7 @@ final class PeerSockets {
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
+            .disableResolver() // it would start Netty's global thread when the loop terminates
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark())
             .handler(
