@@ -45,6 +45,9 @@
     <program.java.release>25</program.java.release>
     <test.java.release>${program.java.release}</test.java.release>
     <maven.test.skip>false</maven.test.skip>
+    <!-- Failsafe itself ignores -DskipTests. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <!-- When tests are skipped, test-only dependencies would be reported as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
     <!-- The release level of client-java and proto, which applications embed. -->
