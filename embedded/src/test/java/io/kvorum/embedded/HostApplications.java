@@ -48,11 +48,12 @@ final class HostApplications {
       // Before the next GC, whose cleaners would close forgotten files.
       eventually(() -> assertThat(list("/proc/self/fd")).hasSizeLessThanOrEqualTo(descriptors));
       assertThat(list(System.getProperty("java.io.tmpdir"))).isSubsetOf(files);
-      assertThat(liveHeapBytes() - heapBytes).as("heap growth").isLessThan(HEAP_TOLERANCE_BYTES);
+      long heapGrowth = liveHeapBytes() - heapBytes;
+      long residentGrowth = residentBytes() - residentBytes;
+      System.out.println("growth in bytes: heap " + heapGrowth + ", resident " + residentGrowth);
+      assertThat(heapGrowth).isLessThan(HEAP_TOLERANCE_BYTES);
       if (count >= 100) { // at first, the JIT compiler and malloc's free lists dominate
-        assertThat(residentBytes() - residentBytes)
-            .as("resident growth")
-            .isLessThan(RESIDENT_TOLERANCE_BYTES);
+        assertThat(residentGrowth).isLessThan(RESIDENT_TOLERANCE_BYTES);
       }
     }
 
