@@ -16,13 +16,11 @@ import java.net.URLClassLoader;
 import java.util.List;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class PlainTest {
   private static final URL API_JAR =
       Kvorum.class.getProtectionDomain().getCodeSource().getLocation();
-  private static final Pattern NOISE = Pattern.compile("^(FINE|INFO|SEVERE|SLF4J)");
 
   @Test
   void java21_putAndGet_succeedsQuietly() throws Exception {
@@ -38,8 +36,7 @@ class PlainTest {
       System.setErr(standardError);
     }
 
-    // A slow machine can cause warnings.
-    assertEquals(List.of(), output.toString().lines().filter(NOISE.asPredicate()).toList());
+    assertEquals("", output.toString());
   }
 
   @Test
