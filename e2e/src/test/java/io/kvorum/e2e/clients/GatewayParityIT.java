@@ -126,7 +126,8 @@ class GatewayParityIT {
     String learner = "{\"peerURLs\":[\"http://a:1\"],\"isLearner\":true}";
     comparison.compare("/v3/cluster/member/list", "{\"linearizable\":true}", "clientURLs");
     comparison.compare("/v3/cluster/member/add", learner, "ID", "clientURLs");
-    comparison.compare("/v3/cluster/member/add", learner);
+    // With identical URLs, etcd's error would depend on whether a new second has begun.
+    comparison.compare("/v3/cluster/member/add", learner.replace("[", "[\"http://c:1\","));
     comparison.compare("/v3/cluster/member/update", "{\"ID\":\"1\",\"peerURLs\":[\"http://b:1\"]}");
     comparison.compare("/v3/cluster/member/promote", "{\"ID\":18446744073709551615}");
     comparison.compare("/v3/cluster/member/remove", "{\"ID\":\"1\"}");
