@@ -22,7 +22,7 @@
     <module>proto</module>
     <module>raft</module>
     <module>lease</module>
-    <module>client-java</module>
+    <module>client-core</module>
     <module>replica</module>
     <module>backup</module>
     <module>kvserver</module>
@@ -126,7 +126,7 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>kvorum-client-java</artifactId>
+        <artifactId>kvorum-client-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

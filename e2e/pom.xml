@@ -108,7 +108,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client-java</artifactId>
+      <artifactId>kvorum-client-core</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- For the peer protocol messages that some tests forge. -->

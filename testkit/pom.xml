@@ -46,7 +46,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client-java</artifactId>
+      <artifactId>kvorum-client-core</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -52,7 +52,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client-java</artifactId>
+      <artifactId>kvorum-client-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

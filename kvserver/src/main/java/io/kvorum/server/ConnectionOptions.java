@@ -3,7 +3,7 @@ package io.kvorum.server;
 import static io.kvorum.server.ConfigException.check;
 import static io.kvorum.server.ConfigException.checkPositive;
 
-import io.kvorum.client.Endpoint;
+import io.kvorum.client.core.Endpoint;
 import io.kvorum.server.config.MemberConfig.Discovery.ClientConfig;
 import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
 import io.kvorum.server.config.MemberConfig.TlsConfig;

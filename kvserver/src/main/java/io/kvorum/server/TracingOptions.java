@@ -3,7 +3,7 @@ package io.kvorum.server;
 import static io.kvorum.server.ConfigException.check;
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.client.Endpoint;
+import io.kvorum.client.core.Endpoint;
 
 /// Options for tracing client calls with OpenTelemetry (`--distributed-tracing-*`).
 ///

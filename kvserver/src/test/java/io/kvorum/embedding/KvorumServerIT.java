@@ -3,7 +3,7 @@ package io.kvorum.embedding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.server.ConfigException;
 import io.kvorum.server.ConnectionOptions;
@@ -28,14 +28,16 @@ class KvorumServerIT {
         .unsafeNoFsync(true);
   }
 
-  private static Client connect(KvorumServer server) {
-    return Client.builder(server.endpoint().toString()).callTimeout(Duration.ofMinutes(1)).build();
+  private static RpcClient connect(KvorumServer server) {
+    return RpcClient.builder(server.endpoint().toString())
+        .callTimeout(Duration.ofMinutes(1))
+        .build();
   }
 
   @Test
   void ephemeralPorts_started_advertisesTheBoundPorts() throws Exception {
     try (KvorumServer server = builder("a").start();
-        Client client = connect(server)) {
+        RpcClient client = connect(server)) {
       Member self = client.members().list().join().getMembers(0);
 
       assertThat(server.endpoint().getPort()).isPositive();
@@ -48,12 +50,12 @@ class KvorumServerIT {
   void closedServer_builderStartedAgain_keepsItsData() throws Exception {
     KvorumServerBuilder builder = builder("a");
     try (KvorumServer server = builder.start();
-        Client client = connect(server)) {
+        RpcClient client = connect(server)) {
       client.kv().put("greeting", "hello").join();
     }
 
     try (KvorumServer server = builder.start();
-        Client client = connect(server)) {
+        RpcClient client = connect(server)) {
       assertThat(client.kv().get("greeting").join().getKvs(0).getValue().toStringUtf8())
           .isEqualTo("hello");
     }
@@ -68,7 +70,7 @@ class KvorumServerIT {
                 .join(ConnectionOptions.to(first.endpoint().toString()))
                 .onRemoval(removed::countDown)
                 .start();
-        Client client = connect(first)) {
+        RpcClient client = connect(first)) {
       long second = awaitPromotion(client, "second");
 
       client.members().remove(second).join();
@@ -78,7 +80,7 @@ class KvorumServerIT {
   }
 
   /// Returns the member's ID once it is a voter, so that no membership change is pending.
-  private static long awaitPromotion(Client client, String name) throws InterruptedException {
+  private static long awaitPromotion(RpcClient client, String name) throws InterruptedException {
     while (true) {
       for (Member member : client.members().list().join().getMembersList()) {
         if (member.getName().equals(name) && !member.getIsLearner()) {

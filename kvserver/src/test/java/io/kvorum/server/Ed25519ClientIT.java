@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import io.netty.pkitesting.CertificateBuilder;
@@ -33,8 +33,8 @@ class Ed25519ClientIT {
                         .withTrustedCa(ca.certificate())
                         .withClientCertAuth(true))
                 .start();
-        Client client =
-            Client.builder(url)
+        RpcClient client =
+            RpcClient.builder(url)
                 .callTimeout(Duration.ofMinutes(1))
                 .trustedCertificates(ca.certificate())
                 .certificate(own.certificate(), own.key())

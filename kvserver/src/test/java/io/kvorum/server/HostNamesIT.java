@@ -3,7 +3,7 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import java.net.URI;
@@ -44,7 +44,7 @@ class HostNamesIT {
       cluster.put("first", List.of(uri(FIRST, first.peerPort())));
 
       var _ = start(first, FIRST, ca, keys, cluster);
-      try (Client client = client(ca, url(FIRST, first.clientPort()))) {
+      try (RpcClient client = client(ca, url(FIRST, first.clientPort()))) {
         var _ = client.kv().put("key", "value").join();
         var _ = client.members().add(List.of(url(SECOND, second.peerPort()))).join();
       }
@@ -52,10 +52,10 @@ class HostNamesIT {
       var _ = start(second, SECOND, ca, keys, cluster);
 
       String unknown = url("unknown_host", second.clientPort());
-      try (Client client = client(ca, unknown, url(SECOND, second.clientPort()))) {
+      try (RpcClient client = client(ca, unknown, url(SECOND, second.clientPort()))) {
         assertThat(client.kv().get("key").join().getCount()).isEqualTo(1);
       }
-      try (Client client = client(ca, url(HOST_NOT_IN_CERT, first.clientPort()))) {
+      try (RpcClient client = client(ca, url(HOST_NOT_IN_CERT, first.clientPort()))) {
         assertThatThrownBy(() -> client.kv().get("key").join())
             .hasMessageContaining("the server's certificate was rejected")
             .hasMessageContaining(HOST_NOT_IN_CERT);
@@ -84,8 +84,8 @@ class HostNamesIT {
           .start();
     }
 
-    private static Client client(TestCa ca, String... urls) {
-      return Client.builder(urls)
+    private static RpcClient client(TestCa ca, String... urls) {
+      return RpcClient.builder(urls)
           .callTimeout(Duration.ofSeconds(60))
           .trustedCertificates(ca.certificate())
           .build();

@@ -2,7 +2,7 @@ package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import java.io.IOException;
@@ -66,18 +66,18 @@ class PeerUrlsIT {
     Objects.requireNonNull(running.remove(member)).close();
   }
 
-  private static Client clientOf(EmbeddedMember member) {
-    return Client.of("http://127.0.0.1:" + member.clientPort());
+  private static RpcClient clientOf(EmbeddedMember member) {
+    return RpcClient.of("http://127.0.0.1:" + member.clientPort());
   }
 
   private static void put(EmbeddedMember at, String value) {
-    try (Client client = clientOf(at)) {
+    try (RpcClient client = clientOf(at)) {
       var _ = client.kv().put("key", value).join();
     }
   }
 
   private static String get(EmbeddedMember at) {
-    try (Client client = clientOf(at)) {
+    try (RpcClient client = clientOf(at)) {
       return client.kv().get("key").join().getKvs(0).getValue().toStringUtf8();
     }
   }
@@ -119,7 +119,7 @@ class PeerUrlsIT {
     start(first, builder(first));
     put(first, "old");
     String dead = unreachableUrl();
-    try (Client client = clientOf(first)) {
+    try (RpcClient client = clientOf(first)) {
       var _ = client.members().add(List.of(dead)).join();
     }
 
@@ -153,7 +153,7 @@ class PeerUrlsIT {
             .peerTls(certificates)
             .initialCluster(Map.ofEntries(entry(first, firstUrl))));
     put(first, "old");
-    try (Client client = clientOf(first)) {
+    try (RpcClient client = clientOf(first)) {
       var _ = client.members().add(List.of(secondUrl)).join();
     }
 
@@ -233,7 +233,7 @@ class PeerUrlsIT {
   }
 
   private static void changeUrls(EmbeddedMember member, String... urls) {
-    try (Client client = clientOf(member)) {
+    try (RpcClient client = clientOf(member)) {
       long id =
           client.members().list().join().getMembersList().stream()
               .filter(known -> known.getName().equals(member.name()))

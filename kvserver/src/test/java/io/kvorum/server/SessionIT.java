@@ -3,16 +3,16 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.Client;
-import io.kvorum.client.Delete;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Put;
-import io.kvorum.client.Txn;
-import io.kvorum.client.coordination.LeaderObserver;
-import io.kvorum.client.coordination.LockHandle;
-import io.kvorum.client.coordination.LockLostException;
-import io.kvorum.client.coordination.Session;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.Txn;
+import io.kvorum.client.core.coordination.LeaderObserver;
+import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.LockLostException;
+import io.kvorum.client.core.coordination.Session;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,14 +33,14 @@ class SessionIT {
 
   @TempDir private Path directory;
   private RunningMember member;
-  private Client client;
+  private RpcClient client;
   private Session one;
   private Session other;
 
   @BeforeEach
   void start() throws Exception {
     member = new RunningMember(directory);
-    client = Client.of(member.endpoint());
+    client = RpcClient.of(member.endpoint());
     one = Session.open(client, TTL).join();
     other = Session.open(client, TTL).join();
   }

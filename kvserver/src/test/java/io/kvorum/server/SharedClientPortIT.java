@@ -3,7 +3,7 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import java.io.IOException;
@@ -41,14 +41,15 @@ class SharedClientPortIT {
                         .withClientCertAuth(true))
                 .hostWhitelist(List.of("allowed"))
                 .start();
-        Client plaintext = Client.builder(http).callTimeout(TIMEOUT).build();
-        Client encrypted =
-            Client.builder(https)
+        RpcClient plaintext = RpcClient.builder(http).callTimeout(TIMEOUT).build();
+        RpcClient encrypted =
+            RpcClient.builder(https)
                 .callTimeout(TIMEOUT)
                 .trustedCertificates(ca.certificate())
                 .certificate(keys.certificate(), keys.key())
                 .build();
-        Client anonymous = Client.builder(https).trustedCertificates(ca.certificate()).build()) {
+        RpcClient anonymous =
+            RpcClient.builder(https).trustedCertificates(ca.certificate()).build()) {
       var _ = plaintext.kv().put("key", "value").join();
 
       assertThat(encrypted.kv().get("key").join().getCount()).isEqualTo(1);

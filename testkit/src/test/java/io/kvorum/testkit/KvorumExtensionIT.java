@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.Get;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
 import java.io.ByteArrayOutputStream;
@@ -221,8 +221,8 @@ class KvorumExtensionIT {
       void test(Kvorum kvorum) {
         assertThat(kvorum.endpoints()).extracting(URI::getScheme).containsExactly("https");
         assertPublished(kvorum);
-        try (Client client =
-            Client.builder(kvorum.endpoints())
+        try (RpcClient client =
+            RpcClient.builder(kvorum.endpoints())
                 .trustedCertificates(kvorum.caCertificate())
                 .credentials("root", "secret")
                 .callTimeout(TIMEOUT)
@@ -336,7 +336,7 @@ class KvorumExtensionIT {
   }
 
   private static void assertEmptyAndWritable(Kvorum kvorum) {
-    try (Client client = Client.builder(kvorum.endpoints()).callTimeout(TIMEOUT).build()) {
+    try (RpcClient client = RpcClient.builder(kvorum.endpoints()).callTimeout(TIMEOUT).build()) {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList()).isEmpty();
       client.kv().put("key", "value").join();
       assertThat(client.kv().get("key").join().getKvs(0).getVersion()).isOne();

@@ -1,12 +1,12 @@
 package io.kvorum.cli.command;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import java.io.Console;
 import java.util.Optional;
 
 /// How a client authenticates. As in etcdctl, credentials are sent even over plaintext connections.
 public interface ClientCredentials {
-  Client.Builder applyTo(Client.Builder builder);
+  RpcClient.Builder applyTo(RpcClient.Builder builder);
 
   /// Resolves the user and password options, prompting if neither contains the password.
   ///

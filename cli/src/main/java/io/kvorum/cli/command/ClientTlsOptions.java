@@ -1,7 +1,7 @@
 package io.kvorum.cli.command;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.Endpoint;
+import io.kvorum.client.core.Endpoint;
+import io.kvorum.client.core.RpcClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,9 +29,9 @@ public record ClientTlsOptions(
   }
 
   /// Returns a client builder for `endpoints` with these settings applied.
-  public Client.Builder clientBuilder(List<String> endpoints) {
-    Client.Builder builder =
-        Client.builder(endpoints.stream().map(this::url).toArray(String[]::new));
+  public RpcClient.Builder clientBuilder(List<String> endpoints) {
+    RpcClient.Builder builder =
+        RpcClient.builder(endpoints.stream().map(this::url).toArray(String[]::new));
     if (caFile != null) {
       builder.trustedCertificates(caFile);
     }

@@ -5,8 +5,8 @@ import static io.kvorum.cli.command.Rpcs.await;
 import com.google.protobuf.Message;
 import io.kvorum.cli.output.OutputFormat;
 import io.kvorum.cli.output.Printer;
-import io.kvorum.client.Client;
-import io.kvorum.client.SrvRecord;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.SrvRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class CommandContext implements AutoCloseable {
 
   private final CommandHost host;
   private final GlobalOptions options = new GlobalOptions();
-  private final List<Client> clients = new ArrayList<>();
+  private final List<RpcClient> clients = new ArrayList<>();
 
   /// Cached so that the user is prompted for a password at most once.
   private @Nullable ClientCredentials credentials;
@@ -111,28 +111,28 @@ public final class CommandContext implements AutoCloseable {
   }
 
   /// A client for the cluster, subject to `--command-timeout`.
-  public Client client() {
+  public RpcClient client() {
     return connect(clientBuilder(endpoints()), Integer.MAX_VALUE);
   }
 
   /// A client for one member, subject to `--command-timeout`.
-  public Client client(String endpoint) {
+  public RpcClient client(String endpoint) {
     return connect(clientBuilder(List.of(endpoint)), Integer.MAX_VALUE);
   }
 
   /// A client for the cluster whose calls never time out.
-  public Client clientWithoutTimeout() {
+  public RpcClient clientWithoutTimeout() {
     return connect(clientBuilder(endpoints()), NO_TIMEOUT, Integer.MAX_VALUE);
   }
 
   /// A client for the cluster whose calls time out only if `--command-timeout` is set explicitly.
-  public Client clientWithoutDefaultTimeout() {
+  public RpcClient clientWithoutDefaultTimeout() {
     return options.commandTimeout == null ? clientWithoutTimeout() : client();
   }
 
   /// A client builder with the global TLS and authentication options applied.
-  public Client.Builder clientBuilder(List<String> endpoints) {
-    Client.Builder builder = options.clientBuilder(endpoints);
+  public RpcClient.Builder clientBuilder(List<String> endpoints) {
+    RpcClient.Builder builder = options.clientBuilder(endpoints);
     if (credentials == null) {
       credentials = options.credentials();
     }
@@ -142,17 +142,17 @@ public final class CommandContext implements AutoCloseable {
   /// Builds a client that is subject to `--command-timeout`.
   ///
   /// @param maxResponseBytes applies unless `--max-recv-bytes` overrides it
-  public Client connect(Client.Builder builder, int maxResponseBytes) {
+  public RpcClient connect(RpcClient.Builder builder, int maxResponseBytes) {
     return connect(
         builder,
         Objects.requireNonNullElse(options.commandTimeout, DEFAULT_TIMEOUT),
         maxResponseBytes);
   }
 
-  private Client connect(Client.Builder builder, Duration timeout, int maxResponseBytes) {
+  private RpcClient connect(RpcClient.Builder builder, Duration timeout, int maxResponseBytes) {
     int limit = options.maxResponseBytes > 0 ? options.maxResponseBytes : maxResponseBytes;
     try {
-      Client client =
+      RpcClient client =
           host.transport().apply(builder).callTimeout(timeout).maxResponseBytes(limit).build();
       clients.add(client);
       return client;
@@ -163,7 +163,7 @@ public final class CommandContext implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
     host.out().flush();
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.cli.command;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.Map;
@@ -19,4 +19,4 @@ public record CommandHost(
     PrintStream err,
     Map<String, String> environment,
     Supplier<CompletableFuture<Void>> trapSignals,
-    UnaryOperator<Client.Builder> transport) {}
+    UnaryOperator<RpcClient.Builder> transport) {}

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.config.GoDuration;
 import io.kvorum.cli.output.UnsupportedFormatException;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.invariant.ErrorMessages;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -173,9 +173,9 @@ public final class CommandRunner {
     return switch (error) {
       case CommandException failure -> report(failure.exitCode(), message);
       case UnsupportedFormatException _ -> report(ExitCode.UNSUPPORTED, message);
-      case ClientException _ when message.startsWith("etcdserver: authentication failed") ->
+      case RpcException _ when message.startsWith("etcdserver: authentication failed") ->
           report(ExitCode.BAD_CONNECTION, message);
-      case ClientException failure -> report(defaultCode, Rpcs.describe(failure));
+      case RpcException failure -> report(defaultCode, Rpcs.describe(failure));
       case IOException _ -> report(defaultCode, ErrorMessages.of(error));
       default -> throw error;
     };

@@ -3,7 +3,7 @@ package io.kvorum.cli.command;
 import static picocli.CommandLine.ScopeType.INHERIT;
 
 import io.kvorum.cli.output.OutputFormat;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -135,10 +135,10 @@ final class GlobalOptions {
   boolean help;
 
   /// Returns a client builder for `urls` with the TLS options applied.
-  Client.Builder clientBuilder(List<String> urls) {
+  RpcClient.Builder clientBuilder(List<String> urls) {
     boolean verifyDomain = !insecureDiscovery && !discoveryDomain.isEmpty();
     boolean requireTls = !insecureTransport || skipTlsVerify || verifyDomain;
-    Client.Builder builder =
+    RpcClient.Builder builder =
         new ClientTlsOptions(caFile, certFile, keyFile, requireTls).clientBuilder(urls);
     if (verifyDomain) {
       builder.serverName(discoveryDomain);

@@ -1,7 +1,7 @@
 package io.kvorum.cli.command;
 
 import io.grpc.Status;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.invariant.ErrorMessages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -22,7 +22,7 @@ public final class Rpcs {
   }
 
   /// Describes a failed call in one line. Errors from the server are passed through unchanged.
-  public static String describe(ClientException error) {
+  public static String describe(RpcException error) {
     String message = String.valueOf(error.getMessage());
     if (error.code() == Status.Code.DEADLINE_EXCEEDED && !message.startsWith("etcdserver: ")) {
       return "request timed out (see --command-timeout)";

@@ -1,6 +1,6 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.client.Endpoint;
+import io.kvorum.client.core.Endpoint;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.ConnectionOptions;

@@ -3,7 +3,7 @@ package io.kvorum.cli.ctl;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
-import io.kvorum.client.Maintenance;
+import io.kvorum.client.core.MaintenanceClient;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmResponse;
 import picocli.CommandLine.Command;
@@ -17,7 +17,7 @@ record AlarmCommand(CommandContext context) {
 
   @Command(description = "Disarm all alarms.")
   void disarm() {
-    Maintenance maintenance = context.client().maintenance();
+    MaintenanceClient maintenance = context.client().maintenance();
     AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
     for (AlarmMember alarm : await(maintenance.alarms()).getAlarmsList()) {
       disarmed.addAllAlarms(await(maintenance.disarm(alarm)).getAlarmsList());

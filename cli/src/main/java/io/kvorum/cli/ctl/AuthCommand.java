@@ -3,8 +3,8 @@ package io.kvorum.cli.ctl;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
-import io.kvorum.client.Auth;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.AuthClient;
+import io.kvorum.client.core.RpcException;
 import picocli.CommandLine.Command;
 
 @Command(name = "auth", description = "Enable or disable authentication.")
@@ -13,10 +13,10 @@ record AuthCommand(CommandContext context) {
 
   @Command(description = "Enable authentication. The user 'root' must exist.")
   void enable() {
-    Auth auth = context.client().auth();
+    AuthClient auth = context.client().auth();
     try {
       await(auth.enable());
-    } catch (ClientException e) {
+    } catch (RpcException e) {
       if (!"etcdserver: root user does not have root role".equals(e.getMessage())) {
         throw e;
       }

@@ -5,8 +5,8 @@ import static io.kvorum.cli.command.Rpcs.await;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.Rpcs;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Maintenance;
+import io.kvorum.client.core.MaintenanceClient;
+import io.kvorum.client.core.RpcException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -29,12 +29,13 @@ final class ClusterOption {
   /// Runs `action` for every endpoint, reporting failed calls on stderr instead of stopping.
   ///
   /// @return the endpoints that failed
-  List<String> forEachEndpoint(CommandContext context, BiConsumer<String, Maintenance> action) {
+  List<String> forEachEndpoint(
+      CommandContext context, BiConsumer<String, MaintenanceClient> action) {
     List<String> failed = new ArrayList<>();
     for (String endpoint : endpoints(context)) {
       try {
         action.accept(endpoint, context.client(endpoint).maintenance());
-      } catch (ClientException e) {
+      } catch (RpcException e) {
         context.warn(endpoint + ": " + Rpcs.describe(e));
         failed.add(endpoint);
       }

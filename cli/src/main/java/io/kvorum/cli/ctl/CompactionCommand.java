@@ -3,7 +3,7 @@ package io.kvorum.cli.ctl;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
-import io.kvorum.client.Kv;
+import io.kvorum.client.core.KvClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -23,7 +23,7 @@ final class CompactionCommand implements Runnable {
 
   @Override
   public void run() {
-    Kv kv = context.client().kv();
+    KvClient kv = context.client().kv();
     await(physical ? kv.compactPhysically(revision) : kv.compact(revision));
     context.println("compacted revision " + revision);
   }

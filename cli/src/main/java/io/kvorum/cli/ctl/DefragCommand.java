@@ -4,7 +4,7 @@ import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.config.GoDuration;
-import io.kvorum.client.Maintenance;
+import io.kvorum.client.core.MaintenanceClient;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,7 +24,7 @@ final class DefragCommand implements Runnable {
     ClusterOption.requireNoFailures(cluster.forEachEndpoint(context, this::defragment));
   }
 
-  private void defragment(String endpoint, Maintenance member) {
+  private void defragment(String endpoint, MaintenanceClient member) {
     long startNanos = System.nanoTime();
     await(member.defragment());
     String took = GoDuration.format(Duration.ofNanos(System.nanoTime() - startNanos));

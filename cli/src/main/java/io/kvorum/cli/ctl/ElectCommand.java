@@ -5,7 +5,7 @@ import static io.kvorum.cli.command.Rpcs.await;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.coordination.LeaderObserver;
+import io.kvorum.client.core.coordination.LeaderObserver;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

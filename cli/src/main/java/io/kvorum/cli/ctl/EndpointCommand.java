@@ -14,9 +14,9 @@ import io.kvorum.cli.output.CommandReport.EndpointHealth;
 import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
 import io.kvorum.cli.output.CommandReport.EndpointResponse;
 import io.kvorum.cli.output.CommandReport.EndpointStatusReport;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Maintenance;
+import io.kvorum.client.core.MaintenanceClient;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ record EndpointCommand(CommandContext context) {
   void health(@Mixin ClusterOption cluster) {
     List<CompletableFuture<EndpointHealth>> checks = new ArrayList<>();
     for (String endpoint : cluster.endpoints(context)) {
-      Client client = context.client(endpoint);
+      RpcClient client = context.client(endpoint);
       checks.add(CompletableFuture.supplyAsync(() -> check(endpoint, client), client.executor()));
     }
     List<EndpointHealth> results = checks.stream().map(Rpcs::await).toList();
@@ -44,33 +44,33 @@ record EndpointCommand(CommandContext context) {
 
   /// Performs a linearizable read, then checks for alarms. "Permission denied" counts as healthy,
   /// because a member authorizes the read only after it has reached a quorum.
-  private static EndpointHealth check(String endpoint, Client client) {
+  private static EndpointHealth check(String endpoint, RpcClient client) {
     long startNanos = System.nanoTime();
     String error = "";
     try {
       await(client.kv().get("health"));
-    } catch (ClientException e) {
+    } catch (RpcException e) {
       error = e.code() == Status.Code.PERMISSION_DENIED ? "" : Rpcs.describe(e);
     }
     String took = GoDuration.format(Duration.ofNanos(System.nanoTime() - startNanos));
     return new EndpointHealth(endpoint, took, error.isEmpty() ? checkAlarms(client) : error);
   }
 
-  private static String checkAlarms(Client client) {
+  private static String checkAlarms(RpcClient client) {
     try {
       String alarms =
           await(client.maintenance().alarms()).getAlarmsList().stream()
               .map(alarm -> alarm.getAlarm() + " ")
               .collect(joining());
       return alarms.isEmpty() ? "" : "Active Alarm(s): " + alarms;
-    } catch (ClientException _) {
+    } catch (RpcException _) {
       return "Unable to fetch the alarm list";
     }
   }
 
   @Command(description = "Show each member's version, size and Raft status.")
   void status(@Mixin ClusterOption cluster) {
-    report(cluster, Maintenance::status, EndpointStatusReport::new);
+    report(cluster, MaintenanceClient::status, EndpointStatusReport::new);
   }
 
   @Command(name = "hashkv", description = "Show a hash of each member's key-value history.")
@@ -83,7 +83,7 @@ record EndpointCommand(CommandContext context) {
 
   private <T> void report(
       ClusterOption cluster,
-      Function<Maintenance, CompletableFuture<T>> request,
+      Function<MaintenanceClient, CompletableFuture<T>> request,
       Function<List<EndpointResponse<T>>, CommandReport> toReport) {
     List<EndpointResponse<T>> responses = new ArrayList<>();
     List<String> failed =

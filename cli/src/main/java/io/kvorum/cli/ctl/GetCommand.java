@@ -7,9 +7,9 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.output.OutputFormat;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Kv;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.KvClient;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
@@ -110,7 +110,7 @@ final class GetCommand implements Runnable {
     if (valuesOnly && context.format() != OutputFormat.SIMPLE) {
       throw CommandException.badArguments("--print-value-only requires --write-out=simple");
     }
-    Kv kv = context.client().kv();
+    KvClient kv = context.client().kv();
     RangeResponse response = await(stream ? kv.getStreamed(get) : kv.get(get));
     if (valuesOnly) {
       context.printer().printValues(response);

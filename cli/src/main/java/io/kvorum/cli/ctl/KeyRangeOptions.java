@@ -2,7 +2,7 @@ package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.KeyRange;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

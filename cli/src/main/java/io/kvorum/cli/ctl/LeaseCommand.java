@@ -8,7 +8,7 @@ import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.ctl.HexIds.LeaseIdConverter;
 import io.kvorum.cli.output.OutputFormat;
-import io.kvorum.client.Lease;
+import io.kvorum.client.core.LeaseClient;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,7 @@ record LeaseCommand(CommandContext context) {
   void timeToLive(
       @Parameters(paramLabel = "<id>", converter = LeaseIdConverter.class) long id,
       @Option(names = "--keys", description = "Also list the attached keys.") boolean keys) {
-    Lease leases = context.clientWithoutTimeout().lease();
+    LeaseClient leases = context.clientWithoutTimeout().lease();
     if (keys) {
       context.printer().printWithKeys(await(leases.timeToLiveWithKeys(id)));
     } else {
@@ -56,7 +56,7 @@ record LeaseCommand(CommandContext context) {
       @Parameters(paramLabel = "<id>", converter = LeaseIdConverter.class) long id,
       @Option(names = "--once", description = "Renew the lease once and exit.") boolean once)
       throws InterruptedException {
-    Lease leases = context.clientWithoutTimeout().lease();
+    LeaseClient leases = context.clientWithoutTimeout().lease();
     LeaseKeepAliveResponse renewal = await(leases.renew(id));
     if (once) {
       if (renewal.getTTL() <= 0) {

@@ -4,8 +4,8 @@ import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.StatusResponse;
 import java.time.Duration;
@@ -27,7 +27,7 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
     if (endpoints.size() != 1) {
       throw CommandException.badArguments("--endpoints must specify only the member to remove");
     }
-    Client client = context.client(endpoints.getFirst());
+    RpcClient client = context.client(endpoints.getFirst());
     StatusResponse status = await(client.maintenance().status());
     long id = status.getHeader().getMemberId();
     if (status.getLeader() == id) {
@@ -41,7 +41,7 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
   }
 
   /// Avoids the election timeout that clients would otherwise see after the leader's removal.
-  private static void transferLeadership(Client client, long id) {
+  private static void transferLeadership(RpcClient client, long id) {
     Optional<Member> transferee =
         await(client.members().list()).getMembersList().stream()
             .filter(member -> member.getID() != id)
@@ -49,20 +49,20 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
             .findFirst();
     try {
       transferee.ifPresent(member -> await(client.maintenance().moveLeader(member.getID())));
-    } catch (ClientException _) {
+    } catch (RpcException _) {
       // The transferee may be down, in which case the remaining members hold an election.
     }
   }
 
   /// Retries while the cluster is reported as unhealthy: after a membership change, a peer is not
   /// considered healthy until it has been connected for five seconds.
-  private static void remove(Client client, long id) throws InterruptedException {
+  private static void remove(RpcClient client, long id) throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {
       try {
         await(client.members().remove(id));
         return;
-      } catch (ClientException e) {
+      } catch (RpcException e) {
         if (!"etcdserver: unhealthy cluster".equals(e.getMessage())
             || System.nanoTime() - startNanos > UNHEALTHY_TIMEOUT.toNanos()) {
           throw e;
@@ -73,7 +73,7 @@ record LeaveCommand(CommandContext context) implements Callable<Integer> {
   }
 
   /// A removed member keeps running until its peers have learned of the removal.
-  private static void awaitExit(Client client) throws InterruptedException {
+  private static void awaitExit(RpcClient client) throws InterruptedException {
     while (client.maintenance().status().handle((_, error) -> error == null).join()) {
       Thread.sleep(POLL_INTERVAL);
     }

@@ -5,12 +5,12 @@ import static io.kvorum.cli.command.Rpcs.await;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.Client;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.coordination.LockHandle;
-import io.kvorum.client.coordination.LockLostException;
-import io.kvorum.client.coordination.Session;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.LockLostException;
+import io.kvorum.client.core.coordination.Session;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +35,7 @@ record LockHolder(
       ByteString value,
       Duration ttl,
       Consumer<LockHolder> action) {
-    Client client = context.clientWithoutTimeout();
+    RpcClient client = context.clientWithoutTimeout();
     try (Session session = await(Session.open(client, ttl))) {
       CompletableFuture<Void> interrupted = context.host().trapSignals().get();
       CompletableFuture<LockHandle> acquired = session.campaign(name, value);

@@ -7,7 +7,7 @@ import com.google.protobuf.Message;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.ctl.HexIds.MemberIdConverter;
 import io.kvorum.cli.output.OutputFormat;
-import io.kvorum.client.Members;
+import io.kvorum.client.core.ClusterClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberAddResponse;
 import io.kvorum.proto.etcd.MemberPromoteResponse;
@@ -89,7 +89,7 @@ record MemberCommand(CommandContext context) {
     print(response, response.getHeader(), id, "promoted in");
   }
 
-  private Members members() {
+  private ClusterClient members() {
     return context.client().members();
   }
 

@@ -5,7 +5,7 @@ import static io.kvorum.cli.command.Rpcs.await;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.ctl.HexIds.MemberIdConverter;
-import io.kvorum.client.Maintenance;
+import io.kvorum.client.core.MaintenanceClient;
 import io.kvorum.proto.etcd.StatusResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -26,7 +26,7 @@ final class MoveLeaderCommand implements Runnable {
   @Override
   public void run() {
     for (String endpoint : context.endpoints()) {
-      Maintenance maintenance = context.client(endpoint).maintenance();
+      MaintenanceClient maintenance = context.client(endpoint).maintenance();
       StatusResponse status = await(maintenance.status());
       if (status.getHeader().getMemberId() == status.getLeader()) {
         context.print(

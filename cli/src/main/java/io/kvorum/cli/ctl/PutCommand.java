@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.ctl.HexIds.LeaseIdConverter;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.Put;
 import io.kvorum.proto.etcd.PutRequest;
 import java.io.IOException;
 import java.util.concurrent.Callable;

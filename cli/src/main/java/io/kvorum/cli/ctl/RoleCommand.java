@@ -2,8 +2,8 @@ package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
-import io.kvorum.client.Auth;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.AuthClient;
+import io.kvorum.client.core.KeyRange;
 import io.kvorum.proto.auth.Permission;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -82,7 +82,7 @@ record RoleCommand(CommandContext context) {
     return "range [" + key + ", " + (openEnded ? "<open ended>" : range.end().toStringUtf8() + ")");
   }
 
-  private Auth auth() {
+  private AuthClient auth() {
     return context.client().auth();
   }
 }

@@ -4,11 +4,11 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.SurrogateEscape;
-import io.kvorum.client.Guard;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Kv;
-import io.kvorum.client.Op;
-import io.kvorum.client.Txn;
+import io.kvorum.client.core.Guard;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.KvClient;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class TransactionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Kv kv = context.clientWithoutTimeout().kv();
+    KvClient kv = context.clientWithoutTimeout().kv();
     prompt("compares:");
     Txn txn = Txn.when(readComparisons());
     prompt("success requests (get, put, del):");

@@ -8,7 +8,7 @@ import io.kvorum.cli.command.ClientCredentials;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
-import io.kvorum.client.Auth;
+import io.kvorum.client.core.AuthClient;
 import io.kvorum.proto.etcd.AuthUserGetResponse;
 import java.util.Scanner;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,7 @@ record UserCommand(CommandContext context) {
       @Parameters(paramLabel = "<name>") String name,
       @Option(names = "--detail", description = "Also show each role's permissions.")
           boolean detail) {
-    Auth auth = auth();
+    AuthClient auth = auth();
     AuthUserGetResponse user = await(auth.user(name));
     if (!detail) {
       String roles = user.getRolesList().stream().map(role -> " " + role).collect(joining());
@@ -92,7 +92,7 @@ record UserCommand(CommandContext context) {
     context.print(auth().revokeRole(name, role), "Role " + role + " is revoked from user " + name);
   }
 
-  private Auth auth() {
+  private AuthClient auth() {
     return context.client().auth();
   }
 

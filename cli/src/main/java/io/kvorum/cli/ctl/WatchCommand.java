@@ -9,10 +9,10 @@ import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.command.Rpcs;
 import io.kvorum.cli.output.UnsupportedFormatException;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.CompactedException;
-import io.kvorum.client.Watch;
-import io.kvorum.client.WatchListener;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchClient;
+import io.kvorum.client.core.WatchCompactedException;
+import io.kvorum.client.core.WatchObserver;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -55,7 +55,7 @@ final class WatchCommand implements Runnable {
 
   @Override
   public void run() {
-    Watch watches = context.clientWithoutTimeout().watch();
+    WatchClient watches = context.clientWithoutTimeout().watch();
     if (interactive) {
       Thread.ofPlatform().daemon().name("stdin").start(() -> readRequests(watches));
     } else {
@@ -64,12 +64,12 @@ final class WatchCommand implements Runnable {
     await(failure);
   }
 
-  private void start(Watch watches, WatchOptions watch, List<String> arguments) {
+  private void start(WatchClient watches, WatchOptions watch, List<String> arguments) {
     WatchOptions.Subscription subscription = watch.resolve(arguments, context.host().environment());
     watches.watch(subscription.spec(), new EventPrinter(subscription.command()));
   }
 
-  private void readRequests(Watch watches) {
+  private void readRequests(WatchClient watches) {
     try {
       while (!failure.isDone()) {
         handleRequest(watches, InputLines.read(context.host().in()));
@@ -81,7 +81,7 @@ final class WatchCommand implements Runnable {
     }
   }
 
-  private void handleRequest(Watch watches, String line) {
+  private void handleRequest(WatchClient watches, String line) {
     List<String> tokens = InputLines.split(line);
     String request = tokens.isEmpty() ? "" : tokens.getFirst();
     boolean hasKey =
@@ -106,7 +106,7 @@ final class WatchCommand implements Runnable {
   }
 
   /// Prints the events of one watch and runs its command for each.
-  private final class EventPrinter implements WatchListener {
+  private final class EventPrinter implements WatchObserver {
     private final List<String> command;
 
     EventPrinter(List<String> command) {
@@ -142,9 +142,9 @@ final class WatchCommand implements Runnable {
     }
 
     @Override
-    public void onError(ClientException reason) {
+    public void onError(RpcException reason) {
       WatchResponse.Builder canceled = WatchResponse.newBuilder().setCanceled(true);
-      if (reason instanceof CompactedException compacted) {
+      if (reason instanceof WatchCompactedException compacted) {
         canceled.setHeader(compacted.header()).setCompactRevision(compacted.compactedRevision());
       }
       context.warn("watch was canceled: " + Rpcs.describe(reason));

@@ -5,9 +5,9 @@ import static io.kvorum.cli.output.Formatting.quote;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.Optional;
 
@@ -76,7 +76,7 @@ record DestinationValidator(
           .anyMatch(marker -> marker.getValue().equals(markerValue))) {
         throw new CommandException("the source and the destination are the same cluster");
       }
-    } catch (ClientException e) {
+    } catch (RpcException e) {
       // The source user may be restricted to the prefix.
       if (e.code() != Status.Code.PERMISSION_DENIED) {
         throw e;

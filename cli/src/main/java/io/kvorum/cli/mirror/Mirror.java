@@ -6,15 +6,15 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.mirror.KeyDiff.KeyMismatch;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Delete;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Op;
-import io.kvorum.client.Put;
-import io.kvorum.client.WatchSpec;
-import io.kvorum.client.Watcher;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
@@ -68,8 +68,8 @@ final class Mirror {
   /// @param output receives status messages
   /// @param stopSignal completes to request a graceful stop
   Mirror(
-      Client source,
-      Client destination,
+      RpcClient source,
+      RpcClient destination,
       Config config,
       Consumer<String> output,
       CompletableFuture<Void> stopSignal) {
@@ -153,7 +153,7 @@ final class Mirror {
     try {
       source.get(probeRequest().revision(revision));
       return true;
-    } catch (ClientException e) {
+    } catch (RpcException e) {
       if (e.code() == Status.Code.OUT_OF_RANGE) {
         return false;
       }

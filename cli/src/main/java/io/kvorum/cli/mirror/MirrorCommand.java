@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.ClientCredentials;
 import io.kvorum.cli.command.ClientTlsOptions;
 import io.kvorum.cli.command.CommandContext;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,8 +83,8 @@ public final class MirrorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Client source = context.connect(sourceBuilder(), MAX_RESPONSE_BYTES);
-    Client destination =
+    RpcClient source = context.connect(sourceBuilder(), MAX_RESPONSE_BYTES);
+    RpcClient destination =
         context.connect(context.clientBuilder(context.endpoints()), MAX_RESPONSE_BYTES);
     Mirror.Config config = new Mirror.Config(prefix, restoredRevision, overwrite, maxTxnOps);
     CompletableFuture<Void> stop = context.host().trapSignals().get();
@@ -95,8 +95,8 @@ public final class MirrorCommand implements Callable<Integer> {
     return 0;
   }
 
-  private Client.Builder sourceBuilder() {
-    Client.Builder builder =
+  private RpcClient.Builder sourceBuilder() {
+    RpcClient.Builder builder =
         new ClientTlsOptions(caFile, certFile, keyFile, !insecureTransport)
             .clientBuilder(sourceEndpoints.stream().map(String::strip).toList());
     return ClientCredentials.of(user, password, "Password for the source: ").applyTo(builder);

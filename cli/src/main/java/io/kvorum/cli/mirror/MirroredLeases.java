@@ -1,8 +1,8 @@
 package io.kvorum.cli.mirror;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.KeepAlive;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.proto.etcd.LeaseStatus;
@@ -126,7 +126,7 @@ final class MirroredLeases {
     return lease.getGrantedTTL() > 0;
   }
 
-  private static CompletableFuture<LeaseLeasesResponse> list(Client client) {
+  private static CompletableFuture<LeaseLeasesResponse> list(RpcClient client) {
     return client.lease().list();
   }
 
@@ -139,7 +139,7 @@ final class MirroredLeases {
   }
 
   private static CompletableFuture<LeaseGrantResponse> grantIfAbsent(
-      Client client, LeaseTimeToLiveResponse lease) {
+      RpcClient client, LeaseTimeToLiveResponse lease) {
     return client
         .lease()
         .grant(lease.getID(), ttl(lease))
@@ -151,7 +151,7 @@ final class MirroredLeases {
   }
 
   private static boolean isAlreadyGranted(Throwable error) {
-    return error instanceof ClientException
+    return error instanceof RpcException
         && "etcdserver: lease already exists".equals(error.getMessage());
   }
 }

@@ -4,8 +4,8 @@ import static io.kvorum.cli.output.Formatting.quote;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.regex.Matcher;

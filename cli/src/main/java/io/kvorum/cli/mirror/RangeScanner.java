@@ -2,9 +2,9 @@ package io.kvorum.cli.mirror;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.ArrayDeque;
@@ -79,7 +79,7 @@ final class RangeScanner {
     while (true) {
       try {
         return cluster.get(Get.of(remaining).revision(revision).limit(limit));
-      } catch (ClientException e) {
+      } catch (RpcException e) {
         if (e.code() == Status.Code.OUT_OF_RANGE) {
           throw new ResyncException("the source compacted revision " + revision);
         }

@@ -5,9 +5,9 @@ import static io.kvorum.cli.command.Rpcs.await;
 import io.grpc.Status;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.Rpcs;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,21 +39,21 @@ final class RetryingClient {
           Status.Code.UNIMPLEMENTED);
 
   private final String name;
-  private final Client client;
+  private final RpcClient client;
   private final CompletableFuture<Void> stopSignal;
   private final StatusLog log;
   private boolean hasResponded;
 
   /// @param name identifies the cluster in messages
   RetryingClient(
-      String name, Client client, Consumer<String> output, CompletableFuture<Void> stopSignal) {
+      String name, RpcClient client, Consumer<String> output, CompletableFuture<Void> stopSignal) {
     this.name = name;
     this.client = client;
     this.stopSignal = stopSignal;
     this.log = new StatusLog(output);
   }
 
-  Client client() {
+  RpcClient client() {
     return client;
   }
 
@@ -61,17 +61,17 @@ final class RetryingClient {
     return call(cluster -> cluster.kv().get(get));
   }
 
-  <R> R call(Function<Client, CompletableFuture<R>> request) {
+  <R> R call(Function<RpcClient, CompletableFuture<R>> request) {
     return awaitWithRetries(request.apply(client), () -> request.apply(client));
   }
 
   /// Makes a best-effort call without retries. The result is empty if it fails.
-  <R> Optional<R> tryCall(Function<Client, CompletableFuture<R>> request) {
+  <R> Optional<R> tryCall(Function<RpcClient, CompletableFuture<R>> request) {
     return request.apply(client).handle((response, _) -> Optional.ofNullable(response)).join();
   }
 
   /// Makes one call per item, concurrently, and returns the responses in the same order.
-  <T, R> List<R> callEach(List<T> items, BiFunction<Client, T, CompletableFuture<R>> request) {
+  <T, R> List<R> callEach(List<T> items, BiFunction<RpcClient, T, CompletableFuture<R>> request) {
     List<R> responses = new ArrayList<>();
     for (int first = 0; first < items.size(); first += MAX_CONCURRENT_CALLS) {
       List<T> batch = items.subList(first, Math.min(items.size(), first + MAX_CONCURRENT_CALLS));
@@ -91,14 +91,14 @@ final class RetryingClient {
         R response = await(attempt);
         hasResponded = true;
         return response;
-      } catch (ClientException e) {
+      } catch (RpcException e) {
         backOffOrThrow(e);
       }
     }
   }
 
   /// Returns after a delay if the failed call should be retried, and throws otherwise.
-  void backOffOrThrow(ClientException error) {
+  void backOffOrThrow(RpcException error) {
     if (NON_RETRYABLE.contains(error.code()) || isTooLarge(error)) {
       throw error;
     }
@@ -114,7 +114,7 @@ final class RetryingClient {
   }
 
   /// Whether the response exceeded the server's send limit or the client's receive limit.
-  static boolean isTooLarge(ClientException error) {
+  static boolean isTooLarge(RpcException error) {
     return error.code() == Status.Code.RESOURCE_EXHAUSTED
         && !String.valueOf(error.getMessage()).startsWith("etcdserver: ");
   }

@@ -1,8 +1,8 @@
 package io.kvorum.cli.mirror;
 
 import io.grpc.Status;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.WatchListener;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
 import io.kvorum.proto.mvcc.Event;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Passes the source's watch events to the mirror's thread. The queue holds one batch, so a slow
 /// destination blocks the listener, and the client applies backpressure to the watch.
-final class SourceEvents implements WatchListener {
+final class SourceEvents implements WatchObserver {
   private static final int POLL_MILLIS = 100;
 
   /// A batch of events and the revision up to which all events have been delivered.
@@ -21,7 +21,7 @@ final class SourceEvents implements WatchListener {
 
   private final BlockingQueue<EventBatch> queue = new ArrayBlockingQueue<>(1);
   private final AtomicBoolean reconnected = new AtomicBoolean();
-  private volatile @Nullable ClientException error;
+  private volatile @Nullable RpcException error;
 
   /// Confined to the mirror's thread.
   private long revision;
@@ -47,7 +47,7 @@ final class SourceEvents implements WatchListener {
   }
 
   @Override
-  public void onError(ClientException reason) {
+  public void onError(RpcException reason) {
     error = reason;
   }
 
@@ -72,7 +72,7 @@ final class SourceEvents implements WatchListener {
       revision = Math.max(revision, batch.revision());
       return batch.events();
     }
-    ClientException reason = error;
+    RpcException reason = error;
     if (reason == null) {
       return List.of();
     }

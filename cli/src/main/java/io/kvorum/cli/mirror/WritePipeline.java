@@ -4,12 +4,12 @@ import static io.kvorum.cli.command.Rpcs.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Guard;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Op;
-import io.kvorum.client.Put;
-import io.kvorum.client.Txn;
+import io.kvorum.client.core.Guard;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.util.ArrayDeque;
@@ -131,7 +131,7 @@ final class WritePipeline {
   private boolean awaitCommit(CompletableFuture<TxnResponse> response) {
     try {
       return await(response).getSucceeded();
-    } catch (ClientException e) {
+    } catch (RpcException e) {
       if (e.code() == Status.Code.NOT_FOUND) {
         throw new ResyncException("a replicated lease expired on the destination");
       }

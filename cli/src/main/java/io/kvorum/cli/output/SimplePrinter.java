@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.kvorum.cli.output.CommandReport.EndpointHealth;
 import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.KeyRange;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmResponse;

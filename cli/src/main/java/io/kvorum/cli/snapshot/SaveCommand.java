@@ -8,7 +8,7 @@ import io.kvorum.backup.OfflineBackup;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
-import io.kvorum.client.Maintenance;
+import io.kvorum.client.core.MaintenanceClient;
 import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.raft.log.LogOptions;
@@ -106,7 +106,7 @@ public final class SaveCommand implements Callable<Integer> {
   private String download(Path target) throws IOException {
     try (FileChannel channel =
         PrivateFiles.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      Maintenance member = context.clientWithoutDefaultTimeout().maintenance();
+      MaintenanceClient member = context.clientWithoutDefaultTimeout().maintenance();
       SnapshotResponse last = await(member.snapshot(chunk -> write(chunk.getBlob(), channel)));
       if (channel.size() % SECTOR_BYTES != SHA256_BYTES) {
         throw new IOException("the snapshot does not end with a SHA-256 checksum");

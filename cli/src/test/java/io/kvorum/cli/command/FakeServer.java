@@ -17,7 +17,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -36,7 +36,7 @@ public final class FakeServer implements AutoCloseable {
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new ConcurrentHashMap<>();
   private final List<Object> requests = new CopyOnWriteArrayList<>();
   private final List<String> authorities = new CopyOnWriteArrayList<>();
-  private final List<Client> clients = new ArrayList<>();
+  private final List<RpcClient> clients = new ArrayList<>();
   private final Server server;
   private final ManagedChannel channel;
 
@@ -135,7 +135,7 @@ public final class FakeServer implements AutoCloseable {
   }
 
   /// Sends the client's calls to this server, whatever its endpoints are.
-  public Client.Builder route(Client.Builder client) {
+  public RpcClient.Builder route(RpcClient.Builder client) {
     return client.interceptor(
         new ClientInterceptor() {
           @Override
@@ -149,15 +149,16 @@ public final class FakeServer implements AutoCloseable {
   }
 
   /// A client that is closed with this server.
-  public Client newClient() {
-    Client client = route(Client.builder("fake:2379")).callTimeout(Duration.ofMinutes(5)).build();
+  public RpcClient newClient() {
+    RpcClient client =
+        route(RpcClient.builder("fake:2379")).callTimeout(Duration.ofMinutes(5)).build();
     clients.add(client);
     return client;
   }
 
   @Override
   public void close() {
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
     channel.shutdownNow();
     server.shutdownNow();
   }

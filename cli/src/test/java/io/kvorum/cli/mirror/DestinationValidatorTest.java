@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Put;
 import io.kvorum.proto.etcd.KVGrpc;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

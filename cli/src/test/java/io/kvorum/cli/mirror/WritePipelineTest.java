@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Put;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;

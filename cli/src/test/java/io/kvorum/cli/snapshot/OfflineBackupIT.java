@@ -2,8 +2,8 @@ package io.kvorum.cli.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.Get;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
@@ -32,7 +32,7 @@ class OfflineBackupIT {
 
   private static void put(KvorumServerBuilder member, String key) throws Exception {
     try (KvorumServer server = member.start();
-        Client client = Client.of(server.endpoint().toString())) {
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
       var _ = client.kv().put(key, value(key)).join();
     }
   }
@@ -77,7 +77,7 @@ class OfflineBackupIT {
     Path restored = directory.resolve("restored");
     assertThat(snapshot("restore", file, "--data-dir", restored)).isZero();
     try (KvorumServer server = member(restored).start();
-        Client client = Client.of(server.endpoint().toString())) {
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
           .extracting(pair -> pair.getValue().toStringUtf8())
           .containsExactly(value("flushed"), value("logged"));

@@ -8,9 +8,9 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.exception.NotFoundException;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.google.protobuf.ByteString;
-import io.kvorum.client.Client;
-import io.kvorum.client.Get;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.testcontainers.KvorumContainer;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ class ContainersIT {
   void defaultContainer_started_acceptsWrites() {
     try (KvorumContainer kvorum = new KvorumContainer()) {
       kvorum.start();
-      try (Client client = Client.of(kvorum.endpoint())) {
+      try (RpcClient client = RpcClient.of(kvorum.endpoint())) {
         client.kv().put("greeting", "hello").join();
       }
     }
@@ -134,24 +134,24 @@ class ContainersIT {
         .exec();
   }
 
-  private static Client client(KvorumContainer... members) {
+  private static RpcClient client(KvorumContainer... members) {
     String[] endpoints = new String[members.length];
     for (int i = 0; i < members.length; i++) {
       endpoints[i] = members[i].endpoint();
     }
-    return Client.builder(endpoints).callTimeout(TIMEOUT).build();
+    return RpcClient.builder(endpoints).callTimeout(TIMEOUT).build();
   }
 
   /// Writes through each member. A write lost to a leader failure is retried.
   private static void put(String key, KvorumContainer... members) {
     for (KvorumContainer member : members) {
-      try (Client client = client(member)) {
+      try (RpcClient client = client(member)) {
         putWithRetry(client, key);
       }
     }
   }
 
-  private static void putWithRetry(Client client, String key) {
+  private static void putWithRetry(RpcClient client, String key) {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       try {
@@ -167,13 +167,13 @@ class ContainersIT {
 
   /// Waits until a member serves linearizable reads again.
   private static void awaitKey(String key, KvorumContainer member) {
-    try (Client client = client(member)) {
+    try (RpcClient client = client(member)) {
       assertThat(client.kv().get(key).join().getCount()).as(key).isOne();
     }
   }
 
   private static void removeMember(String name, KvorumContainer member) {
-    try (Client client = client(member)) {
+    try (RpcClient client = client(member)) {
       Member gone =
           client.members().list().join().getMembersList().stream()
               .filter(each -> each.getName().equals(name))
@@ -185,7 +185,7 @@ class ContainersIT {
 
   private static void awaitVoters(int count, KvorumContainer member) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-    try (Client client = client(member)) {
+    try (RpcClient client = client(member)) {
       while (voters(client) < count) {
         assertThat(System.nanoTime()).isLessThan(deadlineNanos);
         TimeUnit.MILLISECONDS.sleep(100);
@@ -193,7 +193,7 @@ class ContainersIT {
     }
   }
 
-  private static long voters(Client client) {
+  private static long voters(RpcClient client) {
     return client.members().list().join().getMembersList().stream()
         .filter(each -> !each.getIsLearner())
         .count();
@@ -216,7 +216,7 @@ class ContainersIT {
             .withCreateContainerCmdModifier(
                 create -> requireNonNull(create.getHostConfig()).withMemory(SMALL_MEMORY_BYTES))) {
       member.start();
-      try (Client client = client(member)) {
+      try (RpcClient client = client(member)) {
         Semaphore permits = new Semaphore(PUTS_IN_FLIGHT);
         for (int key = 0; key < keys; key++) {
           permits.acquire();

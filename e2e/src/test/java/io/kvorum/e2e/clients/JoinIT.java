@@ -3,7 +3,7 @@ package io.kvorum.e2e.clients;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
@@ -63,12 +63,12 @@ class JoinIT {
 
   private static void awaitMembers(ServerProcess server, Predicate<List<Member>> condition)
       throws InterruptedException {
-    try (Client client = Client.of(server.endpoint())) {
+    try (RpcClient client = RpcClient.of(server.endpoint())) {
       awaitMembers(client, condition);
     }
   }
 
-  private static void awaitMembers(Client client, Predicate<List<Member>> condition) {
+  private static void awaitMembers(RpcClient client, Predicate<List<Member>> condition) {
     await("the membership").until(() -> client.members().list().join().getMembersList(), condition);
   }
 
@@ -94,7 +94,7 @@ class JoinIT {
     ServerProcess restarted = second.restart();
     servers.add(restarted);
     awaitMembers(restarted, voters(3));
-    try (Client client = Client.of(restarted.endpoint())) {
+    try (RpcClient client = RpcClient.of(restarted.endpoint())) {
       client.kv().put("key", "value").join();
     }
 
@@ -103,7 +103,7 @@ class JoinIT {
         .matches("Member [0-9a-f]+ has left cluster [0-9a-f]+\n");
     assertThat(first.awaitExit(TIMEOUT)).isZero();
     awaitMembers(restarted, voters(2));
-    try (Client client = Client.of(restarted.endpoint())) {
+    try (RpcClient client = RpcClient.of(restarted.endpoint())) {
       assertThat(client.kv().get("key").join().getCount()).isOne();
     }
   }
@@ -112,8 +112,8 @@ class JoinIT {
   void authEnabled_rootJoinsAndLeaves_addsAndRemovesVoter() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();
-    try (Client root =
-        Client.builder(first.endpoint())
+    try (RpcClient root =
+        RpcClient.builder(first.endpoint())
             .credentials("root", "secret")
             .allowPlaintextCredentials()
             .build()) {
@@ -144,7 +144,7 @@ class JoinIT {
     String[] peerFlags = {
       "--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl
     };
-    try (Client client = Client.of(first.endpoint())) {
+    try (RpcClient client = RpcClient.of(first.endpoint())) {
       String seedUrl = client.members().list().join().getMembers(0).getPeerURLs(0);
       var _ = client.members().addLearner(List.of(peerUrl)).join();
       String cluster = "n0=" + seedUrl + ",n1=" + peerUrl;

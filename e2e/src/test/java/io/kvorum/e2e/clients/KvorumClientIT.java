@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.ClientException.Outcome;
-import io.kvorum.client.CompactedException;
-import io.kvorum.client.Delete;
-import io.kvorum.client.Get;
-import io.kvorum.client.Guard;
-import io.kvorum.client.KeepAlive;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Put;
-import io.kvorum.client.Txn;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Guard;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.RpcException.Outcome;
+import io.kvorum.client.core.Txn;
+import io.kvorum.client.core.WatchCompactedException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
 import io.kvorum.proto.etcd.Compare.CompareResult;
@@ -48,13 +48,13 @@ class KvorumClientIT {
   private static final int WAIT_SECONDS = 30;
 
   private Member server;
-  private Client client;
+  private RpcClient client;
 
   @BeforeEach
   void connect(Kvorum kvorum) {
     server = kvorum.members().getFirst();
     client =
-        Client.builder(kvorum.endpoints()).callTimeout(Duration.ofSeconds(WAIT_SECONDS)).build();
+        RpcClient.builder(kvorum.endpoints()).callTimeout(Duration.ofSeconds(WAIT_SECONDS)).build();
   }
 
   @AfterEach
@@ -67,10 +67,10 @@ class KvorumClientIT {
   }
 
   /// Records watch callbacks.
-  private static final class RecordingListener implements WatchListener {
+  private static final class RecordingListener implements WatchObserver {
     final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> progress = new LinkedBlockingQueue<>();
-    final BlockingQueue<ClientException> errors = new LinkedBlockingQueue<>();
+    final BlockingQueue<RpcException> errors = new LinkedBlockingQueue<>();
 
     @Override
     public void onEvents(List<Event> newEvents) {
@@ -83,7 +83,7 @@ class KvorumClientIT {
     }
 
     @Override
-    public void onError(ClientException reason) {
+    public void onError(RpcException reason) {
       errors.add(reason);
     }
 
@@ -175,7 +175,7 @@ class KvorumClientIT {
     assertThat(failed)
         .cause()
         .isInstanceOfSatisfying(
-            ClientException.class,
+            RpcException.class,
             failure -> {
               assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
               assertThat(failure).hasMessage("etcdserver: requested lease not found");
@@ -200,7 +200,7 @@ class KvorumClientIT {
     for (CompletableFuture<?> put : inFlight) {
       Throwable failure =
           put.handle((response, error) -> error).get(WAIT_SECONDS, TimeUnit.SECONDS);
-      if (failure instanceof ClientException e) {
+      if (failure instanceof RpcException e) {
         assertThat(e.outcome()).as("%s", e).isEqualTo(Outcome.UNKNOWN);
       }
     }
@@ -226,7 +226,7 @@ class KvorumClientIT {
 
     assertThat(take(recordingListener.errors))
         .isInstanceOfSatisfying(
-            CompactedException.class,
+            WatchCompactedException.class,
             compacted -> assertThat(compacted.compactedRevision()).isEqualTo(revision));
     client.watch().watch(WatchSpec.of("k").from(revision), recordingListener);
     assertThat(take(recordingListener.events).getKv().getValue()).isEqualTo(bytes("2"));
@@ -241,8 +241,8 @@ class KvorumClientIT {
     }
     long last = client.kv().delete(Delete.prefix("l/")).get().getHeader().getRevision();
     BlockingQueue<Long> sizes = new LinkedBlockingQueue<>();
-    WatchListener listener =
-        new WatchListener() {
+    WatchObserver listener =
+        new WatchObserver() {
           @Override
           public void onEvents(List<Event> events) {
             if (events.getLast().getKv().getModRevision() == last) {
@@ -255,7 +255,7 @@ class KvorumClientIT {
           }
 
           @Override
-          public void onError(ClientException reason) {
+          public void onError(RpcException reason) {
             sizes.add(-1L);
           }
         };

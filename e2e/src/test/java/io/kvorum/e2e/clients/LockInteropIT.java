@@ -6,11 +6,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.kvorum.client.Client;
-import io.kvorum.client.Get;
-import io.kvorum.client.coordination.LeaderObserver;
-import io.kvorum.client.coordination.LockHandle;
-import io.kvorum.client.coordination.Session;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.coordination.LeaderObserver;
+import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.Session;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
@@ -41,14 +41,14 @@ class LockInteropIT {
   @TempDir private Path directory;
   private ExternalProgram etcdctl;
   private String endpoint;
-  private Client client;
+  private RpcClient client;
   private Session session;
 
   @BeforeEach
   void start(Kvorum kvorum) throws Exception {
     endpoint = kvorum.endpoints().getFirst().getAuthority();
     etcdctl = ExternalProgram.etcdctl(directory).with("ETCDCTL_ENDPOINTS", endpoint);
-    client = Client.of(endpoint);
+    client = RpcClient.of(endpoint);
     session = Session.open(client, Duration.ofMinutes(10)).join();
   }
 

@@ -2,12 +2,12 @@ package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
-import io.kvorum.client.Put;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Ports;
@@ -47,8 +47,8 @@ class MirrorIT {
   @TempDir private Path directory;
   private ServerProcess source;
   private ServerProcess destination;
-  private Client sourceClient;
-  private Client destinationClient;
+  private RpcClient sourceClient;
+  private RpcClient destinationClient;
 
   @BeforeEach
   void start() throws IOException {
@@ -56,8 +56,8 @@ class MirrorIT {
     source =
         ServerProcess.start(kind.command(), Files.createDirectory(directory.resolve("source")));
     destination = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));
-    sourceClient = Client.of(source.endpoint());
-    destinationClient = Client.of(destination.endpoint());
+    sourceClient = RpcClient.of(source.endpoint());
+    destinationClient = RpcClient.of(destination.endpoint());
   }
 
   @AfterEach
@@ -120,7 +120,7 @@ class MirrorIT {
   }
 
   /// Returns the values and leases of all keys except the mirror's own.
-  private static Map<String, String> keyValues(Client client, long revision) {
+  private static Map<String, String> keyValues(RpcClient client, long revision) {
     Map<String, String> entries = new TreeMap<>();
     Get all = Get.prefix("").revision(revision);
     for (KeyValue kv : client.kv().get(all).join().getKvsList()) {
@@ -133,11 +133,11 @@ class MirrorIT {
   }
 
   /// Returns the history of each key written while the mirror was following the source.
-  private static Map<String, List<String>> history(Client client) throws Exception {
+  private static Map<String, List<String>> history(RpcClient client) throws Exception {
     Map<String, List<String>> changes = new TreeMap<>();
     CompletableFuture<Void> complete = new CompletableFuture<>();
-    WatchListener listener =
-        new WatchListener() {
+    WatchObserver listener =
+        new WatchObserver() {
           @Override
           public void onEvents(List<Event> events) {
             for (Event event : events) {
@@ -152,7 +152,7 @@ class MirrorIT {
           }
 
           @Override
-          public void onError(ClientException reason) {
+          public void onError(RpcException reason) {
             complete.completeExceptionally(reason);
           }
         };
@@ -230,7 +230,7 @@ class MirrorIT {
     destinationClient.close();
     destination.close();
     destination = ServerProcess.kvorum(restored);
-    destinationClient = Client.of(destination.endpoint());
+    destinationClient = RpcClient.of(destination.endpoint());
   }
 
   @Test
@@ -243,8 +243,8 @@ class MirrorIT {
     Path own = Files.createDirectory(directory.resolve("secured"));
     try (ServerProcess secured =
             ServerProcess.withTls(own, files, List.of(plain), "--bcrypt-cost=4");
-        Client writer =
-            Client.builder(plain)
+        RpcClient writer =
+            RpcClient.builder(plain)
                 .credentials("root", "secret")
                 .allowPlaintextCredentials()
                 .build()) {
@@ -287,7 +287,7 @@ class MirrorIT {
   void sourceRestoredFromOlderBackup_whileMirrored_isResynced() throws Exception {
     var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
-    try (Client client = Client.of(source.endpoint())) {
+    try (RpcClient client = RpcClient.of(source.endpoint())) {
       for (int i = 0; i < 3; i++) {
         var _ = client.kv().put("lost" + i, "1").join();
       }
@@ -299,7 +299,7 @@ class MirrorIT {
 
       restoreSource();
       var _ = mirror.awaitLine("the source was rolled back").awaitLine("in sync at revision 2 ");
-      try (Client client = Client.of(source.endpoint())) {
+      try (RpcClient client = RpcClient.of(source.endpoint())) {
         var _ = client.kv().put("new", "2").join();
       }
 
@@ -313,7 +313,7 @@ class MirrorIT {
   void restoredSource_pastOldRevisionOnReconnect_isResynced() throws Exception {
     var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
-    try (Client client = Client.of(source.endpoint())) {
+    try (RpcClient client = RpcClient.of(source.endpoint())) {
       var _ = client.kv().put("lost", "1").join();
     }
     try (TcpProxy toSource = proxyFor(source);
@@ -326,7 +326,7 @@ class MirrorIT {
 
       toSource.refuseConnections();
       restoreSource();
-      try (Client client = Client.of(source.endpoint())) {
+      try (RpcClient client = RpcClient.of(source.endpoint())) {
         var _ = client.kv().put("missed", "2").join();
         var _ = client.kv().put("new", "2").join();
       }
@@ -387,11 +387,11 @@ class MirrorIT {
         .contains("are the same cluster");
   }
 
-  private static Set<String> keys(Client client) {
+  private static Set<String> keys(RpcClient client) {
     return keyValues(client, 0).keySet();
   }
 
-  static Set<Long> leases(Client client) {
+  static Set<Long> leases(RpcClient client) {
     return client.lease().list().join().getLeasesList().stream()
         .map(LeaseStatus::getID)
         .collect(Collectors.toSet());

@@ -2,11 +2,11 @@ package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.Delete;
-import io.kvorum.client.KeepAlive;
-import io.kvorum.client.Put;
-import io.kvorum.client.Txn;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.PutResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class MirrorWorkload implements AutoCloseable {
   private static final Duration LONG_TTL = Duration.ofMinutes(5);
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
-  private final Client client;
+  private final RpcClient client;
   private final Random random = new Random(21);
   private final Semaphore permits = new Semaphore(IN_FLIGHT);
   private final AtomicInteger written = new AtomicInteger();
@@ -46,12 +46,13 @@ final class MirrorWorkload implements AutoCloseable {
   private volatile String prefix = OLD_KEYS;
   private volatile boolean stopping;
 
-  private MirrorWorkload(Client client) {
+  private MirrorWorkload(RpcClient client) {
     this.client = client;
   }
 
   static MirrorWorkload start(String endpoint) {
-    MirrorWorkload load = new MirrorWorkload(Client.builder(endpoint).callTimeout(TIMEOUT).build());
+    MirrorWorkload load =
+        new MirrorWorkload(RpcClient.builder(endpoint).callTimeout(TIMEOUT).build());
     for (int i = 0; i < OLD_COUNT; i++) {
       load.write(load.client.kv().put(OLD_KEYS + i, "first"));
     }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.ByteSequence;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
@@ -129,8 +129,8 @@ class TlsClientsIT {
 
   @Test
   void kvorumClient_withCertificate_readsWhatItWrote() {
-    try (Client client =
-        Client.builder(url)
+    try (RpcClient client =
+        RpcClient.builder(url)
             .trustedCertificates(user.trustedCas())
             .certificate(user.certificate(), user.key())
             .build()) {

@@ -2,7 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,8 +21,8 @@ class AutoTlsIT {
             .flags("--auto-tls", "--peer-auto-tls")
             .start()) {
       for (ClusterMember member : cluster.members()) {
-        try (Client client =
-            Client.builder(member.clientUrl())
+        try (RpcClient client =
+            RpcClient.builder(member.clientUrl())
                 .trustedCertificates(
                     member
                         .dataDirectory()

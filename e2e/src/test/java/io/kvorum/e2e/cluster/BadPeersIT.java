@@ -4,7 +4,7 @@ import static io.kvorum.e2e.cluster.Cluster.initialClusterFlag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.LogAssertions;
 import io.kvorum.e2e.Polling;
@@ -68,7 +68,7 @@ class BadPeersIT {
   void assertLeadersUnchanged() {
     for (int i = 0; i < before.size(); i++) {
       ClusterMember member = cluster.member(i);
-      try (Client client = Client.of(member.endpoint())) {
+      try (RpcClient client = RpcClient.of(member.endpoint())) {
         client.kv().put("key", "at " + i).join();
         assertThat(client.kv().get("key").join().getKvs(0).getValue().toStringUtf8())
             .isEqualTo("at " + i);

@@ -7,12 +7,12 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.client.Auth;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Put;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
+import io.kvorum.client.core.AuthClient;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthenticateRequest;
@@ -50,17 +50,17 @@ class ClusterAuthIT {
   private static final ByteString PREFIX_END = ByteString.copyFromUtf8("a0");
 
   @TempDir private Path directory;
-  private final List<Client> clients = new ArrayList<>();
+  private final List<RpcClient> clients = new ArrayList<>();
   private Cluster cluster;
 
   /// Connected to all members.
-  private Client root;
+  private RpcClient root;
 
   @BeforeEach
   void start() throws IOException {
     cluster = Cluster.start(directory, SHORT_LOG, "--bcrypt-cost=4");
     root = client("root", cluster.members());
-    Auth auth = root.auth();
+    AuthClient auth = root.auth();
     auth.addUser("root", "root").join();
     auth.addUser("alice", "alice").join();
     auth.addRole("writer").join();
@@ -72,7 +72,7 @@ class ClusterAuthIT {
 
   @AfterEach
   void stop() {
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
     cluster.close();
   }
 
@@ -84,9 +84,9 @@ class ClusterAuthIT {
         .build();
   }
 
-  private Client client(String user, List<ClusterMember> members) {
-    Client client =
-        Client.builder(members.stream().map(ClusterMember::endpoint).toArray(String[]::new))
+  private RpcClient client(String user, List<ClusterMember> members) {
+    RpcClient client =
+        RpcClient.builder(members.stream().map(ClusterMember::endpoint).toArray(String[]::new))
             .credentials(user, user)
             .allowPlaintextCredentials()
             .callTimeout(TIMEOUT)
@@ -156,7 +156,8 @@ class ClusterAuthIT {
       client("alice", List.of(member)).kv().put("a/" + member.name(), "v").join();
     }
     for (ClusterMember member : cluster.members()) {
-      Auth auth = client("root", List.of(member)).auth(); // responds once everything is applied
+      AuthClient auth =
+          client("root", List.of(member)).auth(); // responds once everything is applied
       stored.add(
           "revision %d, %s, %s, hash %08x"
               .formatted(
@@ -197,13 +198,13 @@ class ClusterAuthIT {
     private static final int NAMES = 20;
     private static final ByteString TOGGLED_KEY = ByteString.copyFromUtf8("b");
 
-    private final Auth auth;
-    private final Client alice;
+    private final AuthClient auth;
+    private final RpcClient alice;
     private final AtomicInteger done = new AtomicInteger();
     private final CompletableFuture<Void> finished;
     private volatile boolean stopping;
 
-    AuthChurn(Client root, Client alice) {
+    AuthChurn(RpcClient root, RpcClient alice) {
       this.auth = root.auth();
       this.alice = alice;
       this.finished =
@@ -233,7 +234,7 @@ class ClusterAuthIT {
         request.join();
         done.incrementAndGet();
       } catch (CompletionException refused) {
-        assertThat(refused).hasCauseInstanceOf(ClientException.class);
+        assertThat(refused).hasCauseInstanceOf(RpcException.class);
       }
     }
 
@@ -278,7 +279,7 @@ class ClusterAuthIT {
   }
 
   /// Records the keys of the events, followed by the error that closed the watch.
-  private static final class RecordingListener implements WatchListener {
+  private static final class RecordingListener implements WatchObserver {
     final BlockingQueue<String> all = new LinkedBlockingQueue<>();
 
     @Override
@@ -287,7 +288,7 @@ class ClusterAuthIT {
     }
 
     @Override
-    public void onError(ClientException reason) {
+    public void onError(RpcException reason) {
       all.add(String.valueOf(reason.getMessage()));
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerKind;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ class ClusterIT {
 
   private long putOnce(int member, String value) {
     String endpoint = cluster.endpoints().get(member);
-    try (Client client = Client.builder(endpoint).callTimeout(SHORT_TIMEOUT).build()) {
+    try (RpcClient client = RpcClient.builder(endpoint).callTimeout(SHORT_TIMEOUT).build()) {
       return client.kv().put("key", value).join().getHeader().getRevision();
     }
   }
@@ -65,7 +65,7 @@ class ClusterIT {
   private void assertIsolated(int member) {
     assertThatThrownBy(() -> putOnce(member, "lost"))
         .isInstanceOf(CompletionException.class)
-        .hasCauseInstanceOf(ClientException.class);
+        .hasCauseInstanceOf(RpcException.class);
   }
 
   private void cutBothWays(Route route) {

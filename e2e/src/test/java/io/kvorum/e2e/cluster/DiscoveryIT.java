@@ -3,7 +3,7 @@ package io.kvorum.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -55,8 +55,8 @@ class DiscoveryIT {
           .flatExtracting(known -> known.getPeerURLsList())
           .containsExactlyInAnyOrderElementsOf(peerUrls);
     }
-    try (Client first = Client.of(members.getFirst().endpoint());
-        Client last = Client.of(members.getLast().endpoint())) {
+    try (RpcClient first = RpcClient.of(members.getFirst().endpoint());
+        RpcClient last = RpcClient.of(members.getLast().endpoint())) {
       first.kv().put("k", "v").join();
       assertThat(last.kv().get("k").join().getCount()).isOne();
     }
@@ -144,7 +144,7 @@ class DiscoveryIT {
   }
 
   private static void putSize(ServerProcess service, String token, String size) {
-    try (Client client = Client.of(service.endpoint())) {
+    try (RpcClient client = RpcClient.of(service.endpoint())) {
       client.kv().put("/_etcd/registry/" + token + "/_config/size", size).join();
     }
   }

@@ -4,7 +4,7 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
@@ -33,7 +33,7 @@ class EmbeddedMemberIT {
         .peerUrl(URI.create(scheme + "://127.0.0.1:" + Ports.allocate()));
   }
 
-  private static void awaitKey(Client client, String key) {
+  private static void awaitKey(RpcClient client, String key) {
     await("the key").ignoreExceptions().until(() -> client.kv().get(key).join().getCount() == 1);
   }
 
@@ -44,7 +44,7 @@ class EmbeddedMemberIT {
         new TestCertificateAuthority("ca").issueTo(directory.resolve("tls"), "member", "127.0.0.1");
     try (ServerProcess standalone = ServerProcess.withTls(directory, files, List.of())) {
       URI standaloneUrl = URI.create("https://" + standalone.endpoint());
-      try (Client client = connect(standaloneUrl, files)) {
+      try (RpcClient client = connect(standaloneUrl, files)) {
         client.kv().put("key", "value").join();
       }
       Kvorum.Builder builder =
@@ -57,7 +57,7 @@ class EmbeddedMemberIT {
       }
 
       try (Kvorum resumed = builder.start();
-          Client client = connect(resumed.endpoints().getFirst(), files)) {
+          RpcClient client = connect(resumed.endpoints().getFirst(), files)) {
         awaitKey(client, "key");
         assertThat(client.members().list().join().getMembersList())
             .hasSize(2)
@@ -79,8 +79,8 @@ class EmbeddedMemberIT {
     }
   }
 
-  private static Client connect(URI url, CertificateFiles files) {
-    return Client.builder(url.toString())
+  private static RpcClient connect(URI url, CertificateFiles files) {
+    return RpcClient.builder(url.toString())
         .trustedCertificates(files.trustedCas())
         .certificate(files.certificate(), files.key())
         .build();
@@ -91,7 +91,7 @@ class EmbeddedMemberIT {
     int port = Ports.allocate();
     String peerUrl = "http://127.0.0.1:" + Ports.allocate();
     try (Kvorum kvorum = embedded("http").start();
-        Client client = Client.of(kvorum.endpoints().getFirst().toString())) {
+        RpcClient client = RpcClient.of(kvorum.endpoints().getFirst().toString())) {
       client.kv().put("key", "value").join();
       List<String> flags =
           List.of(
@@ -105,7 +105,7 @@ class EmbeddedMemberIT {
 
       try (ServerProcess standalone =
               ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), port, flags);
-          Client other = Client.of(standalone.endpoint())) {
+          RpcClient other = RpcClient.of(standalone.endpoint())) {
         standalone.awaitHealthy();
 
         awaitKey(other, "key"); // a learner would reject this read

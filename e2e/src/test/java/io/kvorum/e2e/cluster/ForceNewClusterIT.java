@@ -2,13 +2,13 @@ package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
-import io.kvorum.client.Put;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
-import io.kvorum.client.Watcher;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -73,7 +73,7 @@ class ForceNewClusterIT {
   private Acknowledged writeAndKillTwoMembers() throws Exception {
     List<String> keys = new ArrayList<>();
     CountDownLatch enough = new CountDownLatch(WRITES);
-    try (Client client = Client.of(lost.getFirst().endpoint())) {
+    try (RpcClient client = RpcClient.of(lost.getFirst().endpoint())) {
       long lease = client.lease().grant(TTL).join().getID();
       client.kv().put(Put.of("leased", "v").lease(lease)).join();
       keys.add("leased");
@@ -119,7 +119,7 @@ class ForceNewClusterIT {
   }
 
   private void assertContains(Acknowledged written) throws Exception {
-    try (Client client = Client.of(survivor.endpoint())) {
+    try (RpcClient client = RpcClient.of(survivor.endpoint())) {
       List<String> keys = written.keys();
       assertThat(client.kv().get(Get.prefix("").keysOnly()).join().getKvsList())
           .extracting(pair -> pair.getKey().toStringUtf8())
@@ -136,17 +136,17 @@ class ForceNewClusterIT {
   }
 
   /// Returns the keys of the first events that a watch from revision 1 receives.
-  private static List<String> firstEvents(Client client, int count) throws InterruptedException {
+  private static List<String> firstEvents(RpcClient client, int count) throws InterruptedException {
     BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-    WatchListener listener =
-        new WatchListener() {
+    WatchObserver listener =
+        new WatchObserver() {
           @Override
           public void onEvents(List<Event> some) {
             events.addAll(some);
           }
 
           @Override
-          public void onError(ClientException reason) {
+          public void onError(RpcException reason) {
             throw new AssertionError(reason);
           }
         };
@@ -182,7 +182,7 @@ class ForceNewClusterIT {
     survivor.restart();
     assertThat(members()).hasSize(3).contains(before.getHeader().getMemberId());
     for (ClusterMember member : grown) {
-      try (Client client = Client.of(member.endpoint())) {
+      try (RpcClient client = RpcClient.of(member.endpoint())) {
         assertThat(client.kv().get(written.keys().getLast()).join().getCount()).isOne();
       }
     }

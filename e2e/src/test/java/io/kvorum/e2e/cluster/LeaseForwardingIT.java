@@ -4,9 +4,9 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.client.Client;
-import io.kvorum.client.KeepAlive;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Polling;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -36,7 +36,7 @@ class LeaseForwardingIT {
   /// Long enough to survive a slow fsync, yet leaves time for a second election within the TTL.
   private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
-  private static final List<Client> clients = new ArrayList<>();
+  private static final List<RpcClient> clients = new ArrayList<>();
 
   private static Cluster cluster;
 
@@ -45,7 +45,7 @@ class LeaseForwardingIT {
     cluster = Cluster.builder(directory).size(MEMBERS).proxied().flags(ELECTION_TIMEOUT).start();
     for (String endpoint : cluster.endpoints()) {
       clients.add(
-          Client.builder("http://" + endpoint)
+          RpcClient.builder("http://" + endpoint)
               .callTimeout(Duration.ofSeconds(WAIT_SECONDS))
               .build());
     }
@@ -53,7 +53,7 @@ class LeaseForwardingIT {
 
   @AfterAll
   static void stop() {
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
 
     cluster.close();
   }
@@ -109,8 +109,8 @@ class LeaseForwardingIT {
   @Tag("soak")
   void leaderKilled_leaseRenewedViaFollowerSurvives_andExpiresWhenClientStops() throws Exception {
     int leader = leader();
-    Client followerClient = clients.get((leader + 1) % MEMBERS);
-    Client other = clients.get((leader + 2) % MEMBERS);
+    RpcClient followerClient = clients.get((leader + 1) % MEMBERS);
+    RpcClient other = clients.get((leader + 2) % MEMBERS);
     long lease = clients.get(leader).lease().grant(TTL).get().getID();
     followerClient.kv().put(Put.of("k", "v").lease(lease)).get();
     KeepAlive renewer = followerClient.lease().keepAlive(lease, TTL);

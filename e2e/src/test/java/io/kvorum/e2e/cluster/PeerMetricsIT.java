@@ -2,7 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
 import java.io.IOException;
@@ -35,8 +35,8 @@ class PeerMetricsIT {
   }
 
   private static String hexId(Member member) {
-    try (Client client =
-        Client.builder(List.of(member.endpoint())).callTimeout(Duration.ofMinutes(1)).build()) {
+    try (RpcClient client =
+        RpcClient.builder(List.of(member.endpoint())).callTimeout(Duration.ofMinutes(1)).build()) {
       return Long.toHexString(client.maintenance().status().join().getHeader().getMemberId());
     }
   }

@@ -4,9 +4,9 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.KeepAlive;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +39,8 @@ class StalledDiskIT {
       ClusterMember stalled = cluster.leader();
       ClusterMember follower = cluster.followers().getFirst();
       SyncFaults syncs = stalled.processFaults().orElseThrow().syncs();
-      try (Client client =
-          Client.builder("http://" + follower.endpoint()).callTimeout(TIMEOUT).build()) {
+      try (RpcClient client =
+          RpcClient.builder("http://" + follower.endpoint()).callTimeout(TIMEOUT).build()) {
         long lease = client.lease().grant(TTL).get().getID();
         KeepAlive keepAlive = client.lease().keepAlive(lease, TTL);
 

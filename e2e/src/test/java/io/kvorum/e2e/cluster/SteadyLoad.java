@@ -3,13 +3,13 @@ package io.kvorum.e2e.cluster;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeepAlive;
-import io.kvorum.client.Put;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class SteadyLoad implements AutoCloseable {
   private static final Duration TTL = Duration.ofSeconds(15);
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  private final List<Client> clients;
+  private final List<RpcClient> clients;
   private final List<CompletableFuture<Void>> writers = new ArrayList<>();
   private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
   private final Queue<Long> writtenNanos = new ConcurrentLinkedQueue<>();
@@ -54,9 +54,9 @@ final class SteadyLoad implements AutoCloseable {
   private final KeepAlive leaseKeepAlive;
   private volatile boolean stopping;
 
-  private SteadyLoad(List<Client> clients) {
+  private SteadyLoad(List<RpcClient> clients) {
     this.clients = List.copyOf(clients);
-    Client granter = clients.getFirst();
+    RpcClient granter = clients.getFirst();
     lease = granter.lease().grant(TTL).join().getID();
     leaseKeepAlive = granter.lease().keepAlive(lease, TTL);
     firstRevision =
@@ -67,17 +67,17 @@ final class SteadyLoad implements AutoCloseable {
   /// Starts the load. Each client prefers a different endpoint. The watch and the lease use the
   /// first.
   static SteadyLoad start(List<String> endpoints) {
-    List<Client> clients = new ArrayList<>();
+    List<RpcClient> clients = new ArrayList<>();
     for (int first = 0; first < endpoints.size(); first++) {
       List<String> order = new ArrayList<>(endpoints);
       Collections.rotate(order, -first);
-      clients.add(Client.builder(order.toArray(String[]::new)).callTimeout(TIMEOUT).build());
+      clients.add(RpcClient.builder(order.toArray(String[]::new)).callTimeout(TIMEOUT).build());
     }
     return with(clients);
   }
 
   /// Starts the load with these clients and closes them when done.
-  static SteadyLoad with(List<Client> clients) {
+  static SteadyLoad with(List<RpcClient> clients) {
     SteadyLoad load = new SteadyLoad(clients);
     for (int i = 0; i < load.clients.size() * WRITERS_PER_CLIENT; i++) {
       int writer = i;
@@ -89,8 +89,8 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private void write(int writer, CompletableFuture<Void> done) {
-    Client own = clients.get(writer % clients.size());
-    Client other = clients.get((writer + 1) % clients.size());
+    RpcClient own = clients.get(writer % clients.size());
+    RpcClient other = clients.get((writer + 1) % clients.size());
     try {
       for (int number = 0; !stopping; number++) {
         String key = PREFIX + writer + "/" + number;
@@ -107,7 +107,7 @@ final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  private void read(Client client, String key, long revision) {
+  private void read(RpcClient client, String key, long revision) {
     List<KeyValue> kvs = client.kv().get(key).join().getKvsList();
     if (kvs.size() != 1 || kvs.getFirst().getModRevision() != revision) {
       failures.add("%s was written at %d, and read as %s".formatted(key, revision, kvs));
@@ -116,7 +116,7 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private static String describe(Exception failure) {
-    return failure.getCause() instanceof ClientException known
+    return failure.getCause() instanceof RpcException known
         ? known.outcome() + " " + known.code() + " " + known.getMessage()
         : failure.toString();
   }
@@ -149,7 +149,7 @@ final class SteadyLoad implements AutoCloseable {
       writer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
     assertThat(failures).isEmpty();
-    Client reader = clients.getLast();
+    RpcClient reader = clients.getLast();
     List<KeyValue> written =
         reader.kv().get(Get.prefix(PREFIX)).join().getKvsList().stream()
             .sorted(Comparator.comparingLong(KeyValue::getModRevision))
@@ -189,17 +189,17 @@ final class SteadyLoad implements AutoCloseable {
   @Override
   public void close() {
     stopping = true;
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
   }
 
-  private final class Listener implements WatchListener {
+  private final class Listener implements WatchObserver {
     @Override
     public void onEvents(List<Event> events) {
       events.forEach(event -> seen.add(event.getKv()));
     }
 
     @Override
-    public void onError(ClientException reason) {
+    public void onError(RpcException reason) {
       failures.add("the watch ended: " + reason);
     }
   }

@@ -2,7 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.TestCertificateAuthority;
@@ -82,8 +82,8 @@ class TlsMigrationIT {
   }
 
   /// Returns clients that prefer different members and know both URLs of every member.
-  private static List<Client> clients(List<TlsMember> members, CertificateFiles user) {
-    List<Client> clients = new ArrayList<>();
+  private static List<RpcClient> clients(List<TlsMember> members, CertificateFiles user) {
+    List<RpcClient> clients = new ArrayList<>();
     for (int first = 0; first < CLIENTS; first++) {
       List<TlsMember> order = new ArrayList<>(members);
       Collections.rotate(order, -first);
@@ -93,7 +93,7 @@ class TlsMigrationIT {
         urls.add(each.clientUrl());
       }
       clients.add(
-          Client.builder(urls.toArray(String[]::new))
+          RpcClient.builder(urls.toArray(String[]::new))
               .callTimeout(SteadyLoad.TIMEOUT)
               .trustedCertificates(user.trustedCas())
               .certificate(user.certificate(), user.key())

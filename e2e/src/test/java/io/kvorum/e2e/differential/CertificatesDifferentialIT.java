@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.tls.CertificateVerifier;
-import io.kvorum.client.tls.HostnameTrustManager;
-import io.kvorum.client.tls.Pem;
+import io.kvorum.client.core.tls.CertificateVerifier;
+import io.kvorum.client.core.tls.HostnameTrustManager;
+import io.kvorum.client.core.tls.Pem;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;

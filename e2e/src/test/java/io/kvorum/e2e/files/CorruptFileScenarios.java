@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Client;
-import io.kvorum.client.Op;
-import io.kvorum.client.Put;
-import io.kvorum.client.Txn;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.Txn;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -62,7 +62,7 @@ abstract class CorruptFileScenarios {
   @BeforeEach
   void startCorrupted() throws IOException {
     try (ServerProcess intact = ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1");
-        Client client = Client.of(intact.endpoint())) {
+        RpcClient client = RpcClient.of(intact.endpoint())) {
       // Compacting two overlapping files leaves one that RocksDB does not rewrite on its own.
       fillBlocksAndDefragment(client, "a", "n");
       var _ = client.kv().put("m", VALUE + "-".repeat(paddingBytes)).join();
@@ -79,7 +79,7 @@ abstract class CorruptFileScenarios {
   }
 
   /// Writes more than two SST blocks of inline values under each prefix.
-  private static void fillBlocksAndDefragment(Client client, String... prefixes) {
+  private static void fillBlocksAndDefragment(RpcClient client, String... prefixes) {
     for (String prefix : prefixes) {
       Op[] puts =
           IntStream.range(0, 20)

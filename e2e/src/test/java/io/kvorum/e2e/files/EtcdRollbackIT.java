@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
@@ -40,14 +40,14 @@ class EtcdRollbackIT {
   }
 
   private static void put(ServerProcess server) {
-    try (Client client = Client.of(server.endpoint())) {
+    try (RpcClient client = RpcClient.of(server.endpoint())) {
       var _ = client.kv().put("key", "value").join();
     }
   }
 
   private static void assertHasKey(ServerProcess server) {
     try (server;
-        Client client = Client.of(server.endpoint())) {
+        RpcClient client = RpcClient.of(server.endpoint())) {
       assertThat(client.kv().put("other", "value").join().getHeader().getRevision()).isEqualTo(3);
     }
   }

@@ -2,7 +2,7 @@ package io.kvorum.e2e.guides;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Ports;
 import io.kvorum.embedded.Kvorum;
 import java.io.IOException;
@@ -27,8 +27,8 @@ class EmbeddingGuideIT {
       greet(endpoint.toString());
 
       try (Kvorum second = join(b, freeUrl(), freeUrl(), endpoint);
-          Client client =
-              Client.builder(second.endpoints()).callTimeout(Duration.ofMinutes(1)).build()) {
+          RpcClient client =
+              RpcClient.builder(second.endpoints()).callTimeout(Duration.ofMinutes(1)).build()) {
         assertThat(client.kv().get("greeting").join().getCount()).isOne();
       }
     }
@@ -63,7 +63,7 @@ class EmbeddingGuideIT {
   }
 
   private static void greet(String endpoint) {
-    try (Client client = Client.of(endpoint)) { // such as "127.0.0.1:2379"
+    try (RpcClient client = RpcClient.of(endpoint)) { // such as "127.0.0.1:2379"
       client.kv().put("greeting", "hello").join();
       var response = client.kv().get("greeting").join();
       System.out.println(response.getKvs(0).getValue().toStringUtf8());

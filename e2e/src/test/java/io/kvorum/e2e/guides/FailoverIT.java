@@ -2,7 +2,7 @@ package io.kvorum.e2e.guides;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.testkit.KvorumTest;
 import org.junit.jupiter.api.Test;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class FailoverIT {
   @Test
   void survivesLeaderCrash(Kvorum kvorum) {
-    try (Client client = Client.of(kvorum.endpoints())) {
+    try (RpcClient client = RpcClient.of(kvorum.endpoints())) {
       client.kv().put("greeting", "hello").join();
       kvorum.leader().crash();
       kvorum.awaitLeader();

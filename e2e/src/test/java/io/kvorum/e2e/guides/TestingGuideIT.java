@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.Put;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("try") // A fault works without being referenced.
 class TestingGuideIT {
   private final Kvorum kvorum;
-  @AutoClose private final Client client;
+  @AutoClose private final RpcClient client;
 
   TestingGuideIT(Kvorum kvorum) {
     this.kvorum = kvorum;
-    client = Client.builder(kvorum.endpoints()).callTimeout(Duration.ofMinutes(1)).build();
+    client = RpcClient.builder(kvorum.endpoints()).callTimeout(Duration.ofMinutes(1)).build();
   }
 
   @Test
@@ -76,8 +76,8 @@ class TestingGuideIT {
   class Security {
     @Test
     void authenticates(Kvorum kvorum) {
-      try (Client client =
-          Client.builder(kvorum.endpoints())
+      try (RpcClient client =
+          RpcClient.builder(kvorum.endpoints())
               .trustedCertificates(kvorum.caCertificate())
               .credentials("root", "secret")
               .build()) {
@@ -91,7 +91,7 @@ class TestingGuideIT {
   class Configuration {
     @Test
     void findsTheCluster() {
-      try (Client client = Client.of(System.getProperty("etcd.endpoints").split(","))) {
+      try (RpcClient client = RpcClient.of(System.getProperty("etcd.endpoints").split(","))) {
         client.kv().put("greeting", "hello").join();
       }
     }

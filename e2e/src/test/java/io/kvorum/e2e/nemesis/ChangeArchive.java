@@ -1,12 +1,12 @@
 package io.kvorum.e2e.nemesis;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
-import io.kvorum.client.Watcher;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.Change;
 import io.kvorum.e2e.history.CommittedHistory;
@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Records every change in the run by watching all keys. Compactions never overtake this watch, so
 /// it sees the full history. Thread-safe.
-final class ChangeArchive implements WatchListener, AutoCloseable {
+final class ChangeArchive implements WatchObserver, AutoCloseable {
   private final Watcher watcher;
   private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
   private final Map<String, Long> deletedNanos = new HashMap<>();
   private final WatchRecord record = new WatchRecord("", "\uffff", 1);
   private long seenRevision;
-  private @Nullable ClientException error;
+  private @Nullable RpcException error;
 
-  ChangeArchive(Client client) {
+  ChangeArchive(RpcClient client) {
     watcher = client.watch().watch(WatchSpec.of(KeyRange.all()).from(1), this);
   }
 
@@ -54,7 +54,7 @@ final class ChangeArchive implements WatchListener, AutoCloseable {
   }
 
   @Override
-  public synchronized void onError(ClientException reason) {
+  public synchronized void onError(RpcException reason) {
     error = reason;
     notifyAll();
   }
@@ -111,7 +111,7 @@ final class ChangeArchive implements WatchListener, AutoCloseable {
   }
 
   /// Returns the error that closed the watch, if any.
-  synchronized Optional<ClientException> error() {
+  synchronized Optional<RpcException> error() {
     return Optional.ofNullable(error);
   }
 

@@ -4,7 +4,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.CertificateFiles;
 import java.time.Duration;
 import java.util.List;
@@ -31,9 +31,9 @@ record ClusterConnector(List<String> endpoints, Optional<CertificateFiles> certi
   }
 
   /// Returns a client configured with these endpoints.
-  Client client(List<String> members, Duration callTimeout) {
-    Client.Builder builder =
-        Client.builder(members.toArray(String[]::new)).callTimeout(callTimeout);
+  RpcClient client(List<String> members, Duration callTimeout) {
+    RpcClient.Builder builder =
+        RpcClient.builder(members.toArray(String[]::new)).callTimeout(callTimeout);
     if (certificates.isPresent()) {
       CertificateFiles files = certificates.get();
       builder.trustedCertificates(files.trustedCas()).certificate(files.certificate(), files.key());

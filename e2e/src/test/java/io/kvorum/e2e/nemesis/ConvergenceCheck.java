@@ -2,13 +2,13 @@ package io.kvorum.e2e.nemesis;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
-import io.kvorum.client.Watcher;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.CommittedHistory;
@@ -88,7 +88,7 @@ final class ConvergenceCheck {
 
   private void awaitLeaseExpiry() throws InterruptedException {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-    try (Client client = clusterConnector.client(clusterConnector.endpoints(), CALL_TIMEOUT)) {
+    try (RpcClient client = clusterConnector.client(clusterConnector.endpoints(), CALL_TIMEOUT)) {
       long remaining = leasedKeys(client);
       while (remaining > 0 && System.nanoTime() < deadlineNanos) {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
@@ -100,7 +100,7 @@ final class ConvergenceCheck {
     }
   }
 
-  private static long leasedKeys(Client client) {
+  private static long leasedKeys(RpcClient client) {
     try {
       return client.kv().get(Get.prefix(LeaseHolder.PREFIX).countOnly()).join().getCount();
     } catch (CompletionException _) {
@@ -148,7 +148,7 @@ final class ConvergenceCheck {
 
   /// Checks that a member has the final state and all uncompacted history.
   private void compare(ClusterMember member, CommittedHistory committed) {
-    try (Client client = clusterConnector.client(List.of(member.endpoint()), CALL_TIMEOUT)) {
+    try (RpcClient client = clusterConnector.client(List.of(member.endpoint()), CALL_TIMEOUT)) {
       String name = "final " + member.name();
       var _ = KvWorker.readAll(nemesisWorkload.recorder(), name, client, true);
       var _ = KvWorker.readAll(nemesisWorkload.recorder(), name, client, false);
@@ -173,7 +173,7 @@ final class ConvergenceCheck {
   }
 
   /// Collects a member's full history.
-  private final class HistoryCollector implements WatchListener {
+  private final class HistoryCollector implements WatchObserver {
     final CompletableFuture<Boolean> complete = new CompletableFuture<>();
     final WatchRecord record;
     private final long start;
@@ -199,7 +199,7 @@ final class ConvergenceCheck {
     }
 
     @Override
-    public void onError(ClientException reason) {
+    public void onError(RpcException reason) {
       complete.completeExceptionally(reason);
     }
   }

@@ -1,14 +1,14 @@
 package io.kvorum.e2e.nemesis;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.Client;
-import io.kvorum.client.Delete;
-import io.kvorum.client.Get;
-import io.kvorum.client.Guard;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.Op;
-import io.kvorum.client.Put;
-import io.kvorum.client.Txn;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Guard;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.Txn;
 import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.Change;
 import io.kvorum.e2e.history.ObservedKeyValue;
@@ -35,7 +35,7 @@ final class KvWorker {
   private static final int MAX_REVISIONS_BACK = 100;
 
   private final String name;
-  private final Client client;
+  private final RpcClient client;
   private final Recorder recorder;
   private final SplittableRandom random;
 
@@ -47,7 +47,7 @@ final class KvWorker {
   /// Creates a worker.
   ///
   /// @param name the prefix of every value it writes
-  KvWorker(String name, Client client, Recorder recorder, SplittableRandom random) {
+  KvWorker(String name, RpcClient client, Recorder recorder, SplittableRandom random) {
     this.name = name;
     this.client = client;
     this.recorder = recorder;
@@ -190,12 +190,12 @@ final class KvWorker {
 
   /// Reads all workers' keys and records the response in the history.
   static RangeResponse readAll(
-      Recorder recorder, String name, Client client, boolean isSerializable) {
+      Recorder recorder, String name, RpcClient client, boolean isSerializable) {
     return read(recorder, name, client, allKeys(isSerializable));
   }
 
   private static RangeResponse read(
-      Recorder recorder, String name, Client client, Request.Range range) {
+      Recorder recorder, String name, RpcClient client, Request.Range range) {
     Get linearizable = Get.of(KeyRange.between(bytes(range.from()), bytes(range.to())));
     Get get = range.isSerializable() ? linearizable.serializable() : linearizable;
     return recorder

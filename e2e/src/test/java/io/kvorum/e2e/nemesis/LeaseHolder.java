@@ -2,7 +2,7 @@ package io.kvorum.e2e.nemesis;
 
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.LeaseRecord;
 import io.kvorum.e2e.history.Outcome.Completed;
@@ -32,7 +32,7 @@ final class LeaseHolder implements AutoCloseable {
   private static final int RPC_TIMEOUT_SECONDS = 2;
 
   private final String name;
-  private final Client client;
+  private final RpcClient client;
   private final List<ManagedChannel> members;
   private final Recorder recorder;
   private final SplittableRandom random;
@@ -41,7 +41,7 @@ final class LeaseHolder implements AutoCloseable {
 
   LeaseHolder(
       String name,
-      Client client,
+      RpcClient client,
       ClusterConnector clusterConnector,
       Recorder recorder,
       SplittableRandom random) {

@@ -3,13 +3,13 @@ package io.kvorum.e2e.nemesis;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Client;
-import io.kvorum.client.Delete;
-import io.kvorum.client.Get;
-import io.kvorum.client.KeepAlive;
-import io.kvorum.client.KeyRange;
-import io.kvorum.client.coordination.LockHandle;
-import io.kvorum.client.coordination.Session;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeepAlive;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.Session;
 import io.kvorum.e2e.nemesis.LockChecker.HeldLock;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
@@ -39,10 +39,10 @@ interface LockClient {
   /// has expired.
   final class SessionBased implements LockClient {
     private final String name;
-    private final Client client;
+    private final RpcClient client;
     private @Nullable Session session; // null before the first session
 
-    SessionBased(String name, Client client) {
+    SessionBased(String name, RpcClient client) {
       this.name = name;
       this.client = client;
     }
@@ -80,13 +80,13 @@ interface LockClient {
     private static final int RPC_TIMEOUT_SECONDS = 20;
 
     private final String name;
-    private final Client client;
+    private final RpcClient client;
     private final List<ManagedChannel> members;
     private final SplittableRandom random;
     private @Nullable KeepAlive lease; // null if a new one is needed
 
     ServiceBased(
-        String name, Client client, List<ManagedChannel> members, SplittableRandom random) {
+        String name, RpcClient client, List<ManagedChannel> members, SplittableRandom random) {
       this.name = name;
       this.client = client;
       this.members = members;

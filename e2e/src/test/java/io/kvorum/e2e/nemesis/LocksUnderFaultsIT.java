@@ -3,7 +3,7 @@ package io.kvorum.e2e.nemesis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.nemesis.LockChecker.HeldLock;
@@ -64,7 +64,7 @@ class LocksUnderFaultsIT {
   private final LockChecker checker = new LockChecker();
   private final AtomicInteger failures = new AtomicInteger();
   private final List<Thread> threads = new ArrayList<>();
-  private final List<Client> clients = new ArrayList<>();
+  private final List<RpcClient> clients = new ArrayList<>();
   private final List<ManagedChannel> channels = new ArrayList<>();
 
   @TempDir private Path directory;
@@ -129,7 +129,7 @@ class LocksUnderFaultsIT {
     for (int i = 0; i < CONTENDERS; i++) {
       List<String> rotated = new ArrayList<>(endpoints);
       Collections.rotate(rotated, i);
-      Client client = clusterConnector.client(rotated, CALL_TIMEOUT);
+      RpcClient client = clusterConnector.client(rotated, CALL_TIMEOUT);
       clients.add(client);
       String name = "client " + i;
       SplittableRandom own = random.split();
@@ -234,7 +234,7 @@ class LocksUnderFaultsIT {
     for (Thread thread : threads) {
       thread.join();
     }
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
     channels.forEach(ManagedChannel::shutdownNow);
   }
 }

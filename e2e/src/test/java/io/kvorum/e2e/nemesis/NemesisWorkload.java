@@ -1,6 +1,6 @@
 package io.kvorum.e2e.nemesis;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.history.LeaseRecord;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class NemesisWorkload implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  private final List<Client> clients = new ArrayList<>();
+  private final List<RpcClient> clients = new ArrayList<>();
   private final List<LeaseHolder> holders = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
@@ -46,7 +46,7 @@ final class NemesisWorkload implements AutoCloseable {
   /// Starts all clients.
   NemesisWorkload(ServerKind kind, ClusterConnector clusterConnector, SplittableRandom random) {
     List<String> endpoints = clusterConnector.endpoints();
-    List<Client> unpinned = new ArrayList<>();
+    List<RpcClient> unpinned = new ArrayList<>();
     for (int i = 0; i < UNPINNED_WORKERS; i++) {
       List<String> rotated = new ArrayList<>(endpoints);
       Collections.rotate(rotated, i);
@@ -58,15 +58,15 @@ final class NemesisWorkload implements AutoCloseable {
       KvWorker kvWorker = new KvWorker("a" + i, unpinned.get(i), recorder, random.split());
       start(() -> kvWorker.run(this::isStopped));
     }
-    List<Client> members = new ArrayList<>();
+    List<RpcClient> members = new ArrayList<>();
     for (int i = 0; i < endpoints.size(); i++) {
-      Client pinned = client(clusterConnector, List.of(endpoints.get(i)), PINNED_TIMEOUT);
+      RpcClient pinned = client(clusterConnector, List.of(endpoints.get(i)), PINNED_TIMEOUT);
       members.add(pinned);
       KvWorker kvWorker = new KvWorker("o" + i, pinned, recorder, random.split());
       start(() -> kvWorker.run(this::isStopped));
     }
     for (int i = 0; i < HOLDERS; i++) {
-      Client client = unpinned.get(i % unpinned.size());
+      RpcClient client = unpinned.get(i % unpinned.size());
       LeaseHolder holder =
           new LeaseHolder("h" + i, client, clusterConnector, recorder, random.split());
       holders.add(holder);
@@ -81,9 +81,9 @@ final class NemesisWorkload implements AutoCloseable {
     }
   }
 
-  private Client client(
+  private RpcClient client(
       ClusterConnector clusterConnector, List<String> endpoints, Duration timeout) {
-    Client client = clusterConnector.client(endpoints, timeout);
+    RpcClient client = clusterConnector.client(endpoints, timeout);
     clients.add(client);
     return client;
   }
@@ -108,7 +108,7 @@ final class NemesisWorkload implements AutoCloseable {
     return isStopped;
   }
 
-  private void compact(Client client, SplittableRandom random) throws InterruptedException {
+  private void compact(RpcClient client, SplittableRandom random) throws InterruptedException {
     while (!isStopped) {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_COMPACTION_INTERVAL_MILLIS));
       long revision = changeArchive.seenRevision() - random.nextInt(RETAINED_REVISIONS);
@@ -119,11 +119,11 @@ final class NemesisWorkload implements AutoCloseable {
   }
 
   /// Makes members relocate their large values, so that faults interrupt that too.
-  private void defragment(List<Client> members, SplittableRandom random)
+  private void defragment(List<RpcClient> members, SplittableRandom random)
       throws InterruptedException {
     while (!isStopped) {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_DEFRAGMENTATION_INTERVAL_MILLIS));
-      Client member = members.get(random.nextInt(members.size()));
+      RpcClient member = members.get(random.nextInt(members.size()));
       var _ = recorder.callUnrecorded("defragment", member.maintenance()::defragment);
     }
   }
@@ -173,6 +173,6 @@ final class NemesisWorkload implements AutoCloseable {
     isStopped = true;
     closeWatches();
     holders.forEach(LeaseHolder::close);
-    clients.forEach(Client::close);
+    clients.forEach(RpcClient::close);
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.e2e.nemesis;
 
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.e2e.history.Operation;
 import io.kvorum.e2e.history.Outcome;
 import io.kvorum.e2e.history.Outcome.Completed;
@@ -46,7 +46,7 @@ final class Recorder {
       count(kind(request), "done");
       return Optional.of(response);
     } catch (CompletionException e) {
-      ClientException.Outcome outcome = outcomeOf(e);
+      RpcException.Outcome outcome = outcomeOf(e);
       add(
           new Operation(
               client, invokedNanos, System.nanoTime(), request, toHistoryOutcome(outcome)));
@@ -75,8 +75,8 @@ final class Recorder {
     operations.add(operation);
   }
 
-  private static ClientException.Outcome outcomeOf(CompletionException failure) {
-    if (failure.getCause() instanceof ClientException known) {
+  private static RpcException.Outcome outcomeOf(CompletionException failure) {
+    if (failure.getCause() instanceof RpcException known) {
       return known.outcome();
     }
     throw failure;
@@ -84,14 +84,14 @@ final class Recorder {
 
   /// A write that was applied but whose response was lost has no known revision, so its outcome
   /// also counts as unknown.
-  private static Outcome toHistoryOutcome(ClientException.Outcome outcome) {
+  private static Outcome toHistoryOutcome(RpcException.Outcome outcome) {
     return switch (outcome) {
       case NOT_APPLIED -> new Outcome.Rejected();
       case APPLIED, UNKNOWN -> new Outcome.Unknown();
     };
   }
 
-  private static String name(ClientException.Outcome outcome) {
+  private static String name(RpcException.Outcome outcome) {
     return switch (outcome) {
       case NOT_APPLIED -> "not applied";
       case APPLIED -> "done, no response";

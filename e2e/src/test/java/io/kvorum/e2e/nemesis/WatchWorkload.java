@@ -1,11 +1,11 @@
 package io.kvorum.e2e.nemesis;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.CompactedException;
-import io.kvorum.client.WatchListener;
-import io.kvorum.client.WatchSpec;
-import io.kvorum.client.Watcher;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchCompactedException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.WatchChecker;
@@ -35,7 +35,7 @@ final class WatchWorkload implements AutoCloseable {
           new WatchRange(LeaseHolder.PREFIX, "l0"));
 
   private final ServerKind kind;
-  private final List<Client> clients;
+  private final List<RpcClient> clients;
   private final ChangeArchive changeArchive;
   private final Recorder recorder;
   private final SplittableRandom random;
@@ -44,7 +44,7 @@ final class WatchWorkload implements AutoCloseable {
 
   WatchWorkload(
       ServerKind kind,
-      List<Client> clients,
+      List<RpcClient> clients,
       ChangeArchive changeArchive,
       Recorder recorder,
       SplittableRandom random) {
@@ -109,7 +109,7 @@ final class WatchWorkload implements AutoCloseable {
   }
 
   /// A watcher and the events it received.
-  private final class TrackedWatcher implements WatchListener {
+  private final class TrackedWatcher implements WatchObserver {
     final WatchRange watchRange = RANGES.get(random.nextInt(RANGES.size()));
     final WatchRecord record;
     final Watcher watcher;
@@ -149,10 +149,10 @@ final class WatchWorkload implements AutoCloseable {
     }
 
     @Override
-    public void onError(ClientException reason) {
+    public void onError(RpcException reason) {
       isCompacted = true;
       recorder.count("watch", "compacted");
-      if (!(reason instanceof CompactedException)) {
+      if (!(reason instanceof WatchCompactedException)) {
         rejections.add(watchRange + " was refused: " + reason);
       }
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.Get;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
@@ -67,13 +67,13 @@ class EtcdImportIT {
   }
 
   private static void put(ServerProcess server, String key) {
-    try (Client client = Client.of(server.endpoint())) {
+    try (RpcClient client = RpcClient.of(server.endpoint())) {
       var _ = client.kv().put(key, "value").join();
     }
   }
 
   private static void assertServes(ServerProcess server, long revision, String... keys) {
-    try (Client client = Client.of(server.endpoint())) {
+    try (RpcClient client = RpcClient.of(server.endpoint())) {
       RangeResponse all = client.kv().get(Get.prefix("")).join();
       assertThat(all.getKvsList())
           .extracting(pair -> pair.getKey().toStringUtf8())

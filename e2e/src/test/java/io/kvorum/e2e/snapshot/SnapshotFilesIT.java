@@ -3,7 +3,7 @@ package io.kvorum.e2e.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
@@ -80,7 +80,7 @@ class SnapshotFilesIT {
   void backup_fetchedViaGateway_canBeRestored() throws Exception {
     Path file = directory.resolve("backup.db");
     try (ServerProcess kvorum = ServerProcess.kvorum(directory);
-        Client client = Client.of(kvorum.endpoint());
+        RpcClient client = RpcClient.of(kvorum.endpoint());
         HttpClient http = HttpClient.newHttpClient();
         OutputStream out = Files.newOutputStream(file)) {
       var _ =

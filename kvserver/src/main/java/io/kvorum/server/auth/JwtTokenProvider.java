@@ -7,7 +7,7 @@ import io.jsonwebtoken.Jwts;
 import io.jsonwebtoken.security.Jwks;
 import io.jsonwebtoken.security.SecureDigestAlgorithm;
 import io.jsonwebtoken.security.SignatureException;
-import io.kvorum.client.tls.Pem;
+import io.kvorum.client.core.tls.Pem;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.Principal;

@@ -1,8 +1,8 @@
 package io.kvorum.server.bootstrap;
 
 import io.grpc.Status;
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.MemberIds;
@@ -28,9 +28,9 @@ final class ClusterJoiner {
 
   private final List<String> localUrls;
   private final TlsConfig tls;
-  private final Client client;
+  private final RpcClient client;
 
-  private ClusterJoiner(List<String> localUrls, TlsConfig tls, Client client) {
+  private ClusterJoiner(List<String> localUrls, TlsConfig tls, RpcClient client) {
     this.localUrls = localUrls;
     this.tls = tls;
     this.client = client;
@@ -51,7 +51,7 @@ final class ClusterJoiner {
       throws DiscoveryException {
     StartupProgressLogger wait = StartupProgressLogger.begin("the cluster to add this member");
     try (wait;
-        Client client = DiscoveryClientFactory.create(join.cluster())) {
+        RpcClient client = DiscoveryClientFactory.create(join.cluster())) {
       return new ClusterJoiner(
               MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()), tls, client)
           .joinCluster();
@@ -68,7 +68,7 @@ final class ClusterJoiner {
         }
         client.members().addLearner(localUrls).join();
       } catch (CompletionException e) {
-        if (!(e.getCause() instanceof ClientException failure)) {
+        if (!(e.getCause() instanceof RpcException failure)) {
           throw e;
         }
         if (isPermanent(failure)) {
@@ -118,7 +118,7 @@ final class ClusterJoiner {
         .build();
   }
 
-  private static String describe(ClientException failure) {
+  private static String describe(RpcException failure) {
     String reason = String.valueOf(failure.getMessage());
     return reason.equals("etcdserver: user name is empty")
         ? "authentication is enabled; set --join-user and --join-password"
@@ -127,7 +127,7 @@ final class ClusterJoiner {
 
   /// Returns whether the error is non-retryable. Other errors, such as too many learners or too few
   /// healthy members, can be transient.
-  private static boolean isPermanent(ClientException failure) {
+  private static boolean isPermanent(RpcException failure) {
     Status.Code code = failure.code();
     return code == Status.Code.INVALID_ARGUMENT
         || code == Status.Code.PERMISSION_DENIED

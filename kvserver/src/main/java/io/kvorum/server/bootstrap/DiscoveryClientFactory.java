@@ -1,6 +1,6 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.client.Client;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.invariant.Threads;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
@@ -12,9 +12,9 @@ final class DiscoveryClientFactory {
   /// Returns a new client for the cluster.
   ///
   /// @throws DiscoveryException if the configured certificates are unusable
-  static Client create(Discovery.ClientConfig cluster) throws DiscoveryException {
-    Client.Builder client =
-        Client.builder(cluster.endpoints().toArray(String[]::new))
+  static RpcClient create(Discovery.ClientConfig cluster) throws DiscoveryException {
+    RpcClient.Builder client =
+        RpcClient.builder(cluster.endpoints().toArray(String[]::new))
             .callTimeout(cluster.requestTimeout())
             .threadFactory(Threads.poolFactory("discovery"));
     cluster.caFile().ifPresent(client::trustedCertificates);
@@ -34,7 +34,7 @@ final class DiscoveryClientFactory {
 
   /// Sets the credentials. As with `kvorum ctl`, the URL scheme determines whether they are sent
   /// encrypted.
-  private static void setCredentials(Client.Builder client, UserCredentials user) {
+  private static void setCredentials(RpcClient.Builder client, UserCredentials user) {
     client.allowPlaintextCredentials();
     switch (user) {
       case UserCredentials.WithPassword(var name, var password) ->

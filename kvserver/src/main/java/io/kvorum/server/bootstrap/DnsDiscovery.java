@@ -1,6 +1,6 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.client.SrvRecord;
+import io.kvorum.client.core.SrvRecord;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;

@@ -1,7 +1,7 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.invariant.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.config.MemberConfig.Discovery;
@@ -31,7 +31,7 @@ final class LearnerPromoter implements AutoCloseable {
   }
 
   private static void run(MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
-    try (Client client = DiscoveryClientFactory.create(join.cluster())) {
+    try (RpcClient client = DiscoveryClientFactory.create(join.cluster())) {
       String lastReason = "";
       while (isLearner.getAsBoolean()) {
         try {
@@ -41,7 +41,7 @@ final class LearnerPromoter implements AutoCloseable {
               .log("this member has caught up and is now a voter");
           return;
         } catch (CompletionException e) {
-          if (!(e.getCause() instanceof ClientException failure)) {
+          if (!(e.getCause() instanceof RpcException failure)) {
             throw e;
           }
           String reason = String.valueOf(failure.getMessage());

@@ -1,8 +1,8 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.client.Client;
-import io.kvorum.client.ClientException;
-import io.kvorum.client.Get;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.InitialCluster;
@@ -38,9 +38,9 @@ final class V3Discovery {
   private final Identity identity;
   private final String root;
   private final String selfKey;
-  private final Client client;
+  private final RpcClient client;
 
-  private V3Discovery(Identity identity, Discovery.Registry registry, Client client) {
+  private V3Discovery(Identity identity, Discovery.Registry registry, RpcClient client) {
     MemberId self =
         MemberIds.computeMemberId(
             MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()), registry.token());
@@ -56,7 +56,7 @@ final class V3Discovery {
   ///   invalid
   static InitialCluster join(Identity identity, Discovery.Registry registry)
       throws DiscoveryException {
-    try (Client client = DiscoveryClientFactory.create(registry.service())) {
+    try (RpcClient client = DiscoveryClientFactory.create(registry.service())) {
       return new V3Discovery(identity, registry, client).join();
     }
   }
@@ -149,7 +149,7 @@ final class V3Discovery {
       try {
         return call.get().join();
       } catch (CompletionException e) {
-        if (!(e.getCause() instanceof ClientException)) {
+        if (!(e.getCause() instanceof RpcException)) {
           throw e;
         }
         Duration backoff = Duration.ofSeconds(1L << Math.min(failures, MAX_BACKOFF_EXPONENT));

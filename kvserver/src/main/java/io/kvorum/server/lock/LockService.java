@@ -1,8 +1,8 @@
 package io.kvorum.server.lock;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.client.Delete;
-import io.kvorum.client.KeyRange;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.KeyRange;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;

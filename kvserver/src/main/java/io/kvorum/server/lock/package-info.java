@@ -2,8 +2,8 @@
 /// clients that do not build locks and elections from keys and leases themselves.
 ///
 /// The services reuse the lock and election recipes of the Java client
-/// ([io.kvorum.client.coordination]). [CallScopedStoreFactory] executes the resulting requests with
-/// the caller's credentials. A waiting [QueuedCall] holds two watchers but no thread.
+/// ([io.kvorum.client.core.coordination]). [CallScopedStoreFactory] executes the resulting requests
+/// with the caller's credentials. A waiting [QueuedCall] holds two watchers but no thread.
 ///
 /// [CoordinationServices] creates both services. Start reading at [LockService].
 @NullMarked

@@ -11,7 +11,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.kvorum.client.Endpoint;
+import io.kvorum.client.core.Endpoint;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.proto.etcd.WatchRequest;

@@ -1,6 +1,6 @@
 package io.kvorum.server.tls;
 
-import io.kvorum.client.tls.HostnameTrustManager;
+import io.kvorum.client.core.tls.HostnameTrustManager;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.security.cert.CertificateParsingException;

@@ -1,6 +1,6 @@
 package io.kvorum.server.tls;
 
-import io.kvorum.client.tls.Der;
+import io.kvorum.client.core.tls.Der;
 import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;

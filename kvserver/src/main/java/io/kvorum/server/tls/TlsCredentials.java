@@ -1,10 +1,10 @@
 package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.tls.CertificateVerifier;
-import io.kvorum.client.tls.HostnameTrustManager;
-import io.kvorum.client.tls.KeyTypes;
-import io.kvorum.client.tls.Pem;
+import io.kvorum.client.core.tls.CertificateVerifier;
+import io.kvorum.client.core.tls.HostnameTrustManager;
+import io.kvorum.client.core.tls.KeyTypes;
+import io.kvorum.client.core.tls.Pem;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.MemberConfig.TlsConfig.KeyPair;
 import io.netty.handler.ssl.ApplicationProtocolConfig;

@@ -3,7 +3,7 @@ package io.kvorum.server.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.client.SrvRecord;
+import io.kvorum.client.core.SrvRecord;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;

@@ -3,7 +3,7 @@ package io.kvorum.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.client.tls.ReloadingTlsContext;
+import io.kvorum.client.core.tls.ReloadingTlsContext;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;

@@ -1,0 +1,143 @@
+package io.kvorum.client.core;
+
+import io.grpc.CallCredentials;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.AuthenticateResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Supplies the auth token for calls, either one provided by the application or one obtained with a
+/// user name and password. All calls share one [TokenCredentials] until the servers reject its
+/// token. Thread-safe.
+final class AuthTokenManager {
+  private static final Metadata.Key<String> TOKEN_HEADER =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// Timeout for the Authenticate RPC. Shorter than most call timeouts, so that a call can still
+  /// fail over if this endpoint is unresponsive.
+  private static final long TIMEOUT_SECONDS = 4;
+
+  private final Identity identity;
+  private final Supplier<Channel> endpoint;
+  private final AtomicReference<TokenCredentials> current =
+      new AtomicReference<>(new TokenCredentials());
+
+  /// The user's credentials.
+  interface Identity {
+    /// A token whose expiry is unknown to the client.
+    record Token(String value) implements Identity {
+      @Override
+      public String toString() {
+        return "a token"; // keeps the token out of logs
+      }
+    }
+
+    /// A user name and password, which can be exchanged for a new token at any time.
+    record Password(AuthenticateRequest request) implements Identity {
+      @Override
+      public String toString() {
+        return "a password";
+      }
+    }
+  }
+
+  /// @param endpoint supplies the current endpoint
+  AuthTokenManager(Identity identity, Supplier<Channel> endpoint) {
+    this.identity = identity;
+    this.endpoint = endpoint;
+  }
+
+  /// Returns the credentials to attach to a new call.
+  CallCredentials credentials() {
+    return current.get();
+  }
+
+  /// Invalidates credentials that a server rejected, so that the next call re-authenticates.
+  ///
+  /// @return whether re-authentication is possible
+  boolean invalidate(@Nullable CallCredentials rejected) {
+    if (rejected instanceof TokenCredentials stale) {
+      current.compareAndSet(stale, new TokenCredentials());
+    }
+    return identity instanceof Identity.Password;
+  }
+
+  /// Fetches a token on first use. Concurrent calls wait for the same token.
+  private final class TokenCredentials extends CallCredentials
+      implements StreamObserver<AuthenticateResponse> {
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final CompletableFuture<Metadata> headers = new CompletableFuture<>();
+
+    @Override
+    public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
+      if (started.compareAndSet(false, true)) {
+        fetchToken();
+      }
+      var unused =
+          headers.whenComplete(
+              (token, failure) -> {
+                if (failure == null) {
+                  applier.apply(token);
+                } else {
+                  applier.fail(Status.fromThrowable(failure));
+                }
+              });
+    }
+
+    private void fetchToken() {
+      if (identity instanceof Identity.Token token) {
+        setToken(token.value());
+      } else if (identity instanceof Identity.Password password) {
+        CallOptions options =
+            CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        // Detach from the triggering call, so that its cancellation does not propagate.
+        Context.ROOT.run(
+            () ->
+                ClientCalls.asyncUnaryCall(
+                    endpoint.get().newCall(AuthGrpc.getAuthenticateMethod(), options),
+                    password.request(),
+                    this));
+      }
+    }
+
+    private void setToken(String token) {
+      Metadata metadata = new Metadata();
+      metadata.put(TOKEN_HEADER, token);
+      headers.complete(metadata);
+    }
+
+    @Override
+    public void onNext(AuthenticateResponse response) {
+      setToken(response.getToken());
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      Status status = StatusClassifier.statusOf(error);
+      if (StatusClassifier.isAuthDisabled(status)) {
+        headers.complete(new Metadata());
+      } else {
+        var unused = invalidate(this);
+        headers.completeExceptionally(
+            new StatusException(StatusClassifier.fromAuthFailure(status)));
+      }
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+}

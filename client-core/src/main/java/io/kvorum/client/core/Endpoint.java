@@ -1,0 +1,114 @@
+package io.kvorum.client.core;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The address of one server, in the syntax used by etcd's client:
+///
+/// - `host:port`. An empty host means `localhost`.
+/// - `http://host:port` or `https://host:port`. User info, path and query are ignored.
+/// - `unix:path` or `unix://path`, or `unixs` for TLS. The server's certificate must be valid for
+///   the socket's file name, without any `:port` suffix.
+///
+/// This class does not use `java.net.URI`, which rejects host names with underscores.
+public final class Endpoint {
+  private static final int MAX_PORT = 65_535;
+  private static final Pattern SOCKET = Pattern.compile("unix(s?):(?://)?+(.*)");
+  private static final Pattern URL = Pattern.compile("(?i)http(s?)://(?:[^/?#]*@)?([^/?#]*).*");
+  private static final Pattern HOST_AND_PORT =
+      Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[^\\]]+)?]|[^:/\\[\\]]*):(\\d{1,5})/?");
+
+  private final SocketAddress address; // never resolved
+  private final boolean usesTls;
+
+  private Endpoint(SocketAddress address, boolean usesTls) {
+    this.address = address;
+    this.usesTls = usesTls;
+  }
+
+  /// Parses an endpoint.
+  ///
+  /// @param defaultsToTls whether to use TLS if the scheme is missing or `unix`
+  /// @throws IllegalArgumentException if `value` is malformed
+  public static Endpoint parse(String value, boolean defaultsToTls) {
+    Matcher socket = SOCKET.matcher(value);
+    if (socket.matches() && !socket.group(2).isEmpty()) {
+      return new Endpoint(
+          UnixDomainSocketAddress.of(socket.group(2)), defaultsToTls || !socket.group(1).isEmpty());
+    }
+    Matcher url = URL.matcher(value);
+    boolean isUrl = url.matches();
+    Matcher parts = HOST_AND_PORT.matcher(isUrl ? url.group(2).replace("%25", "%") : value);
+    if (!parts.matches() || Integer.parseInt(parts.group(2)) > MAX_PORT) {
+      throw new IllegalArgumentException("expected host:port, got " + value);
+    }
+    String host = parts.group(1).isEmpty() ? "localhost" : parts.group(1);
+    return new Endpoint(
+        InetSocketAddress.createUnresolved(host, Integer.parseInt(parts.group(2))),
+        isUrl ? !url.group(1).isEmpty() : defaultsToTls);
+  }
+
+  /// Whether [#parse] accepts `value`.
+  public static boolean isValid(String value) {
+    try {
+      parse(value, false);
+      return true;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  /// Rewrites an endpoint whose scheme is missing or `unix` so that it uses TLS.
+  public static String withTlsScheme(String value) {
+    if (value.startsWith("unix:")) {
+      return "unixs:" + value.substring("unix:".length());
+    }
+    return value.contains("://") || value.startsWith("unixs:") ? value : "https://" + value;
+  }
+
+  /// Whether this is a Unix domain socket.
+  public boolean isDomainSocket() {
+    return !(address instanceof InetSocketAddress);
+  }
+
+  boolean usesTls() {
+    return usesTls;
+  }
+
+  /// Creates a channel without TLS, for a gRPC service other than the etcd API. The caller must
+  /// shut it down.
+  public ManagedChannel newPlaintextChannel() {
+    return channelBuilder().usePlaintext().build();
+  }
+
+  @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM
+  NettyChannelBuilder channelBuilder() {
+    if (address instanceof InetSocketAddress inetAddress) {
+      // An IPv6 zone is only meaningful on the local host.
+      String authority = hostAndPort(inetAddress).replaceFirst("%.*]", "]");
+      return NettyChannelBuilder.forTarget("dns:///" + URLEncoder.encode(authority, UTF_8))
+          .nameResolverFactory(EndpointResolver.factory(authority, inetAddress));
+    }
+    return DomainSockets.channelBuilder((UnixDomainSocketAddress) address);
+  }
+
+  private static String hostAndPort(InetSocketAddress inetAddress) {
+    return inetAddress.getHostString() + ":" + inetAddress.getPort();
+  }
+
+  /// Returns the endpoint as a URL with only a scheme and an address.
+  @Override
+  public String toString() {
+    return address instanceof InetSocketAddress inetAddress
+        ? (usesTls ? "https://" : "http://") + hostAndPort(inetAddress)
+        : (usesTls ? "unixs://" : "unix://") + address;
+  }
+}

@@ -1,0 +1,74 @@
+package io.kvorum.client.core;
+
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeRequest.SortOrder;
+import io.kvorum.proto.etcd.RangeRequest.SortTarget;
+import io.kvorum.proto.etcd.RequestOp;
+
+/// A request that reads keys. By default, it is a linearizable read of the whole range at the
+/// current revision.
+public record Get(RangeRequest request) implements Op {
+  public static Get of(KeyRange keys) {
+    return new Get(RangeRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end()).build());
+  }
+
+  public static Get of(String key) {
+    return of(KeyRange.key(key));
+  }
+
+  public static Get prefix(String prefix) {
+    return of(KeyRange.prefix(prefix));
+  }
+
+  /// Limits the number of key-values returned. The response indicates whether there are more.
+  public Get limit(long limit) {
+    return new Get(request.toBuilder().setLimit(limit).build());
+  }
+
+  /// Reads the keys as of the given revision.
+  public Get revision(long revision) {
+    return new Get(request.toBuilder().setRevision(revision).build());
+  }
+
+  /// Reads the member's local state, which can be stale but is available without a leader.
+  public Get serializable() {
+    return new Get(request.toBuilder().setSerializable(true).build());
+  }
+
+  public Get keysOnly() {
+    return new Get(request.toBuilder().setKeysOnly(true).build());
+  }
+
+  public Get countOnly() {
+    return new Get(request.toBuilder().setCountOnly(true).build());
+  }
+
+  /// Returns only keys created at or after `revision`.
+  public Get minCreateRevision(long revision) {
+    return new Get(request.toBuilder().setMinCreateRevision(revision).build());
+  }
+
+  /// Returns only keys created at or before `revision`.
+  public Get maxCreateRevision(long revision) {
+    return new Get(request.toBuilder().setMaxCreateRevision(revision).build());
+  }
+
+  /// Returns only keys last modified at or after `revision`.
+  public Get minModRevision(long revision) {
+    return new Get(request.toBuilder().setMinModRevision(revision).build());
+  }
+
+  /// Returns only keys last modified at or before `revision`.
+  public Get maxModRevision(long revision) {
+    return new Get(request.toBuilder().setMaxModRevision(revision).build());
+  }
+
+  public Get sorted(SortTarget target, SortOrder order) {
+    return new Get(request.toBuilder().setSortTarget(target).setSortOrder(order).build());
+  }
+
+  @Override
+  public RequestOp toRequestOp() {
+    return RequestOp.newBuilder().setRequestRange(request).build();
+  }
+}

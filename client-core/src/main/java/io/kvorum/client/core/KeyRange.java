@@ -1,0 +1,55 @@
+package io.kvorum.client.core;
+
+import com.google.protobuf.ByteString;
+
+/// A key or range of keys, encoded as in the etcd API. An empty `end` selects the single key `key`;
+/// a single zero byte selects all keys from `key` onward; any other `end` selects `[key, end)`.
+public record KeyRange(ByteString key, ByteString end) {
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  public static KeyRange key(ByteString key) {
+    return new KeyRange(key, ByteString.EMPTY);
+  }
+
+  public static KeyRange key(String key) {
+    return key(ByteString.copyFromUtf8(key));
+  }
+
+  /// All keys that start with `prefix`. An empty prefix matches all keys.
+  public static KeyRange prefix(ByteString prefix) {
+    return prefix.isEmpty() ? from(ZERO) : new KeyRange(prefix, prefixEnd(prefix));
+  }
+
+  public static KeyRange prefix(String prefix) {
+    return prefix(ByteString.copyFromUtf8(prefix));
+  }
+
+  /// All keys greater than or equal to `start`.
+  public static KeyRange from(ByteString start) {
+    return new KeyRange(start, ZERO);
+  }
+
+  /// All keys in `[start, end)`.
+  public static KeyRange between(ByteString start, ByteString end) {
+    return new KeyRange(start, end);
+  }
+
+  public static KeyRange all() {
+    return from(ZERO);
+  }
+
+  /// Returns the smallest key greater than all keys that start with `prefix`, by incrementing the
+  /// last byte below 0xFF and dropping the rest.
+  private static ByteString prefixEnd(ByteString prefix) {
+    int last = prefix.size() - 1;
+    while (last >= 0 && prefix.byteAt(last) == (byte) 0xFF) {
+      last--;
+    }
+    if (last < 0) {
+      return ZERO;
+    }
+    byte[] end = prefix.substring(0, last + 1).toByteArray();
+    end[last]++;
+    return ByteString.copyFrom(end);
+  }
+}

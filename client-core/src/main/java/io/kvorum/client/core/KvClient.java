@@ -1,0 +1,80 @@
+package io.kvorum.client.core;
+
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.CompactionResponse;
+import io.kvorum.proto.etcd.DeleteRangeResponse;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.TxnResponse;
+import java.util.concurrent.CompletableFuture;
+
+/// Reads and writes keys. Futures fail with [RpcException]. Canceling a future cancels the call.
+public final class KvClient {
+  private final CallExecutor callExecutor;
+
+  KvClient(CallExecutor callExecutor) {
+    this.callExecutor = callExecutor;
+  }
+
+  public CompletableFuture<PutResponse> put(Put put) {
+    return callExecutor.write(KVGrpc.getPutMethod(), put.request());
+  }
+
+  public CompletableFuture<PutResponse> put(String key, String value) {
+    return put(Put.of(key, value));
+  }
+
+  public CompletableFuture<RangeResponse> get(Get get) {
+    return get.request().getSerializable()
+        ? callExecutor.readLocally(KVGrpc.getRangeMethod(), get.request())
+        : callExecutor.read(KVGrpc.getRangeMethod(), get.request());
+  }
+
+  /// Like [#get(Get)], but the server streams the result in chunks, which keeps its memory use low
+  /// for large ranges. Not retried.
+  public CompletableFuture<RangeResponse> getStreamed(Get get) {
+    return callExecutor
+        .readStream(KVGrpc.getRangeStreamMethod(), get.request())
+        .thenApply(
+            chunks -> {
+              RangeResponse.Builder merged = RangeResponse.newBuilder();
+              chunks.forEach(chunk -> merged.mergeFrom(chunk.getRangeResponse()));
+              return merged.build();
+            });
+  }
+
+  public CompletableFuture<RangeResponse> get(String key) {
+    return get(Get.of(key));
+  }
+
+  public CompletableFuture<DeleteRangeResponse> delete(Delete delete) {
+    return delete.request().getPrevKv()
+        ? callExecutor.writeThenRead(KVGrpc.getDeleteRangeMethod(), delete.request())
+        : callExecutor.write(KVGrpc.getDeleteRangeMethod(), delete.request());
+  }
+
+  public CompletableFuture<DeleteRangeResponse> delete(String key) {
+    return delete(Delete.of(key));
+  }
+
+  public CompletableFuture<TxnResponse> txn(Txn txn) {
+    return txn.isReadOnly()
+        ? callExecutor.read(KVGrpc.getTxnMethod(), txn.request())
+        : callExecutor.writeThenRead(KVGrpc.getTxnMethod(), txn.request());
+  }
+
+  /// Compacts the history before `revision`.
+  public CompletableFuture<CompactionResponse> compact(long revision) {
+    return compact(CompactionRequest.newBuilder().setRevision(revision).build());
+  }
+
+  /// Like [#compact(long)], but completes only after the member has physically deleted the history.
+  public CompletableFuture<CompactionResponse> compactPhysically(long revision) {
+    return compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+  }
+
+  private CompletableFuture<CompactionResponse> compact(CompactionRequest request) {
+    return callExecutor.write(KVGrpc.getCompactMethod(), request);
+  }
+}

@@ -1,0 +1,327 @@
+package io.kvorum.client.core;
+
+import io.grpc.ClientInterceptor;
+import io.grpc.SynchronizationContext;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.client.core.tls.ReloadingTlsContext;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.socket.SocketChannel;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// A client for one cluster. Connects lazily and is thread-safe.
+///
+/// All calls go to a single endpoint, initially the first. If a call fails because of that member,
+/// the client fails over to the next endpoint for this and all later calls.
+public final class RpcClient implements AutoCloseable {
+  private final ClientThreads threads;
+  private final Executor executor;
+  private final EndpointPool endpointPool;
+  private final KvClient kv;
+  private final WatchClient watch;
+  private final LeaseClient lease;
+  private final AuthClient auth;
+  private final ClusterClient members;
+  private final MaintenanceClient maintenance;
+
+  private RpcClient(Builder builder, ClientThreads threads) {
+    this.threads = threads;
+    Executor customExecutor = builder.executor;
+    executor = customExecutor == null ? threads.pool() : customExecutor;
+    ScheduledExecutorService timer = threads.timer();
+    Consumer<NettyChannelBuilder> defaultEventLoops = threads::configure;
+    endpointPool =
+        new EndpointPool(
+            builder.endpoints,
+            builder.tlsOptions(),
+            timer,
+            defaultEventLoops.andThen(builder.eventLoops),
+            channel ->
+                channel
+                    .executor(executor)
+                    .maxInboundMessageSize(builder.maxResponseBytes)
+                    .intercept(builder.interceptors));
+    ClientContext clientContext =
+        new ClientContext(
+            endpointPool, newTokenManager(builder), builder.retryPolicy, timer, executor);
+    CallExecutor callExecutor = new CallExecutor(clientContext, builder.callTimeout);
+    kv = new KvClient(callExecutor);
+    watch = new WatchClient(clientContext, newSyncContext());
+    lease = new LeaseClient(callExecutor, clientContext, newSyncContext());
+    auth = new AuthClient(callExecutor);
+    members = new ClusterClient(callExecutor);
+    maintenance = new MaintenanceClient(callExecutor);
+  }
+
+  private Optional<AuthTokenManager> newTokenManager(Builder builder) {
+    AuthTokenManager.Identity identity = builder.identity;
+    if (identity == null) {
+      return Optional.empty();
+    }
+    if (!endpointPool.allUseTls() && !builder.allowsPlaintextCredentials) {
+      endpointPool.close();
+      throw new IllegalArgumentException(
+          "the password or token would be sent in plaintext: use https or"
+              + " allowPlaintextCredentials()");
+    }
+    return Optional.of(new AuthTokenManager(identity, endpointPool::current));
+  }
+
+  /// Creates a client with default settings. With `https`, server certificates must be issued by a
+  /// CA in the JDK's trust store; use a [Builder] to trust other CAs.
+  ///
+  /// @param endpoints `https://host:port`, `http://host:port`, `host:port` or any other [Endpoint]
+  ///   syntax, in order of preference
+  public static RpcClient of(String... endpoints) {
+    return builder(endpoints).build();
+  }
+
+  /// Like [#of(String...)], for a list of URLs.
+  public static RpcClient of(List<URI> endpoints) {
+    return builder(endpoints).build();
+  }
+
+  /// Returns a builder for a client with custom settings. See [#of(String...)] for the endpoint
+  /// syntax.
+  public static Builder builder(String... endpoints) {
+    return new Builder(List.of(endpoints));
+  }
+
+  /// Like [#builder(String...)], for a list of URLs.
+  public static Builder builder(List<URI> endpoints) {
+    return new Builder(endpoints.stream().map(URI::toString).toList());
+  }
+
+  private static SynchronizationContext newSyncContext() {
+    return new SynchronizationContext(
+        (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
+  }
+
+  public KvClient kv() {
+    return kv;
+  }
+
+  public WatchClient watch() {
+    return watch;
+  }
+
+  public LeaseClient lease() {
+    return lease;
+  }
+
+  public AuthClient auth() {
+    return auth;
+  }
+
+  public ClusterClient members() {
+    return members;
+  }
+
+  public MaintenanceClient maintenance() {
+    return maintenance;
+  }
+
+  /// The executor that runs future callbacks and listeners; see [Builder#executor].
+  public Executor executor() {
+    return executor;
+  }
+
+  public boolean isClosed() {
+    return endpointPool.isClosed();
+  }
+
+  /// Closes all watches and keep-alives and fails in-flight calls. Does not revoke leases.
+  @Override
+  public void close() {
+    watch.close();
+    lease.close();
+    endpointPool.close();
+    threads.close();
+  }
+
+  /// Configures and builds a client.
+  ///
+  /// `https://` endpoints use TLS and `http://` endpoints use plaintext. An endpoint without a
+  /// scheme uses TLS if any of [#trustedCertificates], [#certificate], [#serverName] or
+  /// [#insecureSkipVerify] is set.
+  ///
+  /// ```java
+  /// RpcClient client =
+  ///     RpcClient.builder("https://n1:2379", "https://n2:2379")
+  ///         .trustedCertificates(Path.of("ca.crt"))
+  ///         .certificate(Path.of("client.crt"), Path.of("client.key"))
+  ///         .build();
+  /// ```
+  ///
+  /// The files are in PEM format and are reloaded every second, so certificates can be rotated
+  /// while the client is running. New connections use the new certificates. If those are invalid,
+  /// the client keeps the previous ones and logs a warning to `System.Logger`.
+  ///
+  /// While migrating a cluster to TLS, list both URLs of each member. The client uses whichever
+  /// works.
+  ///
+  /// A certificate or URL mismatch makes the first calls fail fast. Once a call has succeeded, the
+  /// client assumes that certificates are being rotated and retries until the call times out.
+  public static final class Builder {
+    private final List<String> endpoints;
+    private Duration callTimeout = Duration.ofSeconds(10);
+    private RetryPolicy retryPolicy = RetryPolicy.DEFAULT;
+    private int maxResponseBytes = 64 << 20;
+    private @Nullable Executor executor;
+    private @Nullable ThreadFactory threadFactory;
+    private final List<ClientInterceptor> interceptors = new ArrayList<>();
+    private Consumer<NettyChannelBuilder> eventLoops = channel -> {};
+    private @Nullable Path caFile;
+    private @Nullable Path certificate;
+    private @Nullable Path key;
+    private @Nullable String serverName;
+    private boolean insecureSkipVerify;
+    private AuthTokenManager.@Nullable Identity identity;
+    private boolean allowsPlaintextCredentials;
+
+    private Builder(List<String> endpoints) {
+      this.endpoints = endpoints;
+    }
+
+    /// Sets the call timeout, including retries. Defaults to 10 s. A server takes up to 7 s to
+    /// report that a write timed out, so a shorter timeout leads to more unknown outcomes.
+    public Builder callTimeout(Duration timeout) {
+      if (timeout.isNegative() || timeout.isZero()) {
+        throw new IllegalArgumentException("timeout must be positive: " + timeout);
+      }
+      callTimeout = timeout;
+      return this;
+    }
+
+    public Builder retryPolicy(RetryPolicy policy) {
+      retryPolicy = policy;
+      return this;
+    }
+
+    /// Sets the maximum response size. Defaults to 64 MiB. A call with a larger response fails.
+    public Builder maxResponseBytes(int bytes) {
+      maxResponseBytes = bytes;
+      return this;
+    }
+
+    /// Sets the executor for future callbacks and listeners. They may block, provided that the
+    /// executor has enough threads. By default, the client creates threads on demand. The executor
+    /// must not reject tasks while the client is open.
+    public Builder executor(Executor callbackExecutor) {
+      executor = callbackExecutor;
+      return this;
+    }
+
+    /// Makes the client create all its threads with `factory`, including an event loop of its own,
+    /// instead of sharing gRPC's threads with the rest of the process. They exit shortly after the
+    /// client is closed. [#executor] and [#eventLoops] take precedence, and Unix domain sockets
+    /// still use shared threads.
+    public Builder threadFactory(ThreadFactory factory) {
+      threadFactory = factory;
+      return this;
+    }
+
+    /// Adds a gRPC interceptor to every connection, for example for tracing or to route calls to an
+    /// in-process server in tests. The interceptor added last runs first.
+    public Builder interceptor(ClientInterceptor interceptor) {
+      interceptors.add(interceptor);
+      return this;
+    }
+
+    /// Sets the event loops for connections. The caller must shut them down after closing the
+    /// client. By default, all clients in the process share event loops, whose threads exit one
+    /// second after the last client closes. Unix domain sockets always use a dedicated event loop.
+    public Builder eventLoops(EventLoopGroup loops, Class<? extends SocketChannel> channelType) {
+      eventLoops = channel -> channel.eventLoopGroup(loops).channelType(channelType);
+      return this;
+    }
+
+    /// Sets the CA certificates used to verify servers. Defaults to the JDK's trust store.
+    public Builder trustedCertificates(Path file) {
+      caFile = file;
+      return this;
+    }
+
+    /// Sets the client certificate, followed by any intermediate CAs, and its unencrypted private
+    /// key. By default, the client presents no certificate and is rejected by servers that require
+    /// one.
+    public Builder certificate(Path certificateFile, Path keyFile) {
+      certificate = certificateFile;
+      key = keyFile;
+      return this;
+    }
+
+    /// Sets the name to verify server certificates against. Defaults to the host of each endpoint.
+    public Builder serverName(String name) {
+      serverName = name;
+      return this;
+    }
+
+    /// Disables server certificate verification. This allows man-in-the-middle attacks, so use it
+    /// only in tests.
+    public Builder insecureSkipVerify() {
+      insecureSkipVerify = true;
+      return this;
+    }
+
+    /// Sets the user name and password. The client authenticates before the first call and again
+    /// whenever its token becomes invalid. Without credentials, servers identify the user by the
+    /// common name of the client certificate, if at all.
+    ///
+    /// All endpoints must use `https` to protect the password.
+    public Builder credentials(String name, String password) {
+      identity =
+          new AuthTokenManager.Identity.Password(
+              AuthenticateRequest.newBuilder().setName(name).setPassword(password).build());
+      return this;
+    }
+
+    /// Like [#credentials], but uses an existing token, such as a JSON Web Token. All calls fail
+    /// once it expires.
+    public Builder token(String token) {
+      identity = new AuthTokenManager.Identity.Token(token);
+      return this;
+    }
+
+    /// Allows [#credentials] and [#token] over plaintext connections. An eavesdropper can then
+    /// impersonate the user.
+    public Builder allowPlaintextCredentials() {
+      allowsPlaintextCredentials = true;
+      return this;
+    }
+
+    private ReloadingTlsContext.Options tlsOptions() {
+      return new ReloadingTlsContext.Options(
+          Optional.ofNullable(caFile),
+          Optional.ofNullable(certificate),
+          Optional.ofNullable(key),
+          Optional.ofNullable(serverName),
+          insecureSkipVerify);
+    }
+
+    /// Builds the client. It connects on the first call.
+    ///
+    /// @throws IllegalArgumentException if an endpoint is malformed or a certificate file is
+    ///   invalid; the message identifies which
+    public RpcClient build() {
+      ClientThreads threads =
+          threadFactory == null ? ClientThreads.defaults() : ClientThreads.from(threadFactory);
+      try {
+        return new RpcClient(this, threads);
+      } catch (RuntimeException e) {
+        threads.close();
+        throw e;
+      }
+    }
+  }
+}

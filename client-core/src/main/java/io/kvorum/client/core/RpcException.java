@@ -1,0 +1,45 @@
+package io.kvorum.client.core;
+
+import io.grpc.Status;
+
+/// Signals that a call failed, and indicates whether it might have taken effect.
+///
+/// If the connection failed because of a certificate or URL mismatch, the message describes the
+/// problem and [#getCause] returns an [javax.net.ssl.SSLException].
+public class RpcException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  /// Whether a failed call took effect.
+  public enum Outcome {
+    /// The call took effect, but its response was lost.
+    APPLIED,
+    /// The call did not and will not take effect, so it is safe to retry. Failed reads always have
+    /// this outcome.
+    NOT_APPLIED,
+    /// The call might have taken effect, or still might. Retry it only if it is idempotent.
+    UNKNOWN
+  }
+
+  private final Outcome outcome;
+  private final Status.Code code;
+
+  RpcException(Outcome outcome, Status status) {
+    super(message(status), status.getCause());
+    this.outcome = outcome;
+    this.code = status.getCode();
+  }
+
+  private static String message(Status status) {
+    String description = status.getDescription();
+    return description == null ? status.getCode().toString() : description;
+  }
+
+  public Outcome outcome() {
+    return outcome;
+  }
+
+  /// The gRPC status code. [#getMessage] returns the server's error message.
+  public Status.Code code() {
+    return code;
+  }
+}

@@ -1,0 +1,200 @@
+package io.kvorum.client.core;
+
+import io.grpc.Status;
+import io.grpc.SynchronizationContext;
+import io.kvorum.client.core.RpcException.Outcome;
+import io.kvorum.proto.etcd.WatchCancelRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchProgressRequest;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Watches keys. All watches share one stream. If the stream fails, each watch resumes after the
+/// last revision it received, so listeners see no gaps or duplicates.
+public final class WatchClient {
+  private final ClientContext clientContext;
+  private final SynchronizationContext syncContext;
+  private final ReconnectingStream<WatchRequest, WatchResponse> stream;
+
+  // Confined to `syncContext`.
+  private final Set<Watcher> watchers = new LinkedHashSet<>();
+
+  /// Watchers with a pending create request on the current stream. The server responds in this
+  /// order.
+  private final Deque<Watcher> pendingCreates = new ArrayDeque<>();
+
+  private final Map<Long, Watcher> watchersById = new HashMap<>();
+
+  WatchClient(ClientContext clientContext, SynchronizationContext syncContext) {
+    this.clientContext = clientContext;
+    this.syncContext = syncContext;
+    this.stream =
+        new ReconnectingStream<>(
+            clientContext, WatchGrpc.getWatchMethod(), new WatchResponseListener(), syncContext);
+  }
+
+  /// Starts a watch. Without a start revision, it starts after the revision returned by
+  /// [Watcher#created].
+  public Watcher watch(WatchSpec spec, WatchObserver listener) {
+    Watcher watcher = new Watcher(this, clientContext.executor(), spec, listener);
+    syncContext.execute(
+        () -> {
+          watchers.add(watcher);
+          if (stream.isOpen()) {
+            create(watcher);
+          } else {
+            stream.open();
+          }
+        });
+    return watcher;
+  }
+
+  /// Requests a progress notification for every watch. The server sends one only if all watches are
+  /// synced; otherwise, try again later.
+  public void requestProgress() {
+    WatchRequest request =
+        WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build();
+    syncContext.execute(() -> stream.send(request));
+  }
+
+  void close() {
+    syncContext.execute(
+        () -> {
+          List.copyOf(watchers).forEach(Watcher::stop);
+          stream.close();
+        });
+  }
+
+  /// Runs a task that accesses watcher state.
+  void runInSyncContext(Runnable task) {
+    syncContext.execute(task);
+  }
+
+  /// Sends a create request for the watcher, starting at its next revision.
+  void create(Watcher watcher) {
+    if (stream.isOpen()) {
+      pendingCreates.add(watcher);
+      stream.send(WatchRequest.newBuilder().setCreateRequest(watcher.createRequest()).build());
+    }
+  }
+
+  /// Cancels the watcher on the server. Responses still in flight are ignored.
+  void pause(Watcher watcher) {
+    if (watchersById.values().remove(watcher)) {
+      cancel(watcher.id());
+    }
+  }
+
+  void unregister(Watcher watcher) {
+    watchers.remove(watcher);
+    pause(watcher);
+    stream.closeIfUnused();
+    if (!stream.isOpen()) {
+      resetStreamState();
+    }
+  }
+
+  private void cancel(long id) {
+    stream.send(
+        WatchRequest.newBuilder()
+            .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+            .build());
+  }
+
+  private void resetStreamState() {
+    pendingCreates.clear();
+    watchersById.clear();
+  }
+
+  private final class WatchResponseListener implements ReconnectingStream.Listener<WatchResponse> {
+    @Override
+    public boolean needsStream() {
+      return !watchers.isEmpty();
+    }
+
+    @Override
+    public void onOpen() {
+      for (Watcher watcher : watchers) {
+        if (!watcher.isPaused()) {
+          create(watcher);
+        }
+      }
+    }
+
+    @Override
+    public void onMessage(WatchResponse response) {
+      if (response.getCreated()) {
+        handleCreated(response);
+      } else if (response.getWatchId() == -1) {
+        List.copyOf(watchersById.values())
+            .forEach(watcher -> watcher.onProgress(response.getHeader()));
+      } else {
+        Watcher watcher = watchersById.get(response.getWatchId());
+        if (watcher == null) {
+          return; // paused or closed while this response was in flight
+        }
+        if (response.getCanceled()) {
+          handleCanceled(watcher, response);
+        } else if (response.getEventsCount() == 0) {
+          watcher.onProgress(response.getHeader());
+        } else {
+          watcher.onResponse(response);
+        }
+      }
+    }
+
+    private void handleCreated(WatchResponse response) {
+      Watcher watcher = pendingCreates.poll();
+      if (watcher == null) {
+        return;
+      }
+      if (response.getCanceled()) {
+        onFatalError(watcher, response);
+      } else if (!watchers.contains(watcher)) {
+        cancel(response.getWatchId());
+      } else {
+        watchersById.put(response.getWatchId(), watcher);
+        watcher.created(response.getWatchId(), response.getHeader().getRevision());
+      }
+    }
+
+    /// After a compaction, the server retains the watch ID until the client cancels the watch,
+    /// which `fail` does.
+    private void handleCanceled(Watcher watcher, WatchResponse response) {
+      if (response.getCompactRevision() == 0) {
+        onFatalError(watcher, response);
+      } else {
+        watcher.fail(new WatchCompactedException(response));
+      }
+    }
+
+    private void onFatalError(Watcher watcher, WatchResponse response) {
+      Status reason = Status.CANCELLED.withDescription(response.getCancelReason());
+      if (!stream.abandonIfStaleToken(reason)) {
+        watcher.fail(new RpcException(Outcome.NOT_APPLIED, reason));
+      }
+    }
+
+    @Override
+    public void onDisconnect() {
+      resetStreamState();
+      watchers.forEach(Watcher::onDisconnect);
+    }
+
+    @Override
+    public void onFatalError(RpcException reason) {
+      resetStreamState();
+      new ArrayList<>(watchers).forEach(watcher -> watcher.fail(reason));
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package io.kvorum.client.core.coordination;
+
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Txn;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.TxnResponse;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// The key-value operations that locks and elections are built on, plus the executor that guards
+/// their state. The Java client sends these requests to a cluster; a member executes them locally
+/// to serve the `Lock` and `Election` services.
+///
+/// Futures may complete on any thread.
+public interface CoordinationStore {
+  CompletableFuture<TxnResponse> txn(Txn txn);
+
+  CompletableFuture<RangeResponse> get(Get get);
+
+  /// Completes with the revision of the first event on any of the watches, or with 0 if that event
+  /// might have been compacted. Canceling the future cancels the watches.
+  CompletableFuture<Long> awaitChange(List<WatchSpec> watches);
+
+  /// Whether a request that failed with this error might succeed on retry.
+  boolean isRetryable(Throwable failure);
+
+  /// Returns an executor that runs tasks one at a time, in submission order.
+  Executor serialExecutor();
+}

@@ -1,0 +1,139 @@
+package io.kvorum.client.core.coordination;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Guard;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.Txn;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.proto.etcd.Compare.CompareResult;
+import io.kvorum.proto.etcd.RangeRequest.SortOrder;
+import io.kvorum.proto.etcd.RangeRequest.SortTarget;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.util.List;
+
+/// A key in the wait queue of a lock or election, and the protocol for such queues. Most
+/// applications should use [Session] instead.
+///
+/// The queue for name `n` consists of all keys with the prefix `n/`. Each contender creates a key
+/// there, attached to a lease. The oldest key holds the lock. Every other contender waits for its
+/// predecessor to be deleted, so the lock is fair and a release wakes only one client. Elections
+/// work the same way, with the oldest key holding the leader's value.
+///
+/// etcd's clients and services use the same keys, so their locks interoperate with these.
+///
+/// @param createRevision the key's create revision. It increases from one holder to the next and
+///   serves as the fencing token
+public record QueuedKey(ByteString name, ByteString key, long createRevision) {
+  private static final ByteString SLASH = ByteString.copyFromUtf8("/");
+  private static final int HEX_RADIX = 16;
+
+  /// Returns the key range of a queue.
+  public static KeyRange queueRange(ByteString name) {
+    return KeyRange.prefix(name.concat(SLASH));
+  }
+
+  /// Returns the key that etcd uses for a lease. A lease has one key per queue.
+  public static ByteString keyForLease(ByteString name, long lease) {
+    return name.concat(SLASH).concat(ByteString.copyFromUtf8(Long.toString(lease, HEX_RADIX)));
+  }
+
+  /// Builds a request for the current holder or leader. The response is empty if there is none.
+  public static Get firstKeyRequest(ByteString name) {
+    return Get.of(queueRange(name)).sorted(SortTarget.CREATE, SortOrder.ASCEND).limit(1);
+  }
+
+  /// Builds a transaction that appends a key to a queue. An existing key keeps its position.
+  ///
+  /// @param ifExists operations to run if the key already exists
+  public static Txn enqueueTxn(ByteString key, ByteString value, long lease, Op... ifExists) {
+    Get current = Get.of(KeyRange.key(key));
+    return Txn.when(Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, 0))
+        .then(Put.of(key, value).lease(lease), current)
+        .otherwise(ifExists)
+        .otherwise(current);
+  }
+
+  /// Extracts the queued key from the response to [#enqueueTxn].
+  public static QueuedKey fromEnqueueResponse(ByteString name, TxnResponse response) {
+    KeyValue current =
+        response.getResponses(response.getResponsesCount() - 1).getResponseRange().getKvs(0);
+    return new QueuedKey(name, current.getKey(), current.getCreateRevision());
+  }
+
+  /// Receives updates on a key's position in its queue.
+  public interface Listener {
+    /// Called when older keys exist. May be called again when one of them is deleted.
+    default void onWaiting() {}
+
+    /// Called when the key is the oldest in the queue. May be called more than once.
+    ///
+    /// @param header the header of the response that confirmed ownership
+    void onAcquired(ResponseHeader header);
+
+    /// Called when the key has been deleted ([LockLostException]) or its state cannot be
+    /// determined. No further callbacks follow.
+    void onLost(Throwable reason);
+  }
+
+  /// Tracks this key's position in the queue until it is deleted.
+  public void track(RequestSequencer sequencer, Listener listener) {
+    sequencer.submit(
+        coordinationStore ->
+            coordinationStore.get(
+                Get.of(queueRange(name))
+                    .keysOnly()
+                    .maxCreateRevision(createRevision)
+                    .sorted(SortTarget.CREATE, SortOrder.DESCEND)
+                    .limit(2)),
+        response -> checkPosition(response, sequencer, listener),
+        listener::onLost);
+  }
+
+  /// @param response this key and its predecessor, if they exist
+  private void checkPosition(
+      RangeResponse response, RequestSequencer sequencer, Listener listener) {
+    if (response.getKvsCount() == 0 || response.getKvs(0).getCreateRevision() != createRevision) {
+      listener.onLost(LockLostException.keyDeleted());
+      return;
+    }
+    if (response.getKvsCount() == 1) {
+      listener.onAcquired(response.getHeader());
+    } else {
+      listener.onWaiting();
+    }
+    // The predecessor might have been just another waiter, so recheck after every deletion.
+    List<WatchSpec> deletions =
+        response.getKvsList().stream()
+            .map(kv -> WatchSpec.of(KeyRange.key(kv.getKey())).withoutPuts())
+            .map(watch -> watch.from(response.getHeader().getRevision() + 1))
+            .toList();
+    sequencer.submit(
+        coordinationStore -> coordinationStore.awaitChange(deletions),
+        revision -> track(sequencer, listener),
+        listener::onLost);
+  }
+
+  /// Returns a guard that holds while this key exists.
+  public Guard guard() {
+    return Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, createRevision);
+  }
+
+  /// Builds a transaction that updates the value if the key still exists.
+  ///
+  /// @param lease the lease that the key is attached to
+  public Txn updateTxn(ByteString value, long lease) {
+    return Txn.when(guard()).then(Put.of(key, value).lease(lease));
+  }
+
+  /// Builds a transaction that deletes this key, but never a recreated key with the same name.
+  public Txn deleteTxn() {
+    return Txn.when(guard()).then(Delete.of(KeyRange.key(key)));
+  }
+}

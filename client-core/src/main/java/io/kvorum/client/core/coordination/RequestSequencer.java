@@ -1,0 +1,72 @@
+package io.kvorum.client.core.coordination;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/// Issues requests one at a time and retries transient failures. Confined to the serial executor of
+/// the [CoordinationStore].
+public final class RequestSequencer {
+  private static final long RETRY_DELAY_MILLIS = 100;
+
+  private final CoordinationStore coordinationStore;
+  private Future<?> current = CompletableFuture.completedFuture(null);
+  private long generation; // incremented for every request
+  private boolean stopped;
+
+  public RequestSequencer(CoordinationStore coordinationStore) {
+    this.coordinationStore = coordinationStore;
+  }
+
+  /// Issues a request, canceling the one in flight. Passes the response to `onSuccess`, or a
+  /// non-retryable error to `onFailure`.
+  public <T> void submit(
+      Function<CoordinationStore, CompletableFuture<T>> request,
+      Consumer<T> onSuccess,
+      Consumer<Throwable> onFailure) {
+    if (stopped) {
+      return;
+    }
+    current.cancel(false);
+    generation++;
+    CompletableFuture<T> attempt = request.apply(coordinationStore);
+    current = attempt;
+    Executor executor = currentGenerationExecutor(coordinationStore.serialExecutor());
+    var unused =
+        attempt.whenComplete(
+            (response, failure) ->
+                executor.execute(
+                    () -> {
+                      if (failure == null) {
+                        onSuccess.accept(response);
+                      } else if (coordinationStore.isRetryable(failure)) {
+                        CompletableFuture.delayedExecutor(
+                                RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS, executor)
+                            .execute(() -> submit(request, onSuccess, onFailure));
+                      } else {
+                        onFailure.accept(failure);
+                      }
+                    }));
+  }
+
+  /// Returns an executor that drops its tasks once the current request is superseded.
+  private Executor currentGenerationExecutor(Executor executor) {
+    long expectedGeneration = generation;
+    return task ->
+        executor.execute(
+            () -> {
+              if (!stopped && generation == expectedGeneration) {
+                task.run();
+              }
+            });
+  }
+
+  /// Cancels the request in flight. No further callbacks are made.
+  public void stop() {
+    stopped = true;
+    current.cancel(false);
+  }
+}

@@ -1,0 +1,13 @@
+/// Distributed locks and leader election. [Session] acquires locks and campaigns; [LeaderObserver]
+/// follows the leader.
+///
+/// [QueuedKey] defines the protocol: how contenders queue and how to interpret responses.
+/// [LockHandle] runs it for one lock, one request at a time ([RequestSequencer]). The server runs
+/// the same protocol to serve `v3lockpb.Lock` and `v3electionpb.Election`. [CoordinationStore]
+/// abstracts over the client and the server.
+///
+/// Depends on `io.kvorum.client.core`. Start reading at [Session].
+@NullMarked
+package io.kvorum.client.core.coordination;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/// Client-side TLS support: PEM parsing ([Pem]), certificate reloading ([ReloadingTlsContext]) and
-/// readable handshake errors ([TlsMismatchException]). Other Kvorum modules also use this package.
-/// Applications configure TLS through [io.kvorum.client.Client.Builder].
-@NullMarked
-package io.kvorum.client.tls;
-
-import org.jspecify.annotations.NullMarked;
