@@ -29,6 +29,7 @@
     <module>cli</module>
     <module>embedded/natives</module>
     <module>embedded</module>
+    <module>client-java</module>
     <module>testkit</module>
     <module>testcontainers</module>
     <module>e2e</module>
@@ -127,6 +128,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-client-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-client-java</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -1,0 +1,28 @@
+package io.kvorum.client;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/// The non-blocking view of a [KeyValueStore], whose documentation applies to each method.
+///
+/// Futures complete on the client's [callback executor][ClientBuilder#executor], and fail with
+/// [ClientException]. Completing a future in any way, such as through `cancel` or `orTimeout`,
+/// cancels the call, and it is never sent again. Calls that overlap can take effect in any order.
+///
+/// @param <K> the type of keys
+/// @param <V> the type of values
+public interface AsyncKeyValueStore<K, V> {
+  CompletableFuture<Optional<KeyValue<K, V>>> get(K key);
+
+  CompletableFuture<Long> count(K prefix);
+
+  CompletableFuture<Long> put(K key, V value);
+
+  CompletableFuture<Long> put(K key, V value, Lease lease);
+
+  CompletableFuture<Boolean> putIfAbsent(K key, V value);
+
+  CompletableFuture<Boolean> delete(K key);
+
+  CompletableFuture<Long> deletePrefix(K prefix);
+}

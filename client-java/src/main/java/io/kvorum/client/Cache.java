@@ -1,0 +1,47 @@
+package io.kvorum.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// A local copy of the keys under a prefix, like a Kubernetes informer. It lists the keys and then
+/// watches them. If the watch's revision is compacted, it lists them again and reports the
+/// differences, including the deletions that it missed. It retries until it is closed, unless the
+/// cluster rejects it permanently.
+///
+/// The contents always equal the store at some revision, except that keys whose key or value cannot
+/// be decoded are logged and treated as absent. Reads never contact the cluster. Thread-safe.
+public interface Cache<K, V> extends Subscription {
+  /// Whether the cache has been loaded and its watch is connected. While this is false, the
+  /// contents can be arbitrarily stale.
+  boolean isSynced();
+
+  /// Waits until [#isSynced] is true.
+  ///
+  /// @throws ClientException with the reason `TIMEOUT`, or the one that ended the cache
+  void awaitSynced(Duration timeout);
+
+  /// Returns the cached version of a key, or empty if there is none.
+  Optional<KeyValue<K, V>> get(K key);
+
+  /// Returns an immutable copy of the contents.
+  Contents<K, V> contents();
+
+  /// Calls `listener` with an update for every cached key, and then with every change after the
+  /// cache has applied it. If the listener falls behind, it receives only the latest change of each
+  /// key. Callbacks run one at a time on the client's [callback executor][ClientBuilder#executor].
+  /// If one throws, the subscription ends and the failure is logged.
+  Subscription subscribe(Consumer<WatchEvent<K, V>> listener);
+
+  /// The keys of a cache.
+  ///
+  /// @param revision the revision at which the store had exactly these keys, or 0 before the first
+  ///   load
+  /// @param keyValues the keys, in order
+  record Contents<K, V>(long revision, List<KeyValue<K, V>> keyValues) {
+    public Contents {
+      keyValues = List.copyOf(keyValues);
+    }
+  }
+}

@@ -1,0 +1,15 @@
+package io.kvorum.client;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/// Observes a client's calls, for metrics. It runs on the client's I/O threads, so it must be fast
+/// and must not block.
+@FunctionalInterface
+public interface CallListener {
+  /// Called when a call has ended, after any retries.
+  ///
+  /// @param method the gRPC method, such as `etcdserverpb.KV/Put`
+  /// @param failure the reason why the call failed, or empty if it succeeded
+  void onCall(String method, Duration latency, Optional<ClientException.Reason> failure);
+}

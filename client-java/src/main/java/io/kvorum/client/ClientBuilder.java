@@ -1,0 +1,106 @@
+package io.kvorum.client;
+
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLContext;
+
+/// Configures a [KvorumClient]. Setters throw [IllegalArgumentException] if their argument is
+/// invalid. Not thread-safe.
+public final class ClientBuilder {
+  ClientBuilder(String endpoints) {}
+
+  /// Sets the timeout of each call, including its retries. Default: 10 s. A server takes up to 7 s
+  /// to report that a write timed out, so a shorter timeout leads to more unknown outcomes.
+  public ClientBuilder timeout(Duration timeout) {
+    return this;
+  }
+
+  /// Sets how long the cluster retains the locks, permits, and leaderships of an unresponsive
+  /// client, rounded up to whole seconds. Default: 10 s.
+  public ClientBuilder sessionTtl(Duration ttl) {
+    return this;
+  }
+
+  /// Makes the client read the member list periodically, and use the URLs that the voting members
+  /// advertise in addition to the configured endpoints. Default: off, because those URLs are often
+  /// unreachable from outside a container or behind a load balancer.
+  public ClientBuilder discoverMembers() {
+    return this;
+  }
+
+  /// Sets the PEM file of the CAs that servers must be certified by. It is reloaded when it
+  /// changes. Default: the JDK's trust store.
+  public ClientBuilder trustedCertificates(Path pemFile) {
+    return this;
+  }
+
+  /// Sets the CAs that servers must be certified by.
+  public ClientBuilder trustedCertificates(KeyStore trustStore) {
+    return this;
+  }
+
+  /// Sets the PEM files of the client's certificate chain and unencrypted private key. They are
+  /// reloaded when they change.
+  public ClientBuilder certificate(Path certificateFile, Path keyFile) {
+    return this;
+  }
+
+  /// Sets the client's certificate chain and private key.
+  public ClientBuilder certificate(KeyStore keyStore, char[] keyPassword) {
+    return this;
+  }
+
+  /// Sets the TLS context, instead of trusted certificates and a client certificate. Host names are
+  /// still verified.
+  public ClientBuilder sslContext(SSLContext context) {
+    return this;
+  }
+
+  /// Sets the name that servers' certificates must have. Default: the host of each endpoint.
+  public ClientBuilder serverName(String name) {
+    return this;
+  }
+
+  /// Sets the user name and password. The client authenticates again whenever its token expires.
+  /// Requires TLS or [#allowPlaintextCredentials].
+  public ClientBuilder credentials(String user, String password) {
+    return this;
+  }
+
+  /// Like [#credentials], with an existing token, such as a JSON Web Token.
+  public ClientBuilder token(String token) {
+    return this;
+  }
+
+  /// Allows credentials over connections without TLS, where an eavesdropper can read them.
+  public ClientBuilder allowPlaintextCredentials() {
+    return this;
+  }
+
+  /// Sets the size of the largest response that the client accepts. Default: 64 MiB.
+  public ClientBuilder maxResponseBytes(int bytes) {
+    return this;
+  }
+
+  /// Sets the executor for listeners and for the completion of futures. The client's own work, such
+  /// as keep-alives and blocking calls, never depends on it. Default: daemon threads on demand.
+  public ClientBuilder executor(Executor executor) {
+    return this;
+  }
+
+  /// Sets a listener that observes every call, such as
+  /// `io.kvorum.client.micrometer.MicrometerCallListener`.
+  public ClientBuilder callListener(CallListener listener) {
+    return this;
+  }
+
+  /// Creates the client, which connects in the background and spreads its calls over the endpoints.
+  ///
+  /// @throws IllegalArgumentException if an endpoint or a certificate is invalid, or if settings
+  ///   conflict
+  public KvorumClient build() {
+    throw new UnsupportedOperationException();
+  }
+}

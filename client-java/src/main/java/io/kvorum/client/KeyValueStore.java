@@ -1,0 +1,83 @@
+package io.kvorum.client;
+
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Reads, writes, and watches keys. Reads are linearizable. Methods throw [ClientException], whose
+/// [outcome][ClientException#outcome] tells whether a failed write took effect. Thread-safe.
+///
+/// @param <K> the type of keys
+/// @param <V> the type of values
+public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
+  /// Sets a key, detaches it from any lease, and returns the revision of the write.
+  long put(K key, V value);
+
+  /// Sets a key that is deleted when `lease` ends, and returns the revision of the write.
+  long put(K key, V value, Lease lease);
+
+  /// Sets a key that is deleted after `ttl`, rounded up to whole seconds, and returns the revision
+  /// of the write.
+  long put(K key, V value, Duration ttl);
+
+  /// Creates a key, and returns false if it already exists.
+  boolean putIfAbsent(K key, V value);
+
+  /// Deletes a key, and returns false if it did not exist.
+  boolean delete(K key);
+
+  /// Atomically deletes the keys that start with `prefix`, and returns how many there were.
+  long deletePrefix(K prefix);
+
+  /// Atomically replaces a value with the result of `function`, like [java.util.Map#compute]: null
+  /// stands for a key that does not exist. The key keeps its lease. On a conflict, the function is
+  /// called again until the timeout, so it must have no side effects.
+  ///
+  /// @return the new value
+  @Nullable V update(K key, UnaryOperator<@Nullable V> function);
+
+  /// Runs `function` as a serializable transaction, and returns its result. Its reads see one
+  /// revision and its own writes. The writes commit atomically if no key that it read has changed.
+  /// Otherwise, the function is called again until the timeout, so it must have no side effects.
+  ///
+  /// If the function throws, nothing is written and its exception propagates. By default, a server
+  /// allows 128 reads and 128 writes per transaction.
+  <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function);
+
+  /// Sets a key that exists for as long as this client is running and can reach the cluster. If its
+  /// lease expires or the key is deleted, the client creates it again as soon as it can.
+  ///
+  /// @param ttl how long the key outlives an unresponsive client, rounded up to whole seconds
+  /// @return a handle whose `close` deletes the key
+  Subscription register(K key, V value, Duration ttl);
+
+  /// Watches the keys that start with `prefix`. Every change made after this method returns is
+  /// delivered exactly once and in order, across reconnects.
+  Subscription watch(K prefix, WatchListener<K, V> listener);
+
+  /// Like [#watch(Object, WatchListener)], starting at `fromRevision`, inclusive.
+  Subscription watch(K prefix, long fromRevision, WatchListener<K, V> listener);
+
+  /// Starts to maintain a local copy of the keys that start with `prefix`. Does not block; see
+  /// [Cache#awaitSynced].
+  Cache<K, V> cache(K prefix);
+
+  /// Returns a view of the keys as of a past revision. Its reads throw [CompactedException] if that
+  /// revision has been compacted.
+  KeyValueReader<K, V> atRevision(long revision);
+
+  /// Returns a view that reads a member's local state, which is available without a quorum but can
+  /// be out of date. etcd calls these reads serializable.
+  KeyValueReader<K, V> allowStale();
+
+  /// Returns a view whose writes take effect only while `permit` is held, as decided by the cluster
+  /// atomically with each write. Otherwise, they fail with the reason `PERMIT_LOST`.
+  KeyValueStore<K, V> fencedBy(Permit permit);
+
+  /// Returns a view with a different timeout for each call, including its retries.
+  KeyValueStore<K, V> withTimeout(Duration timeout);
+
+  /// Returns a view whose calls do not block.
+  AsyncKeyValueStore<K, V> async();
+}

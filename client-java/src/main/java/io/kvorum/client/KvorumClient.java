@@ -1,0 +1,121 @@
+package io.kvorum.client;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// A client for a Kvorum or etcd cluster. It is also the [KeyValueStore] for string keys and
+/// values.
+///
+/// ```java
+/// try (KvorumClient client = KvorumClient.connect("n1,n2,n3")) {
+///   client.put("greeting", "hello");
+///   client.update("visits", count -> count == null ? "1" : "" + (Long.parseLong(count) + 1));
+/// }
+/// ```
+///
+/// Calls block, which suits virtual threads; [#async()] does not. They fail over to another member
+/// and retry until the timeout, but never repeat a write that might have taken effect. A call that
+/// has timed out or was interrupted is never sent again. Every failure is a [ClientException].
+///
+/// Instances are thread-safe. Create one for each cluster, and share it.
+public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseable {
+  /// Creates a client with the default settings. See [#builder(String)].
+  static KvorumClient connect(String endpoints) {
+    return builder(endpoints).build();
+  }
+
+  /// Creates a client with the default settings. See [#builder(String)].
+  static KvorumClient connect(List<URI> endpoints) {
+    return builder(endpoints).build();
+  }
+
+  /// Returns a builder for a client.
+  ///
+  /// @param endpoints a comma-separated list of `host`, `host:port`, `http://host:port`,
+  ///   `https://host:port`, or `unix://path`. The default port is 2379. An endpoint without a
+  ///   scheme uses TLS if any TLS setting is present
+  static ClientBuilder builder(String endpoints) {
+    return new ClientBuilder(endpoints);
+  }
+
+  /// Like [#builder(String)], for a list of URLs.
+  static ClientBuilder builder(List<URI> endpoints) {
+    return builder(String.join(",", endpoints.stream().map(URI::toString).toList()));
+  }
+
+  /// Returns a view in which all keys, locks, semaphores, and elections have `prefix` prepended.
+  /// The view shares this client's connections, and closing it has no effect.
+  KvorumClient namespace(String prefix);
+
+  /// Returns a view with a different timeout for each call. Closing the view has no effect.
+  @Override
+  KvorumClient withTimeout(Duration timeout);
+
+  /// Returns a view with string keys, whose values are converted by `values`.
+  default <V> KeyValueStore<String, V> store(Codec<V> values) {
+    return store(Codec.string(), values);
+  }
+
+  /// Returns a view whose keys and values are converted by the given codecs.
+  <K, V> KeyValueStore<K, V> store(Codec<K> keys, Codec<V> values);
+
+  /// Shorthand for `store(values).cache(prefix)`.
+  default <V> Cache<String, V> cache(String prefix, Codec<V> values) {
+    return store(values).cache(prefix);
+  }
+
+  /// Grants a lease, and keeps it alive until it is closed.
+  ///
+  /// @param ttl how long the cluster retains the lease's keys without hearing from this client,
+  ///   rounded up to whole seconds
+  Lease openLease(Duration ttl);
+
+  /// Acquires a lock, waiting up to `wait` for its holder to release it. The lock is fair and not
+  /// reentrant, and it excludes `etcdctl lock` and Go's `concurrency.Mutex` of the same name.
+  ///
+  /// Unless this method returns a permit, the caller has left the queue and never gets the lock.
+  ///
+  /// @param name must not start with the name of another lock, semaphore, or election and a slash
+  /// @param wait zero acquires the lock only if it is free
+  /// @return empty if the lock is still held by someone else after `wait`
+  Optional<Permit> tryLock(String name, Duration wait);
+
+  /// Returns a fair semaphore. All of its users must specify the same number of permits.
+  DistributedSemaphore semaphore(String name, int permits);
+
+  /// Campaigns in an election, and runs `task` on a thread of its own while this client is the
+  /// leader. If leadership is lost, this method interrupts the task, waits for it to exit, and
+  /// campaigns again, for as long as it takes. It resigns before it returns or throws.
+  ///
+  /// Returns when the task returns while it is still the leader. To stop earlier, interrupt the
+  /// calling thread or close the client. The election interoperates with `etcdctl elect` and Go's
+  /// `concurrency.Election`.
+  ///
+  /// @param value what [#leader] returns while this client leads, such as its address
+  /// @throws ClientException with the reason `CALLBACK_FAILED` if the task throws while it is the
+  ///   leader
+  void lead(String name, String value, LeaderTask task);
+
+  /// Like [#lead(String, String, LeaderTask)], with an empty value.
+  default void lead(String name, LeaderTask task) {
+    lead(name, "", task);
+  }
+
+  /// Returns the value of an election's current leader, or empty if there is none.
+  Optional<String> leader(String name);
+
+  /// Returns the current state of the client's connections.
+  ConnectionState connectionState();
+
+  /// Calls `listener` with the current state, and then with every change.
+  Subscription onConnectionState(Consumer<ConnectionState> listener);
+
+  /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
+  /// fails its in-flight calls with the reason `CLOSED`. Waits briefly for the cluster to confirm
+  /// the releases, except when it is called from a callback. Subsequent calls have no effect.
+  @Override
+  void close();
+}

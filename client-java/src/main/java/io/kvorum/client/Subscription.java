@@ -1,0 +1,15 @@
+package io.kvorum.client;
+
+import java.util.concurrent.CompletionStage;
+
+/// A background activity, such as a watch or a registration, that continues until it is closed.
+public interface Subscription extends AutoCloseable {
+  /// Completes when the activity has ended: normally after [#close], and otherwise with the
+  /// [ClientException] that ended it.
+  CompletionStage<Void> done();
+
+  /// Ends the activity. A running callback completes, but no further ones start. Safe to call from
+  /// a callback, and more than once.
+  @Override
+  void close();
+}

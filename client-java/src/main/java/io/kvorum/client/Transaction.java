@@ -1,0 +1,19 @@
+package io.kvorum.client;
+
+import java.util.Optional;
+
+/// One attempt of a [KeyValueStore#transaction]. Writes are buffered until the function returns.
+/// Valid only during that call, and not thread-safe.
+public interface Transaction<K, V> {
+  /// Returns the key's value. The transaction commits only if the key is still unchanged, or still
+  /// absent.
+  Optional<V> get(K key);
+
+  /// Sets a key, and detaches it from any lease.
+  void put(K key, V value);
+
+  /// Sets a key that is deleted when `lease` ends.
+  void put(K key, V value, Lease lease);
+
+  void delete(K key);
+}
