@@ -34,6 +34,10 @@ final class CallExecutor {
     this.timeout = timeout;
   }
 
+  CallExecutor withTimeout(Duration newTimeout) {
+    return new CallExecutor(clientContext, newTimeout);
+  }
+
   private enum Kind {
     READ,
     /// A read that a member can serve without a leader.
@@ -105,7 +109,10 @@ final class CallExecutor {
     private void attempt(boolean canReauthenticate) {
       Channel endpoint = clientContext.endpointPool().current();
       CallOptions options =
-          clientContext.callOptions().withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+          clientContext
+              .callOptions()
+              .withExecutor(clientContext.executor())
+              .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
       ClientCalls.asyncServerStreamingCall(
           channel(endpoint, kind).newCall(method, options),
           request,
@@ -201,7 +208,7 @@ final class CallExecutor {
             @Override
             public void onCompleted() {
               clientContext.endpointPool().recordSuccess();
-              result.complete(response);
+              clientContext.executor().execute(() -> result.complete(response));
             }
           });
       currentAttempt = call;
@@ -232,12 +239,10 @@ final class CallExecutor {
         var unused =
             clientContext
                 .scheduler()
-                .schedule(
-                    () -> clientContext.executor().execute(() -> attempt(failures)),
-                    delayNanos,
-                    TimeUnit.NANOSECONDS);
+                .schedule(() -> attempt(failures), delayNanos, TimeUnit.NANOSECONDS);
       } else {
-        result.completeExceptionally(new RpcException(outcome, status));
+        RpcException failure = new RpcException(outcome, status);
+        clientContext.executor().execute(() -> result.completeExceptionally(failure));
       }
     }
 

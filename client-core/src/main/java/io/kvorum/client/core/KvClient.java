@@ -7,6 +7,7 @@ import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /// Reads and writes keys. Futures fail with [RpcException]. Canceling a future cancels the call.
@@ -15,6 +16,11 @@ public final class KvClient {
 
   KvClient(CallExecutor callExecutor) {
     this.callExecutor = callExecutor;
+  }
+
+  /// Returns a view whose calls time out after `timeout`, including their retries.
+  public KvClient withTimeout(Duration timeout) {
+    return new KvClient(callExecutor.withTimeout(timeout));
   }
 
   public CompletableFuture<PutResponse> put(Put put) {

@@ -29,6 +29,7 @@ public final class RpcClient implements AutoCloseable {
   private final EndpointPool endpointPool;
   private final KvClient kv;
   private final WatchClient watch;
+  private final KeepAliveStream keepAlives;
   private final LeaseClient lease;
   private final AuthClient auth;
   private final ClusterClient members;
@@ -48,7 +49,7 @@ public final class RpcClient implements AutoCloseable {
             defaultEventLoops.andThen(builder.eventLoops),
             channel ->
                 channel
-                    .executor(executor)
+                    .directExecutor()
                     .maxInboundMessageSize(builder.maxResponseBytes)
                     .intercept(builder.interceptors));
     ClientContext clientContext =
@@ -57,7 +58,8 @@ public final class RpcClient implements AutoCloseable {
     CallExecutor callExecutor = new CallExecutor(clientContext, builder.callTimeout);
     kv = new KvClient(callExecutor);
     watch = new WatchClient(clientContext, newSyncContext());
-    lease = new LeaseClient(callExecutor, clientContext, newSyncContext());
+    keepAlives = new KeepAliveStream(clientContext, newSyncContext());
+    lease = new LeaseClient(callExecutor, keepAlives);
     auth = new AuthClient(callExecutor);
     members = new ClusterClient(callExecutor);
     maintenance = new MaintenanceClient(callExecutor);
@@ -144,7 +146,7 @@ public final class RpcClient implements AutoCloseable {
   @Override
   public void close() {
     watch.close();
-    lease.close();
+    keepAlives.close();
     endpointPool.close();
     threads.close();
   }
@@ -214,9 +216,10 @@ public final class RpcClient implements AutoCloseable {
       return this;
     }
 
-    /// Sets the executor for future callbacks and listeners. They may block, provided that the
-    /// executor has enough threads. By default, the client creates threads on demand. The executor
-    /// must not reject tasks while the client is open.
+    /// Sets the executor that completes futures and, by default, runs watch observers. Retries,
+    /// reconnects and keep-alives never depend on it. By default, the client creates threads on
+    /// demand. The executor must not reject tasks. With `Runnable::run`, callbacks run on the I/O
+    /// threads and the timer, and must not block.
     public Builder executor(Executor callbackExecutor) {
       executor = callbackExecutor;
       return this;

@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 
 /// Watches keys. All watches share one stream. If the stream fails, each watch resumes after the
 /// last revision it received, so listeners see no gaps or duplicates.
@@ -44,7 +45,12 @@ public final class WatchClient {
   /// Starts a watch. Without a start revision, it starts after the revision returned by
   /// [Watcher#created].
   public Watcher watch(WatchSpec spec, WatchObserver listener) {
-    Watcher watcher = new Watcher(this, clientContext.executor(), spec, listener);
+    return watch(spec, listener, clientContext.executor());
+  }
+
+  /// Like [#watch(WatchSpec, WatchObserver)], but calls `listener` on `executor`.
+  public Watcher watch(WatchSpec spec, WatchObserver listener, Executor executor) {
+    Watcher watcher = new Watcher(this, executor, spec, listener);
     syncContext.execute(
         () -> {
           watchers.add(watcher);
@@ -73,6 +79,11 @@ public final class WatchClient {
           List.copyOf(watchers).forEach(Watcher::stop);
           stream.close();
         });
+  }
+
+  /// Runs a task that completes a future.
+  void dispatch(Runnable task) {
+    clientContext.executor().execute(task);
   }
 
   /// Runs a task that accesses watcher state.

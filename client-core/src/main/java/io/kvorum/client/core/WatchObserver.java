@@ -25,6 +25,10 @@ public interface WatchObserver {
     onProgress(header.getRevision());
   }
 
+  /// Called when the watch's stream fails or cannot be opened. The client keeps trying, and does
+  /// not call this method again before [#onReconnect].
+  default void onDisconnect(RpcException cause) {}
+
   /// Called when the watch resumes after a stream failure. No events are lost, unless the cluster
   /// was restored from a backup in the meantime, which a watch cannot detect.
   default void onReconnect() {}

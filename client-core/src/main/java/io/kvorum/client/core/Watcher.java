@@ -73,7 +73,7 @@ public final class Watcher implements AutoCloseable {
   void stop() {
     closed = true;
     watch.unregister(this);
-    executor.execute(() -> created.cancel(false));
+    watch.dispatch(() -> created.cancel(false));
   }
 
   WatchCreateRequest createRequest() {
@@ -93,7 +93,7 @@ public final class Watcher implements AutoCloseable {
     if (nextRevision == 0) {
       nextRevision = revision + 1;
     }
-    executor.execute(() -> created.complete(revision));
+    watch.dispatch(() -> created.complete(revision));
     if (reconnecting) {
       reconnecting = false;
       enqueue(listener::onReconnect, 0);
