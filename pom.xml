@@ -32,6 +32,7 @@
     <module>client-java</module>
     <module>testkit</module>
     <module>testcontainers</module>
+    <module>examples</module>
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
