@@ -1,19 +1,30 @@
 package io.kvorum.client;
 
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.client.core.RpcClient;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /// Configures a [KvorumClient]. Setters throw [IllegalArgumentException] if their argument is
 /// invalid. Not thread-safe.
 public final class ClientBuilder {
-  ClientBuilder(String endpoints) {}
+  private final RpcClient.Builder rpc;
+  private Duration timeout = Duration.ofSeconds(10);
+  private @Nullable Executor executor;
+
+  ClientBuilder(String endpoints) {
+    rpc = RpcClient.builder(endpoints.split(",", -1));
+  }
 
   /// Sets the timeout of each call, including its retries. Default: 10 s. A server takes up to 7 s
   /// to report that a write timed out, so a shorter timeout leads to more unknown outcomes.
   public ClientBuilder timeout(Duration timeout) {
+    this.timeout = Durations.requirePositive(timeout, "timeout");
     return this;
   }
 
@@ -33,6 +44,7 @@ public final class ClientBuilder {
   /// Sets the PEM file of the CAs that servers must be certified by. It is reloaded when it
   /// changes. Default: the JDK's trust store.
   public ClientBuilder trustedCertificates(Path pemFile) {
+    rpc.trustedCertificates(pemFile);
     return this;
   }
 
@@ -44,6 +56,7 @@ public final class ClientBuilder {
   /// Sets the PEM files of the client's certificate chain and unencrypted private key. They are
   /// reloaded when they change.
   public ClientBuilder certificate(Path certificateFile, Path keyFile) {
+    rpc.certificate(certificateFile, keyFile);
     return this;
   }
 
@@ -60,33 +73,39 @@ public final class ClientBuilder {
 
   /// Sets the name that servers' certificates must have. Default: the host of each endpoint.
   public ClientBuilder serverName(String name) {
+    rpc.serverName(name);
     return this;
   }
 
   /// Sets the user name and password. The client authenticates again whenever its token expires.
   /// Requires TLS or [#allowPlaintextCredentials].
   public ClientBuilder credentials(String user, String password) {
+    rpc.credentials(user, password);
     return this;
   }
 
   /// Like [#credentials], with an existing token, such as a JSON Web Token.
   public ClientBuilder token(String token) {
+    rpc.token(token);
     return this;
   }
 
   /// Allows credentials over connections without TLS, where an eavesdropper can read them.
   public ClientBuilder allowPlaintextCredentials() {
+    rpc.allowPlaintextCredentials();
     return this;
   }
 
   /// Sets the size of the largest response that the client accepts. Default: 64 MiB.
   public ClientBuilder maxResponseBytes(int bytes) {
+    rpc.maxResponseBytes(bytes);
     return this;
   }
 
   /// Sets the executor for listeners and for the completion of futures. The client's own work, such
   /// as keep-alives and blocking calls, never depends on it. Default: daemon threads on demand.
   public ClientBuilder executor(Executor executor) {
+    this.executor = requireNonNull(executor, "executor");
     return this;
   }
 
@@ -101,6 +120,10 @@ public final class ClientBuilder {
   /// @throws IllegalArgumentException if an endpoint or a certificate is invalid, or if settings
   ///   conflict
   public KvorumClient build() {
-    throw new UnsupportedOperationException();
+    ClientRuntime runtime =
+        new ClientRuntime(
+            rpc.callTimeout(timeout).executor(Runnable::run).build(),
+            new CallbackExecutor(executor));
+    return new DefaultKvorumClient(runtime, timeout);
   }
 }

@@ -1,0 +1,64 @@
+package io.kvorum.client;
+
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Runs application code, and knows whether the current thread is doing so. It never rejects a
+/// task: if the application's executor has been shut down, the default threads take over, so that
+/// no future or listener is left waiting. Thread-safe.
+final class CallbackExecutor implements Executor {
+  private static final long IDLE_SECONDS = 1;
+  private static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
+
+  /// Never shut down, because callbacks outlive the client. Its threads time out instead.
+  private final Executor defaultThreads =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          CallbackExecutor::newThread);
+
+  private final Executor executor;
+
+  /// @param executor the application's executor, or null for the default threads
+  CallbackExecutor(@Nullable Executor executor) {
+    this.executor = executor == null ? defaultThreads : executor;
+  }
+
+  /// Whether the current thread is running a callback of any client.
+  static boolean inCallback() {
+    return IN_CALLBACK.get();
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    Runnable callback = () -> runAsCallback(task);
+    try {
+      executor.execute(callback);
+    } catch (RejectedExecutionException e) {
+      defaultThreads.execute(callback);
+    }
+  }
+
+  private static void runAsCallback(Runnable task) {
+    boolean nested = IN_CALLBACK.get();
+    IN_CALLBACK.set(true);
+    try {
+      task.run();
+    } finally {
+      IN_CALLBACK.set(nested);
+    }
+  }
+
+  private static Thread newThread(Runnable task) {
+    Thread thread = new Thread(task, "kvorum-client-callback");
+    thread.setDaemon(true);
+    return thread;
+  }
+}

@@ -1,0 +1,91 @@
+package io.kvorum.client;
+
+import io.grpc.Status;
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.coordination.LockLostException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import javax.net.ssl.SSLException;
+
+/// Creates [ClientException]s. This is the only class in the package that knows the servers' status
+/// codes and error messages.
+final class Failures {
+  private Failures() {}
+
+  /// Converts the failure of one of the core's futures or streams.
+  static ClientException translate(Throwable failure) {
+    Throwable cause = failure.getCause();
+    if (cause != null
+        && (failure instanceof CompletionException || failure instanceof ExecutionException)) {
+      return translate(cause);
+    }
+    if (failure instanceof ClientException translated) {
+      return translated;
+    }
+    if (failure instanceof RpcException rpc) {
+      Reason reason = reasonOf(rpc);
+      String message = String.valueOf(rpc.getMessage());
+      return reason == Reason.COMPACTED
+          ? new CompactedException(message)
+          : new ClientException(reason, outcomeOf(rpc), message, cause);
+    }
+    if (failure instanceof LockLostException) {
+      return new ClientException(
+          Reason.PERMIT_LOST, Outcome.NOT_APPLIED, String.valueOf(failure.getMessage()), cause);
+    }
+    return new ClientException(Reason.INTERNAL, Outcome.UNKNOWN, failure.toString(), failure);
+  }
+
+  static Reason reasonOf(RpcException failure) {
+    if (failure.getCause() instanceof SSLException) {
+      return Reason.TLS_FAILED;
+    }
+    String message = String.valueOf(failure.getMessage());
+    return switch (message) {
+      case "etcdserver: mvcc: required revision has been compacted" -> Reason.COMPACTED;
+      case "etcdserver: mvcc: required revision is a future revision" -> Reason.FUTURE_REVISION;
+      case "etcdserver: mvcc: database space exceeded" -> Reason.NO_SPACE;
+      case "etcdserver: requested lease not found" -> Reason.LEASE_LOST;
+      case "etcdserver: request is too large", "etcdserver: too many operations in txn request" ->
+          Reason.TOO_LARGE;
+      case "etcdserver: user name is empty", "etcdserver: revision of auth store is old" ->
+          Reason.UNAUTHENTICATED;
+      case "etcdserver: rpc not supported for learner" -> Reason.UNAVAILABLE;
+      default ->
+          message.startsWith("etcdserver: request timed out")
+              ? Reason.TIMEOUT
+              : reasonOf(failure.code(), message);
+    };
+  }
+
+  private static Reason reasonOf(Status.Code code, String message) {
+    return switch (code) {
+      case UNAVAILABLE, CANCELLED -> Reason.UNAVAILABLE;
+      case DEADLINE_EXCEEDED -> Reason.TIMEOUT;
+      case UNAUTHENTICATED -> Reason.UNAUTHENTICATED;
+      case PERMISSION_DENIED -> Reason.PERMISSION_DENIED;
+      case INVALID_ARGUMENT, OUT_OF_RANGE -> Reason.INVALID_ARGUMENT;
+      case RESOURCE_EXHAUSTED ->
+          message.contains(": too many ") ? Reason.OVERLOADED : Reason.TOO_LARGE;
+      default -> Reason.INTERNAL;
+    };
+  }
+
+  private static Outcome outcomeOf(RpcException failure) {
+    return switch (failure.outcome()) {
+      case APPLIED -> Outcome.APPLIED;
+      case NOT_APPLIED -> Outcome.NOT_APPLIED;
+      case UNKNOWN -> Outcome.UNKNOWN;
+    };
+  }
+
+  static ClientException closed(Outcome outcome) {
+    return new ClientException(Reason.CLOSED, outcome, "the client was closed", null);
+  }
+
+  static ClientException interrupted(Outcome outcome) {
+    return new ClientException(Reason.INTERRUPTED, outcome, "the thread was interrupted", null);
+  }
+}

@@ -1,0 +1,52 @@
+package io.kvorum.client;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.Guard;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Txn;
+import io.kvorum.proto.etcd.Compare.CompareResult;
+import io.kvorum.proto.etcd.ResponseOp;
+import io.kvorum.proto.etcd.TxnResponse;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The permits that must be held for a write to take effect.
+record Fence(List<Guard> guards) {
+  static final Fence NONE = new Fence(List.of());
+
+  Fence {
+    guards = List.copyOf(guards);
+  }
+
+  /// Returns a fence that also requires `permit`.
+  Fence and(Permit permit) {
+    KeyRange key = KeyRange.key(ByteString.copyFrom(permit.key().toByteArray()));
+    List<Guard> all = new ArrayList<>(guards);
+    all.add(Guard.createRevision(key, CompareResult.EQUAL, permit.fencingToken()));
+    return new Fence(all);
+  }
+
+  boolean isEmpty() {
+    return guards.isEmpty();
+  }
+
+  /// Returns a transaction that executes `write` if the permits are held. Nesting keeps a lost
+  /// permit distinguishable from a failed guard of `write` itself.
+  Txn around(Op write) {
+    return Txn.when(guards.toArray(Guard[]::new)).then(write);
+  }
+
+  /// Returns the response of the write in a transaction from [#around].
+  ///
+  /// @throws ClientException with the reason `PERMIT_LOST` if it was not executed
+  static ResponseOp unwrap(TxnResponse response) {
+    if (!response.getSucceeded()) {
+      throw new ClientException(
+          Reason.PERMIT_LOST, Outcome.NOT_APPLIED, "the permit is no longer held", null);
+    }
+    return response.getResponses(0);
+  }
+}
