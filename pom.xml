@@ -1,7 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.kvorum</groupId>
@@ -10,12 +11,26 @@
   <packaging>pom</packaging>
   <name>Kvorum</name>
   <description>A distributed, multi-version key-value and coordination service that speaks the etcd v3 API.</description>
+  <url>${repository.url}</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The Kvorum Authors</name>
+      <url>${repository.url}</url>
+    </developer>
+  </developers>
+  <scm child.scm.connection.inherit.append.path="false"
+       child.scm.developerConnection.inherit.append.path="false"
+       child.scm.url.inherit.append.path="false">
+    <url>${repository.url}</url>
+    <connection>scm:git:${repository.url}.git</connection>
+    <developerConnection>scm:git:${repository.url}.git</developerConnection>
+  </scm>
 
   <modules>
     <module>invariant</module>
@@ -33,6 +48,7 @@
     <module>testkit</module>
     <module>testcontainers</module>
     <module>examples</module>
+    <module>bom</module>
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
@@ -42,6 +58,11 @@
   <!-- All dependency versions. docs/decisions/0005-libraries.md explains what each library is for. -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- A placeholder, until the project has a public repository. See RELEASING.md. -->
+    <repository.url>https://repository.invalid/kvorum</repository.url>
+    <!-- The modules that are published set this to false, and are listed in bom/pom.xml. -->
+    <internal>true</internal>
+    <maven.deploy.skip>${internal}</maven.deploy.skip>
     <!-- The default suits applications that embed the server. Programs and tests use the current JDK. -->
     <java.release>21</java.release>
     <program.java.release>25</program.java.release>
@@ -101,6 +122,12 @@
     <install-plugin.version>3.1.4</install-plugin.version>
     <invoker-plugin.version>3.10.1</invoker-plugin.version>
     <deploy-plugin.version>3.1.4</deploy-plugin.version>
+    <!-- Recent versions require Maven 3.9. -->
+    <flatten-plugin.version>1.7.3</flatten-plugin.version>
+    <moditect-plugin.version>1.3.0.Final</moditect-plugin.version>
+    <source-plugin.version>3.4.0</source-plugin.version>
+    <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
+    <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <enforcer-plugin.version>3.5.0</enforcer-plugin.version>
 
     <!-- Tests finish before C2 pays off, so disabling it saves CPU time. -->
@@ -507,10 +534,101 @@
           </execution>
         </executions>
       </plugin>
+      <!-- A published module is installed and deployed with a self-contained POM. It has no parent, no test dependencies, and
+           no profiles, so it also omits the dependencies in a module's "bundled" profile, which are inside its jar. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>${flatten-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>published-pom</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <skip>${internal}</skip>
+          <flattenMode>ossrh</flattenMode>
+          <pomElements>
+            <profiles>remove</profiles>
+          </pomElements>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>published-pom.xml</flattenedPomFilename>
+          <updatePomFile>true</updatePomFile>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <!-- Adds sources, Javadoc and an SBOM to the published modules. deploy/release uses this profile. -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <cyclonedx.skip>${internal}</cyclonedx.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>${source-plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+                <configuration>
+                  <skipSource>${internal}</skipSource>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>${javadoc-plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <skip>${internal}</skip>
+                  <release>${java.release}</release>
+                  <doclint>all,-missing</doclint>
+                  <excludePackageNames>io.kvorum.embedded.runtime:io.kvorum.embedded.runtime.*</excludePackageNames>
+                  <detectOfflineLinks>false</detectOfflineLinks>
+                  <legacyMode>true</legacyMode>
+                  <!-- The fonts would add megabytes to each jar. -->
+                  <additionalOptions>--no-fonts</additionalOptions>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>${cyclonedx-plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <outputFormat>json</outputFormat>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <skipNotDeployed>false</skipNotDeployed>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- The integration tests tagged "slow", on top of the default ones. .ci/run uses this profile. -->
     <profile>
       <id>ci</id>

@@ -13,6 +13,8 @@
 
   <properties>
     <java.release>${program.java.release}</java.release>
+    <!-- This module is internal, but its SBOM describes the server's distribution. -->
+    <cyclonedx.skip>false</cyclonedx.skip>
   </properties>
 
   <dependencies>

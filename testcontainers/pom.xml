@@ -13,6 +13,7 @@
   <description>Runs Kvorum in an application's tests, with Testcontainers.</description>
 
   <properties>
+    <internal>false</internal>
     <!-- Any application that can use the client can use this module. -->
     <java.release>${client.java.release}</java.release>
     <test.java.release>${client.java.release}</test.java.release>

@@ -13,6 +13,7 @@
   <description>A JUnit extension that provides tests with an embedded Kvorum cluster.</description>
 
   <properties>
+    <internal>false</internal>
     <!-- The oldest supported release. The e2e tests use the extension with the current one. -->
     <junit.version>5.10.5</junit.version>
   </properties>

@@ -15,6 +15,7 @@
   <description>RocksDB's native library for kvorum-embedded, as one jar per platform.</description>
 
   <properties>
+    <internal>false</internal>
     <libraries.directory>${project.build.outputDirectory}/META-INF/kvorum/native</libraries.directory>
   </properties>
 
