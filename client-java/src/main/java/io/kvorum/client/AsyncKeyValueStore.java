@@ -6,8 +6,11 @@ import java.util.concurrent.CompletableFuture;
 /// The non-blocking view of a [KeyValueStore], whose documentation applies to each method.
 ///
 /// Futures complete on the client's [callback executor][ClientBuilder#executor], and fail with
-/// [ClientException]. Completing a future in any way, such as through `cancel` or `orTimeout`,
-/// cancels the call, and it is never sent again. Calls that overlap can take effect in any order.
+/// [ClientException]. Calls that overlap can take effect in any order.
+///
+/// Completing a returned future, such as through `cancel` or `orTimeout`, cancels the call, and it
+/// is never sent again, although a request that is already in flight can still take effect. As with
+/// any future, that does not apply to a stage derived from it, or to a `get` that times out.
 ///
 /// @param <K> the type of keys
 /// @param <V> the type of values

@@ -1,5 +1,7 @@
 package io.kvorum.client;
 
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
 import org.jspecify.annotations.Nullable;
 
 /// Signals that a call failed. The [#reason()] tells why, and the [#outcome()] whether it took
@@ -29,7 +31,8 @@ public class ClientException extends RuntimeException {
     INVALID_ARGUMENT,
     /// The request or response exceeds a size limit, or a transaction has too many operations.
     TOO_LARGE,
-    /// The store has exceeded its quota.
+    /// The store has exceeded its quota. etcd, unlike Kvorum, can apply the write that crosses the
+    /// quota and still reject it, in which case the outcome is wrong.
     NO_SPACE,
     /// The revision has been compacted; see [CompactedException].
     COMPACTED,

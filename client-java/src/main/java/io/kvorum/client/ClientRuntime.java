@@ -120,7 +120,8 @@ final class ClientRuntime {
     return resultOf(future);
   }
 
-  private <T> T resultOf(CompletableFuture<T> completed) {
+  /// Returns the result of a call that has completed, or throws its translated failure.
+  <T> T resultOf(CompletableFuture<T> completed) {
     try {
       return completed.join();
     } catch (CompletionException e) {

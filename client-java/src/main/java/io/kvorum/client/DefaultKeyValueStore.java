@@ -1,9 +1,11 @@
 package io.kvorum.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.client.ClientException.Outcome;
-import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.KvClient;
+import io.kvorum.client.core.LeaseClient;
 import io.kvorum.client.core.Put;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,6 +19,8 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   final Keyspace<K, V> keyspace;
   final Duration timeout;
   private final Fence fence;
+  private final StoreReader<K, V> reader;
+  private final StoreWriter<K, V> writer;
 
   DefaultKeyValueStore(
       ClientRuntime runtime, Keyspace<K, V> keyspace, Duration timeout, Fence fence) {
@@ -24,87 +28,99 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
     this.keyspace = keyspace;
     this.timeout = Durations.requirePositive(timeout, "timeout");
     this.fence = fence;
+    KvClient kv = runtime.rpc().kv().withTimeout(this.timeout);
+    this.reader = new StoreReader<>(runtime, kv, keyspace, UnaryOperator.identity());
+    this.writer = new StoreWriter<>(runtime, kv, keyspace, fence);
   }
 
   @Override
   public Optional<KeyValue<K, V>> get(K key) {
-    Get get = Get.of(KeyRange.key(keyspace.encodeKey(key)));
-    return runtime.await(runtime.rpc().kv().get(get), Outcome.NOT_APPLIED).getKvsList().stream()
-        .findFirst()
-        .map(keyspace::decode);
+    return reader.get(key);
   }
 
   @Override
   public long count(K prefix) {
-    Get get = Get.of(keyspace.prefixRange(prefix)).countOnly();
-    return runtime.await(runtime.rpc().kv().get(get), Outcome.NOT_APPLIED).getCount();
+    return reader.count(prefix);
   }
 
   @Override
   public Scan<K, V> scan(K prefix) {
-    throw new UnsupportedOperationException();
+    return reader.scan(prefix);
   }
 
   @Override
   public Scan<K, V> scan(K from, K to) {
-    throw new UnsupportedOperationException();
+    return reader.scan(from, to);
   }
 
   @Override
   public long put(K key, V value) {
-    Put put = Put.of(keyspace.encodeKey(key), keyspace.encodeValue(value));
-    return runtime.await(runtime.rpc().kv().put(put), Outcome.UNKNOWN).getHeader().getRevision();
+    return writer.put(writer.encode(key, value)).execute();
   }
 
   @Override
   public long put(K key, V value, Lease lease) {
-    throw new UnsupportedOperationException();
+    return writer.put(writer.encode(key, value).lease(lease.id())).execute();
   }
 
   @Override
   public long put(K key, V value, Duration ttl) {
-    throw new UnsupportedOperationException();
+    Put put = writer.encode(key, value);
+    LeaseClient leases = runtime.rpc().lease().withTimeout(timeout);
+    long lease = DefaultLease.grant(runtime, leases, ttl).getID();
+    try {
+      return writer.put(put.lease(lease)).execute();
+    } catch (ClientException e) {
+      if (e.outcome() == Outcome.NOT_APPLIED) {
+        var unused = leases.revoke(lease); // failing that, it expires
+      }
+      throw e;
+    }
   }
 
   @Override
   public boolean putIfAbsent(K key, V value) {
-    throw new UnsupportedOperationException();
+    return writer.putIfAbsent(key, value).execute();
   }
 
   @Override
   public boolean delete(K key) {
-    Delete delete = Delete.of(KeyRange.key(keyspace.encodeKey(key)));
-    return runtime.await(runtime.rpc().kv().delete(delete), Outcome.UNKNOWN).getDeleted() > 0;
+    return writer.delete(key).execute();
   }
 
   @Override
   public long deletePrefix(K prefix) {
-    throw new UnsupportedOperationException();
+    return writer.deletePrefix(prefix).execute();
   }
 
   @Override
   public @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
-    throw new UnsupportedOperationException();
+    requireNonNull(function, "function");
+    return OptimisticTransaction.<K, V, @Nullable V>run(
+        reader, writer, timeout, attempt -> attempt.update(key, function));
   }
 
   @Override
   public <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function) {
-    throw new UnsupportedOperationException();
+    return OptimisticTransaction.run(reader, writer, timeout, function::apply);
   }
 
   @Override
   public KeyValueReader<K, V> atRevision(long revision) {
-    throw new UnsupportedOperationException();
+    if (revision <= 0) {
+      throw new IllegalArgumentException("revision must be positive: " + revision);
+    }
+    return reader.with(get -> get.revision(revision));
   }
 
   @Override
   public KeyValueReader<K, V> allowStale() {
-    throw new UnsupportedOperationException();
+    return reader.with(Get::serializable);
   }
 
   @Override
   public AsyncKeyValueStore<K, V> async() {
-    throw new UnsupportedOperationException();
+    return new DefaultAsyncKeyValueStore<>(reader, writer);
   }
 
   @Override

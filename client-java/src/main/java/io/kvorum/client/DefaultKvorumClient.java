@@ -38,7 +38,7 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
 
   @Override
   public Lease openLease(Duration ttl) {
-    throw new UnsupportedOperationException();
+    return DefaultLease.open(runtime, ttl, timeout);
   }
 
   @Override

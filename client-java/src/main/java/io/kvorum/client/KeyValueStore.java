@@ -6,7 +6,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Reads, writes, and watches keys. Reads are linearizable. Methods throw [ClientException], whose
-/// [outcome][ClientException#outcome] tells whether a failed write took effect. Thread-safe.
+/// [outcome][ClientException#outcome] tells whether a failed write took effect. Keys must not be
+/// empty, and arguments must not be null. Thread-safe.
 ///
 /// @param <K> the type of keys
 /// @param <V> the type of values
@@ -17,8 +18,8 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Sets a key that is deleted when `lease` ends, and returns the revision of the write.
   long put(K key, V value, Lease lease);
 
-  /// Sets a key that is deleted after `ttl`, rounded up to whole seconds, and returns the revision
-  /// of the write.
+  /// Sets a key that is deleted after `ttl`, and returns the revision of the write. The TTL is
+  /// rounded up to whole seconds and to the server's minimum. Each call grants a lease of its own.
   long put(K key, V value, Duration ttl);
 
   /// Creates a key, and returns false if it already exists.
@@ -42,7 +43,8 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Otherwise, the function is called again until the timeout, so it must have no side effects.
   ///
   /// If the function throws, nothing is written and its exception propagates. By default, a server
-  /// allows 128 reads and 128 writes per transaction.
+  /// allows 128 reads and 128 writes per transaction, and one fewer for each permit of a
+  /// [fenced][#fencedBy] view.
   <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function);
 
   /// Sets a key that exists for as long as this client is running and can reach the cluster. If its
@@ -76,6 +78,9 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   KeyValueStore<K, V> fencedBy(Permit permit);
 
   /// Returns a view with a different timeout for each call, including its retries.
+  ///
+  /// A scan, an update, a transaction, and a put with a TTL consist of several calls, and each of
+  /// those gets the whole timeout. An update or transaction starts no new attempt after it.
   KeyValueStore<K, V> withTimeout(Duration timeout);
 
   /// Returns a view whose calls do not block.

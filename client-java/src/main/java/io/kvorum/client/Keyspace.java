@@ -47,6 +47,20 @@ record Keyspace<K, V>(ByteString namespace, Codec<K> keys, Codec<V> values) {
     return KeyRange.prefix(encodePrefix(prefix));
   }
 
+  /// Returns the range of the keys in `[from, to)`, avoiding the bounds that have a special meaning
+  /// in the etcd API: the empty key and a single zero byte.
+  KeyRange range(K from, K to) {
+    ByteString start = encodePrefix(from);
+    ByteString end = encodePrefix(to);
+    if (start.isEmpty()) {
+      start = KeyRange.successor(start);
+    }
+    if (ByteString.unsignedLexicographicalComparator().compare(start, end) < 0) {
+      return KeyRange.between(start, end);
+    }
+    return KeyRange.between(KeyRange.successor(start), KeyRange.successor(start));
+  }
+
   ByteString encodeValue(V value) {
     return encode(values, value, "value");
   }

@@ -1,5 +1,6 @@
 package io.kvorum.client.core;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
@@ -33,6 +34,16 @@ public record Get(RangeRequest request) implements Op {
   /// Reads the member's local state, which can be stale but is available without a leader.
   public Get serializable() {
     return new Get(request.toBuilder().setSerializable(true).build());
+  }
+
+  /// Undoes [#serializable].
+  public Get linearizable() {
+    return new Get(request.toBuilder().setSerializable(false).build());
+  }
+
+  /// Reads the rest of the range, after `lastKey`.
+  public Get after(ByteString lastKey) {
+    return new Get(request.toBuilder().setKey(KeyRange.successor(lastKey)).build());
   }
 
   public Get keysOnly() {

@@ -38,6 +38,11 @@ public record KeyRange(ByteString key, ByteString end) {
     return from(ZERO);
   }
 
+  /// Returns the smallest key greater than `key`.
+  public static ByteString successor(ByteString key) {
+    return key.concat(ZERO);
+  }
+
   /// Returns the smallest key greater than all keys that start with `prefix`, by incrementing the
   /// last byte below 0xFF and dropping the rest.
   private static ByteString prefixEnd(ByteString prefix) {

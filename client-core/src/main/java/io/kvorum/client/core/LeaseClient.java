@@ -81,7 +81,12 @@ public final class LeaseClient {
   ///
   /// @param ttl the granted TTL; the lease is considered lost if no response arrives within it
   public KeepAlive keepAlive(long id, Duration ttl) {
-    return keepAlives.start(id, ttl, System.nanoTime());
+    return keepAlive(id, ttl, System.nanoTime());
+  }
+
+  /// Like [#keepAlive(long, Duration)], for a lease whose grant was requested at `sentNanos`.
+  public KeepAlive keepAlive(long id, Duration ttl, long sentNanos) {
+    return keepAlives.start(id, ttl, sentNanos);
   }
 
   /// Grants a lease and keeps it alive until the returned handle is closed. The TTL is measured
