@@ -49,6 +49,7 @@
     <module>testcontainers</module>
     <module>examples</module>
     <module>bom</module>
+    <module>spring-boot-starter</module>
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
@@ -104,6 +105,10 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
+    <!-- The starter compiles against the oldest supported Spring Boot, plus the health API of version 4. -->
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-boot-4.version>4.2.1</spring-boot-4.version>
+    <spring.version>6.2.19</spring.version>
     <spring-security.version>7.2.0</spring-security.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
@@ -176,6 +181,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-testcontainers</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -19,14 +19,14 @@ import org.testcontainers.utility.DockerImageName;
 /// ```java
 /// try (KvorumContainer kvorum = new KvorumContainer()) {
 ///   kvorum.start();
-///   try (Client client = Client.of(kvorum.endpoint())) {
-///     client.kv().put("greeting", "hello").join();
+///   try (KvorumClient client = KvorumClient.connect(kvorum.endpoint())) {
+///     client.put("greeting", "hello");
 ///   }
 /// }
 /// ```
 ///
 /// To test failover, use [#cluster].
-public final class KvorumContainer extends GenericContainer<KvorumContainer> {
+public class KvorumContainer extends GenericContainer<KvorumContainer> {
   /// The default image, which `deploy/image/build` creates.
   public static final DockerImageName IMAGE = DockerImageName.parse("kvorum");
 
@@ -39,6 +39,7 @@ public final class KvorumContainer extends GenericContainer<KvorumContainer> {
   }
 
   /// Creates a single-member cluster from the given image.
+  @SuppressWarnings("this-escape") // Testcontainers has containers configure themselves this way.
   public KvorumContainer(DockerImageName image) {
     super(image);
     addExposedPort(CLIENT_PORT);

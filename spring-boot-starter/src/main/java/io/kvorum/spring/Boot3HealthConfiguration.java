@@ -1,0 +1,23 @@
+package io.kvorum.spring;
+
+import io.kvorum.client.KvorumClient;
+import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/// Adapts the [HealthCheck] to Spring Boot 3.
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
+final class Boot3HealthConfiguration {
+  @Bean
+  @ConditionalOnEnabledHealthIndicator("kvorum")
+  @ConditionalOnMissingBean(name = "kvorumHealthIndicator")
+  HealthIndicator kvorumHealthIndicator(KvorumClient client, KvorumProperties properties) {
+    HealthCheck check = new HealthCheck(client, properties.healthTimeout());
+    return () -> check.failure().map(Health::down).orElseGet(Health::up).build();
+  }
+}

@@ -1,0 +1,140 @@
+package io.kvorum.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.client.CallListener;
+import io.kvorum.client.ConnectionState;
+import io.kvorum.client.KvorumClient;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.testcontainers.KvorumContainer;
+import io.kvorum.testkit.KvorumTest;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.testcontainers.service.connection.ServiceConnection;
+import org.springframework.boot.testcontainers.service.connection.ServiceConnectionAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+@KvorumTest
+class KvorumAutoConfigurationIT {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  private final ApplicationContextRunner runner =
+      new ApplicationContextRunner()
+          .withConfiguration(AutoConfigurations.of(KvorumAutoConfiguration.class))
+          .withPropertyValues("kvorum.timeout=1m");
+
+  @Test
+  void endpoints_contextStartedAndClosed_clientWorksAndIsClosed(Kvorum kvorum) {
+    AtomicReference<KvorumClient> client = new AtomicReference<>();
+
+    runner
+        .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum))
+        .run(
+            context -> {
+              client.set(context.getBean(KvorumClient.class));
+              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
+            });
+
+    assertThat(client.get())
+        .extracting(KvorumClient::connectionState)
+        .isEqualTo(ConnectionState.CLOSED);
+  }
+
+  @Test
+  void callListenerBean_put_isNotified(Kvorum kvorum) {
+    List<String> methods = new CopyOnWriteArrayList<>();
+
+    runner
+        .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum))
+        .withBean(CallListener.class, () -> (method, latency, failure) -> methods.add(method))
+        .run(
+            context -> {
+              context.getBean(KvorumClient.class).put("key", "value");
+              await().atMost(TIMEOUT).until(() -> methods.contains("etcdserverpb.KV/Put"));
+            });
+  }
+
+  @Test
+  void ownClientBean_contextStarted_isTheOnlyClient(Kvorum kvorum) {
+    runner
+        .withBean("own", KvorumClient.class, () -> KvorumClient.connect(kvorum.endpoints()))
+        .run(context -> assertThat(context).getBeanNames(KvorumClient.class).containsOnly("own"));
+  }
+
+  @Test
+  void usernameWithoutPassword_contextStarted_fails() {
+    runner
+        .withPropertyValues("kvorum.username=alice")
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("kvorum.password"));
+  }
+
+  @Test
+  void serviceConnection_productionProperties_connectsToTheContainer(Kvorum kvorum) {
+    runner
+        .withConfiguration(AutoConfigurations.of(ServiceConnectionAutoConfiguration.class))
+        .withUserConfiguration(Containers.class)
+        .withBean(URI.class, () -> endpoint(kvorum))
+        .withPropertyValues(
+            "kvorum.endpoints=https://localhost:1",
+            "kvorum.ssl-bundle=production",
+            "kvorum.username=alice",
+            "kvorum.password=secret")
+        .run(
+            context ->
+                assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value"))
+                    .isTrue());
+  }
+
+  @Nested
+  @KvorumTest(tls = true, rootPassword = "secret")
+  class Secured {
+    @Test
+    void sslBundleAndCredentials_put_succeeds(Kvorum kvorum) {
+      runner
+          .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class))
+          .withPropertyValues(
+              "spring.ssl.bundle.pem.kvorum.truststore.certificate="
+                  + kvorum.caCertificate().toUri(),
+              "kvorum.endpoints=" + endpoint(kvorum).getAuthority(),
+              "kvorum.ssl-bundle=kvorum",
+              "kvorum.username=root",
+              "kvorum.password=secret")
+          .run(
+              context ->
+                  assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value"))
+                      .isTrue());
+    }
+  }
+
+  private static URI endpoint(Kvorum kvorum) {
+    return kvorum.endpoints().getFirst();
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  static class Containers {
+    /// Reports the endpoint of an embedded server, so the test needs no container engine.
+    @Bean
+    @ServiceConnection
+    KvorumContainer container(URI endpoint) {
+      return new KvorumContainer() {
+        @Override
+        public void start() {}
+
+        @Override
+        public String endpoint() {
+          return endpoint.getAuthority();
+        }
+      };
+    }
+  }
+}
