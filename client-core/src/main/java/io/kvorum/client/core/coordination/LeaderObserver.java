@@ -35,7 +35,7 @@ public final class LeaderObserver {
     this(new RemoteCoordinationStore(client), ByteString.copyFromUtf8(name));
   }
 
-  /// Like [#LeaderObserver(Client, String)], for binary names.
+  /// Like [#LeaderObserver(RpcClient, String)], for binary names.
   public LeaderObserver(RpcClient client, ByteString name) {
     this(new RemoteCoordinationStore(client), name);
   }
@@ -51,13 +51,7 @@ public final class LeaderObserver {
   /// Must not be called again until the future completes. To stop observing, cancel the future
   /// before closing the client.
   public CompletableFuture<RangeResponse> next() {
-    CompletableFuture<RangeResponse> result = new CompletableFuture<>();
-    RequestSequencer sequencer = new RequestSequencer(coordinationStore);
-    coordinationStore.serialExecutor().execute(() -> awaitAndRead(sequencer, result));
-    var unused =
-        result.whenComplete(
-            (response, failure) -> coordinationStore.serialExecutor().execute(sequencer::stop));
-    return result;
+    return RequestSequencer.run(coordinationStore, this::awaitAndRead);
   }
 
   private void awaitAndRead(RequestSequencer sequencer, CompletableFuture<RangeResponse> result) {

@@ -1,55 +1,74 @@
 package io.kvorum.client.core.coordination;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.RpcException.Outcome;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchSpec;
+import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A lock or leadership held by a [Session]. Released when it is closed or the session terminates.
+/// A [Session]'s position in a queue, which becomes a lock, leadership, or semaphore permit once it
+/// is [acquired][#acquired()]. Its key is deleted when it is closed or the session terminates.
 ///
-/// The application receives this handle once the lock is acquired. Until then, it represents the
-/// session's position in the queue. State is confined to the session's serial executor.
-public final class LockHandle implements AutoCloseable {
+/// State is confined to the session's serial executor.
+public final class LockHandle implements PermitHandle, AutoCloseable {
   private final Session session;
-  private final ByteString name;
+  private final Contender contender;
   private final ByteString key;
-  private final CompletableFuture<LockHandle> acquired;
-  private final CompletableFuture<LockLostException> lost = new CompletableFuture<>();
   private final RequestSequencer sequencer;
+  private final CompletableFuture<Void> enqueued = new CompletableFuture<>();
+  private final CompletableFuture<LockHandle> acquired = new CompletableFuture<>();
+  private final CompletableFuture<LockLostException> lost = new CompletableFuture<>();
+  private final CompletableFuture<Void> dequeued = new CompletableFuture<>();
   private volatile @Nullable QueuedKey currentKey; // null until the key is enqueued
   private volatile boolean released;
-  private int enqueueAttempts;
+
+  /// Whether an attempt to enqueue had an unknown outcome, so that it might create the key at any
+  /// time while the session lasts.
+  private volatile boolean mayHavePendingEnqueue;
 
   /// @param key a key that no other handle uses
-  /// @param acquired completes when the lock is acquired. Canceling or completing it externally
-  ///   removes the key from the queue
-  LockHandle(
-      Session session, ByteString name, ByteString key, CompletableFuture<LockHandle> acquired) {
+  LockHandle(Session session, Contender contender, ByteString key) {
     this.session = session;
-    this.name = name;
+    this.contender = contender;
     this.key = key;
-    this.acquired = acquired;
     this.sequencer = new RequestSequencer(session.store());
     var unused =
         acquired.whenComplete(
             (handle, failure) -> {
+              enqueued.complete(null);
               if (handle != this && !released) {
                 close();
               }
             });
   }
 
+  /// Completes when the key is known to be waiting behind others, or [#acquired()] is done.
+  public CompletableFuture<Void> enqueued() {
+    return enqueued.copy();
+  }
+
+  /// Completes when the key reaches the front of the queue. Canceling or completing this future
+  /// closes the handle. It fails with [LockLostException] if the key or the session is lost, and
+  /// with [IllegalArgumentException] if a semaphore's users disagree about its size.
+  public CompletableFuture<LockHandle> acquired() {
+    return acquired;
+  }
+
   /// The fencing token, which is greater than that of every previous holder.
   public long fencingToken() {
-    return requireQueuedKey().createRevision();
+    return queuedKey().createRevision();
   }
 
   /// The key that exists while the lock is held.
@@ -59,20 +78,23 @@ public final class LockHandle implements AutoCloseable {
 
   /// Returns a guard for transactions that must take effect only while the lock is held.
   public Guard guard() {
-    return requireQueuedKey().guard();
+    return queuedKey().guard();
   }
 
-  private QueuedKey requireQueuedKey() {
+  @Override
+  public QueuedKey queuedKey() {
     return Objects.requireNonNull(currentKey, "lock has not been acquired yet");
   }
 
   /// Whether the lock is currently guaranteed to be held.
+  @Override
   public boolean isHeld() {
     return !released && session.isAlive();
   }
 
   /// Completes with the reason if the lock is lost because the session terminated or the key was
   /// deleted. Never completes if this handle is closed first.
+  @Override
   public CompletableFuture<LockLostException> lost() {
     return lost.copy();
   }
@@ -82,7 +104,7 @@ public final class LockHandle implements AutoCloseable {
   public CompletableFuture<Void> proclaim(ByteString value) {
     return session
         .store()
-        .txn(requireQueuedKey().updateTxn(value, session.lease()))
+        .txn(queuedKey().updateTxn(value, session.lease()))
         .thenAccept(
             response -> {
               if (!response.getSucceeded()) {
@@ -91,38 +113,72 @@ public final class LockHandle implements AutoCloseable {
             });
   }
 
-  /// Releases the lock. If the cluster is unreachable, the request is retried for as long as the
-  /// session is alive.
+  /// Releases the lock or leaves the queue. If the cluster is unreachable, the request is retried
+  /// for as long as the session is alive.
   @Override
   public void close() {
     released = true;
+    acquired.cancel(false);
     session.store().serialExecutor().execute(this::dequeue);
+  }
+
+  @Override
+  public CompletableFuture<Void> release() {
+    close();
+    return dequeued.copy();
   }
 
   // The remaining methods run on the session's serial executor.
 
-  void enqueue(ByteString value) {
-    Txn request = QueuedKey.enqueueTxn(key, value, session.lease());
-    sequencer.submit(
-        coordinationStore -> {
-          enqueueAttempts++;
-          return coordinationStore.txn(request);
-        },
-        this::onEnqueued,
-        this::onFailure);
+  void enqueue() {
+    sequencer.submit(this::attemptEnqueue, this::onEnqueued, this::onFailure);
+  }
+
+  private CompletableFuture<TxnResponse> attemptEnqueue(CoordinationStore store) {
+    if (released) {
+      return CompletableFuture.failedFuture(new CancellationException());
+    }
+    CompletableFuture<TxnResponse> attempt = new CompletableFuture<>();
+    var unused =
+        store
+            .txn(contender.enqueueTxn(key, session.lease()))
+            .whenComplete(
+                (response, failure) -> {
+                  if (failure == null) {
+                    attempt.complete(response);
+                    return;
+                  }
+                  if (!(failure instanceof RpcException e && e.outcome() == Outcome.NOT_APPLIED)) {
+                    mayHavePendingEnqueue = true;
+                  }
+                  attempt.completeExceptionally(failure);
+                });
+    return attempt;
   }
 
   private void onEnqueued(TxnResponse response) {
-    QueuedKey queuedKey = QueuedKey.fromEnqueueResponse(name, response);
+    if (QueuedKey.lastRange(response).getKvsCount() == 0) {
+      onFailure(
+          new IllegalArgumentException(
+              "semaphore %s is in use with a number of permits other than %d"
+                  .formatted(contender.name().toStringUtf8(), contender.maxHolders())));
+      return;
+    }
+    QueuedKey queuedKey = QueuedKey.fromEnqueueResponse(contender.name(), response);
     currentKey = queuedKey;
     if (released) {
       dequeue();
     } else {
-      queuedKey.track(sequencer, new QueueListener());
+      queuedKey.track(contender.maxHolders(), sequencer, new QueueListener());
     }
   }
 
   private final class QueueListener implements QueuedKey.Listener {
+    @Override
+    public void onWaiting() {
+      session.dispatch(() -> enqueued.complete(null));
+    }
+
     @Override
     public void onAcquired(ResponseHeader header) {
       session.dispatch(() -> acquired.complete(LockHandle.this));
@@ -135,30 +191,28 @@ public final class LockHandle implements AutoCloseable {
   }
 
   private void dequeue() {
-    if (currentKey != null) { // otherwise [#onEnqueued] calls this again
+    if (currentKey != null) { // otherwise [#onEnqueued] or [#onFailure] deletes the key
       deleteKey();
     }
   }
 
+  /// Spares a key that has become a [DurablePermit].
   private void deleteKey() {
+    KeyRange range = KeyRange.key(key);
+    Guard isAttached = Guard.lease(range, CompareResult.EQUAL, session.lease());
     QueuedKey queuedKey = currentKey;
-    Txn deleteTxn =
-        queuedKey == null || mayHavePendingEnqueue()
-            ? Txn.when().then(Delete.of(KeyRange.key(key)))
-            : queuedKey.deleteTxn();
+    Txn condition =
+        queuedKey == null || mayHavePendingEnqueue
+            ? Txn.when(isAttached)
+            : Txn.when(isAttached, queuedKey.guard());
     sequencer.submit(
-        coordinationStore -> coordinationStore.txn(deleteTxn),
+        coordinationStore -> coordinationStore.txn(condition.then(Delete.of(range))),
         response -> onKeyDeleted(response.getHeader()),
-        error -> {}); // the key might still exist, so it must not be reused
-  }
-
-  /// Whether an earlier attempt might still be in flight and recreate the key.
-  private boolean mayHavePendingEnqueue() {
-    return enqueueAttempts > 1;
+        error -> notifyDequeued()); // the key might still exist, so it must not be reused
   }
 
   private void onKeyDeleted(ResponseHeader header) {
-    if (mayHavePendingEnqueue()) {
+    if (mayHavePendingEnqueue) {
       WatchSpec request =
           WatchSpec.of(KeyRange.key(key)).withoutDeletes().from(header.getRevision() + 1);
       sequencer.submit(
@@ -168,11 +222,17 @@ public final class LockHandle implements AutoCloseable {
     } else {
       session.unregister(this);
     }
+    notifyDequeued();
   }
 
   private void onFailure(Throwable reason) {
-    if (currentKey == null && !mayHavePendingEnqueue()) {
+    if (reason instanceof RpcException e && e.code() == Status.Code.NOT_FOUND) {
+      session.onLeaseLost(reason); // sooner than the next keep-alive would find out
+      return;
+    }
+    if (currentKey == null && !mayHavePendingEnqueue) {
       session.unregister(this);
+      notifyDequeued();
     } else {
       deleteKey();
     }
@@ -183,6 +243,11 @@ public final class LockHandle implements AutoCloseable {
   void onSessionTerminated(LockLostException reason) {
     sequencer.stop();
     notifyLost(reason);
+    notifyDequeued();
+  }
+
+  private void notifyDequeued() {
+    session.dispatch(() -> dequeued.complete(null));
   }
 
   private void notifyLost(Throwable reason) {

@@ -18,13 +18,14 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 
-/// A key in the wait queue of a lock or election, and the protocol for such queues. Most
+/// A key in the wait queue of a lock, election, or semaphore, and the protocol for such queues. Most
 /// applications should use [Session] instead.
 ///
 /// The queue for name `n` consists of all keys with the prefix `n/`. Each contender creates a key
 /// there, attached to a lease. The oldest key holds the lock. Every other contender waits for its
 /// predecessor to be deleted, so the lock is fair and a release wakes only one client. Elections
-/// work the same way, with the oldest key holding the leader's value.
+/// work the same way, with the oldest key holding the leader's value. In a semaphore with *n*
+/// permits, the *n* oldest keys are holders, and a contender waits on its *n* predecessors.
 ///
 /// etcd's clients and services use the same keys, so their locks interoperate with these.
 ///
@@ -33,6 +34,14 @@ import java.util.List;
 public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   private static final ByteString SLASH = ByteString.copyFromUtf8("/");
   private static final int HEX_RADIX = 16;
+
+  /// A contender with more predecessors to wait on watches the whole queue instead. That takes a
+  /// single watch, but every release wakes it.
+  private static final int MAX_WATCHED_PREDECESSORS = 16;
+
+  static QueuedKey of(ByteString name, KeyValue keyValue) {
+    return new QueuedKey(name, keyValue.getKey(), keyValue.getCreateRevision());
+  }
 
   /// Returns the key range of a queue.
   public static KeyRange queueRange(ByteString name) {
@@ -60,19 +69,35 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
         .otherwise(current);
   }
 
+  /// Like [#enqueueTxn], but creates the key only if all keys in the queue have the same value.
+  /// Otherwise, the [#lastRange] of the response is empty.
+  static Txn enqueueIfValuesMatchTxn(
+      ByteString name, ByteString key, ByteString value, long lease) {
+    Txn enqueue = enqueueTxn(key, value, lease);
+    Guard isEmpty = Guard.createRevision(queueRange(name), CompareResult.EQUAL, 0);
+    Guard valuesMatch = Guard.value(queueRange(name), CompareResult.EQUAL, value);
+    Get current = Get.of(KeyRange.key(key));
+    return Txn.when(isEmpty)
+        .then(enqueue, current)
+        .otherwise(Txn.when(valuesMatch).then(enqueue), current);
+  }
+
   /// Extracts the queued key from the response to [#enqueueTxn].
   public static QueuedKey fromEnqueueResponse(ByteString name, TxnResponse response) {
-    KeyValue current =
-        response.getResponses(response.getResponsesCount() - 1).getResponseRange().getKvs(0);
-    return new QueuedKey(name, current.getKey(), current.getCreateRevision());
+    return of(name, lastRange(response).getKvs(0));
+  }
+
+  /// Returns the result of the read that ends a transaction.
+  static RangeResponse lastRange(TxnResponse response) {
+    return response.getResponses(response.getResponsesCount() - 1).getResponseRange();
   }
 
   /// Receives updates on a key's position in its queue.
   public interface Listener {
-    /// Called when older keys exist. May be called again when one of them is deleted.
+    /// Called when older keys hold all permits. May be called again when one of them is deleted.
     default void onWaiting() {}
 
-    /// Called when the key is the oldest in the queue. May be called more than once.
+    /// Called when the key has reached the front of the queue. May be called more than once.
     ///
     /// @param header the header of the response that confirmed ownership
     void onAcquired(ResponseHeader header);
@@ -82,8 +107,13 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     void onLost(Throwable reason);
   }
 
-  /// Tracks this key's position in the queue until it is deleted.
+  /// Tracks this key's position in the queue of a lock or election until it is deleted.
   public void track(RequestSequencer sequencer, Listener listener) {
+    track(1, sequencer, listener);
+  }
+
+  /// Like [#track(RequestSequencer, Listener)], for a queue with up to `permits` holders.
+  void track(int permits, RequestSequencer sequencer, Listener listener) {
     sequencer.submit(
         coordinationStore ->
             coordinationStore.get(
@@ -91,32 +121,38 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
                     .keysOnly()
                     .maxCreateRevision(createRevision)
                     .sorted(SortTarget.CREATE, SortOrder.DESCEND)
-                    .limit(2)),
-        response -> checkPosition(response, sequencer, listener),
+                    .limit(permits + 1L)),
+        response -> checkPosition(response, permits, sequencer, listener),
         listener::onLost);
   }
 
-  /// @param response this key and its predecessor, if they exist
+  /// @param response this key and up to `permits` predecessors, newest first
   private void checkPosition(
-      RangeResponse response, RequestSequencer sequencer, Listener listener) {
+      RangeResponse response, int permits, RequestSequencer sequencer, Listener listener) {
     if (response.getKvsCount() == 0 || response.getKvs(0).getCreateRevision() != createRevision) {
       listener.onLost(LockLostException.keyDeleted());
       return;
     }
-    if (response.getKvsCount() == 1) {
+    List<KeyRange> watched;
+    if (response.getKvsCount() <= permits) {
       listener.onAcquired(response.getHeader());
+      watched = List.of(KeyRange.key(key));
     } else {
       listener.onWaiting();
+      watched =
+          permits <= MAX_WATCHED_PREDECESSORS
+              ? response.getKvsList().stream().map(kv -> KeyRange.key(kv.getKey())).toList()
+              : List.of(queueRange(name));
     }
-    // The predecessor might have been just another waiter, so recheck after every deletion.
+    // A predecessor might have been just another waiter, so recheck after every deletion.
     List<WatchSpec> deletions =
-        response.getKvsList().stream()
-            .map(kv -> WatchSpec.of(KeyRange.key(kv.getKey())).withoutPuts())
+        watched.stream()
+            .map(keys -> WatchSpec.of(keys).withoutPuts())
             .map(watch -> watch.from(response.getHeader().getRevision() + 1))
             .toList();
     sequencer.submit(
         coordinationStore -> coordinationStore.awaitChange(deletions),
-        revision -> track(sequencer, listener),
+        revision -> track(permits, sequencer, listener),
         listener::onLost);
   }
 

@@ -4,6 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -19,6 +20,18 @@ public final class RequestSequencer {
 
   public RequestSequencer(CoordinationStore coordinationStore) {
     this.coordinationStore = coordinationStore;
+  }
+
+  /// Starts `operation` on the serial executor, with a new sequencer and the future that it must
+  /// complete. Completing or canceling that future stops the sequencer.
+  static <T> CompletableFuture<T> run(
+      CoordinationStore store, BiConsumer<RequestSequencer, CompletableFuture<T>> operation) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    RequestSequencer sequencer = new RequestSequencer(store);
+    store.serialExecutor().execute(() -> operation.accept(sequencer, result));
+    var unused =
+        result.whenComplete((value, failure) -> store.serialExecutor().execute(sequencer::stop));
+    return result;
   }
 
   /// Issues a request, canceling the one in flight. Passes the response to `onSuccess`, or a

@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.core.KeepAlive;
 import io.kvorum.client.core.RpcClient;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
-/// Acquires locks and campaigns in elections under a single lease, which it keeps alive.
+/// Acquires locks, leaderships, and semaphore permits under a single lease, which it keeps alive.
 ///
 /// ```java
 /// try (Session session = Session.open(client, Duration.ofSeconds(10)).join();
@@ -25,34 +26,22 @@ import java.util.concurrent.TimeUnit;
 /// check the fencing token ([LockHandle#fencingToken]) and reject any token lower than one it has
 /// already seen.
 ///
-/// Thread-safe. Each call to [#lock] or [#campaign] takes its own position in the queue, so threads
+/// Thread-safe. Each call takes its own position in the queue, so threads
 /// that share a session also exclude each other.
 public final class Session implements AutoCloseable {
   private final RpcClient client;
   private final KeepAlive keepAlive;
   private final CoordinationStore coordinationStore;
   private final CompletableFuture<LockLostException> terminated = new CompletableFuture<>();
+  private final Map<ByteString, LockHandle> handles = new ConcurrentHashMap<>();
+  private final AtomicLong keySuffix = new AtomicLong();
   private volatile boolean isTerminated;
-
-  // Confined to the store's serial executor.
-  private final Map<ByteString, LockHandle> handles = new LinkedHashMap<>();
-  private long keySuffix;
 
   private Session(RpcClient client, KeepAlive keepAlive) {
     this.client = client;
     this.keepAlive = keepAlive;
     this.coordinationStore = new RemoteCoordinationStore(client);
-    var unused =
-        keepAlive
-            .lost()
-            .thenAccept(
-                cause ->
-                    coordinationStore
-                        .serialExecutor()
-                        .execute(
-                            () ->
-                                terminate(
-                                    new LockLostException("the session has terminated", cause))));
+    var unused = keepAlive.lost().thenAccept(this::onLeaseLost);
   }
 
   /// Opens a session.
@@ -102,26 +91,36 @@ public final class Session implements AutoCloseable {
   /// Like [#campaign(String, String)], for binary names and values. A lock is an election with an
   /// empty value.
   public CompletableFuture<LockHandle> campaign(ByteString name, ByteString value) {
-    CompletableFuture<LockHandle> acquired = new CompletableFuture<>();
-    coordinationStore.serialExecutor().execute(() -> enqueue(name, value, acquired));
-    return acquired;
+    return enqueue(Contender.exclusive(name, value)).acquired();
   }
 
-  private void enqueue(ByteString name, ByteString value, CompletableFuture<LockHandle> acquired) {
-    if (isTerminated) {
-      dispatch(
-          () ->
-              acquired.completeExceptionally(new LockLostException("the session has terminated")));
-      return;
+  /// Joins a queue, and returns the position without waiting. The caller must close it.
+  public LockHandle enqueue(Contender contender) {
+    ByteString leaseKey = QueuedKey.keyForLease(contender.keyParent(), lease());
+    LockHandle handle = register(contender, leaseKey);
+    coordinationStore
+        .serialExecutor()
+        .execute(
+            () -> {
+              if (isTerminated) {
+                unregister(handle);
+                handle.onSessionTerminated(new LockLostException("the session has terminated"));
+              } else {
+                handle.enqueue();
+              }
+            });
+    return handle;
+  }
+
+  /// Creates a handle whose key is `leaseKey`, with a suffix if another handle uses that.
+  private LockHandle register(Contender contender, ByteString leaseKey) {
+    LockHandle handle = new LockHandle(this, contender, leaseKey);
+    if (handles.putIfAbsent(leaseKey, handle) != null) {
+      ByteString suffix = ByteString.copyFromUtf8("-" + keySuffix.incrementAndGet());
+      handle = new LockHandle(this, contender, leaseKey.concat(suffix));
+      handles.put(handle.key(), handle);
     }
-    ByteString key = QueuedKey.keyForLease(name, lease());
-    if (handles.containsKey(key)) {
-      keySuffix++;
-      key = key.concat(ByteString.copyFromUtf8("-" + keySuffix));
-    }
-    LockHandle handle = new LockHandle(this, name, key, acquired);
-    handles.put(key, handle);
-    handle.enqueue(value);
+    return handle;
   }
 
   CoordinationStore store() {
@@ -138,8 +137,16 @@ public final class Session implements AutoCloseable {
     client.executor().execute(task);
   }
 
-  private void terminate(LockLostException reason) {
+  void onLeaseLost(Throwable cause) {
+    terminateLater(new LockLostException("the session has terminated", cause));
+  }
+
+  private void terminateLater(LockLostException reason) {
     isTerminated = true;
+    coordinationStore.serialExecutor().execute(() -> terminate(reason));
+  }
+
+  private void terminate(LockLostException reason) {
     keepAlive.close(); // a late response must not renew an abandoned lease
     List.copyOf(handles.values()).forEach(handle -> handle.onSessionTerminated(reason));
     handles.clear();
@@ -150,19 +157,20 @@ public final class Session implements AutoCloseable {
   /// cluster confirms the release or the lease expires.
   @Override
   public void close() {
-    isTerminated = true;
-    coordinationStore
-        .serialExecutor()
-        .execute(() -> terminate(new LockLostException("the session was closed")));
+    var unused = closeAsync().join();
+  }
+
+  /// Like [#close], without blocking. The result is whether the cluster confirmed the release.
+  public CompletableFuture<Boolean> closeAsync() {
+    terminateLater(new LockLostException("the session was closed"));
     long remainingNanos = keepAlive.remaining().toNanos();
-    if (remainingNanos > 0) {
-      var unused =
-          client
-              .lease()
-              .revoke(lease())
-              .handle((response, failure) -> response != null)
-              .completeOnTimeout(false, remainingNanos, TimeUnit.NANOSECONDS)
-              .join();
+    if (remainingNanos <= 0) {
+      return CompletableFuture.completedFuture(false);
     }
+    return client
+        .lease()
+        .revoke(lease())
+        .handle((response, failure) -> response != null)
+        .completeOnTimeout(false, remainingNanos, TimeUnit.NANOSECONDS);
   }
 }

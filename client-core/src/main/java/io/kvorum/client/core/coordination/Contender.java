@@ -1,0 +1,46 @@
+package io.kvorum.client.core.coordination;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.core.Txn;
+import java.util.OptionalInt;
+
+/// What a [Session] puts into a queue in order to acquire a lock, leadership, or semaphore permit.
+///
+/// @param name the name of the queue
+/// @param keyParent the part of the key before the slash and the lease ID
+/// @param permits the size of a semaphore, or empty for a lock or election
+public record Contender(
+    ByteString name, ByteString keyParent, ByteString value, OptionalInt permits) {
+  /// Contends for a lock or leadership. A lock is an election with an empty value.
+  public static Contender exclusive(ByteString name, ByteString value) {
+    return new Contender(name, name, value, OptionalInt.empty());
+  }
+
+  /// Contends for a semaphore permit. The key's value is the number of permits, in decimal.
+  public static Contender semaphore(ByteString name, int permits) {
+    if (permits < 1) {
+      throw new IllegalArgumentException("permits must be positive: " + permits);
+    }
+    ByteString value = ByteString.copyFromUtf8(Integer.toString(permits));
+    return new Contender(name, name, value, OptionalInt.of(permits));
+  }
+
+  /// Includes a holder in the key, so that another process can find it; see [DurablePermit].
+  public Contender heldBy(String holder) {
+    if (holder.contains("/")) {
+      throw new IllegalArgumentException("a holder must not contain a slash: " + holder);
+    }
+    return new Contender(name, name.concat(ByteString.copyFromUtf8("/" + holder)), value, permits);
+  }
+
+  /// The number of keys at the front of the queue that are holders.
+  int maxHolders() {
+    return permits.orElse(1);
+  }
+
+  Txn enqueueTxn(ByteString key, long lease) {
+    return permits.isPresent()
+        ? QueuedKey.enqueueIfValuesMatchTxn(name, key, value, lease)
+        : QueuedKey.enqueueTxn(key, value, lease);
+  }
+}
