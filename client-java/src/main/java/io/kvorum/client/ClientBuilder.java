@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientBuilder {
   private final RpcClient.Builder rpc;
   private Duration timeout = Duration.ofSeconds(10);
+  private Duration sessionTtl = Duration.ofSeconds(10);
   private @Nullable Executor executor;
 
   ClientBuilder(String endpoints) {
@@ -31,6 +32,7 @@ public final class ClientBuilder {
   /// Sets how long the cluster retains the locks, permits, and leaderships of an unresponsive
   /// client, rounded up to whole seconds. Default: 10 s.
   public ClientBuilder sessionTtl(Duration ttl) {
+    this.sessionTtl = Durations.requirePositive(ttl, "sessionTtl");
     return this;
   }
 
@@ -124,6 +126,6 @@ public final class ClientBuilder {
         new ClientRuntime(
             rpc.callTimeout(timeout).executor(Runnable::run).build(),
             new CallbackExecutor(executor));
-    return new DefaultKvorumClient(runtime, timeout);
+    return new DefaultKvorumClient(runtime, new SharedSession(runtime, sessionTtl), timeout);
   }
 }

@@ -1,5 +1,7 @@
 package io.kvorum.client;
 
+import com.google.protobuf.ByteString;
+import io.kvorum.client.core.coordination.Contender;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -7,16 +9,19 @@ import java.util.function.Consumer;
 /// The implementation of [KvorumClient], and of its views.
 final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
     implements KvorumClient {
+  private final SharedSession session;
   private final boolean isView;
 
-  DefaultKvorumClient(ClientRuntime runtime, Duration timeout) {
+  DefaultKvorumClient(ClientRuntime runtime, SharedSession session, Duration timeout) {
     super(runtime, Keyspace.ROOT, timeout, Fence.NONE);
+    this.session = session;
     this.isView = false;
   }
 
   private DefaultKvorumClient(
       DefaultKvorumClient parent, Keyspace<String, String> keyspace, Duration timeout) {
     super(parent.runtime, keyspace, timeout, Fence.NONE);
+    this.session = parent.session;
     this.isView = true;
   }
 
@@ -50,22 +55,28 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
 
   @Override
   public Optional<Permit> tryLock(String name, Duration wait) {
-    throw new UnsupportedOperationException();
+    Contender contender = Contender.exclusive(keyspace.encodeKey(name), ByteString.EMPTY);
+    return coordinator().tryAcquire(contender, wait);
   }
 
   @Override
   public DistributedSemaphore semaphore(String name, int permits) {
-    throw new UnsupportedOperationException();
+    return new DefaultSemaphore(
+        coordinator(), Contender.semaphore(keyspace.encodeKey(name), permits));
   }
 
   @Override
   public void lead(String name, String value, LeaderTask task) {
-    throw new UnsupportedOperationException();
+    new Election(coordinator(), keyspace.encodeKey(name)).lead(value, task);
   }
 
   @Override
   public Optional<String> leader(String name) {
-    throw new UnsupportedOperationException();
+    return new Election(coordinator(), keyspace.encodeKey(name)).leader();
+  }
+
+  private Coordinator coordinator() {
+    return new Coordinator(runtime, session, timeout);
   }
 
   @Override

@@ -5,8 +5,8 @@ import java.util.Optional;
 
 /// A fair counting semaphore that is shared by all clients of a cluster. Thread-safe.
 ///
-/// Unless a method returns a permit, the caller has left the queue. Acquiring fails with the reason
-/// `INVALID_ARGUMENT` if someone in the queue specified a different number of permits.
+/// Callers wait as in [KvorumClient#tryLock]. Acquiring fails with the reason `INVALID_ARGUMENT` if
+/// someone in the queue specified a different number of permits.
 public interface DistributedSemaphore {
   /// Acquires a permit that is released automatically if this process dies.
   ///
@@ -16,10 +16,16 @@ public interface DistributedSemaphore {
   /// Acquires a permit that outlives this client and its process, until someone closes it. If
   /// `holder` already has a permit, returns that one.
   ///
-  /// @param holder a name that is stable across restarts, and used by one process at a time
+  /// If this method fails with the outcome `UNKNOWN`, `holder` might have a permit. Call it again,
+  /// or call [#releaseDurable].
+  ///
+  /// @param holder a name that is stable across restarts, and used by one caller at a time. It must
+  ///   not contain a slash
   /// @return empty if no permit became available within `wait`
   Optional<Permit> tryAcquireDurable(String holder, Duration wait);
 
-  /// Releases the durable permit of `holder`, and returns false if it had none.
+  /// Releases the durable permit of `holder`, and returns false if it had none. If this method
+  /// fails, repeat it until it succeeds before `holder` acquires again. Otherwise, the acquisition
+  /// could return the permit that is still being released.
   boolean releaseDurable(String holder);
 }

@@ -35,6 +35,13 @@ final class Failures {
       return new ClientException(
           Reason.PERMIT_LOST, Outcome.NOT_APPLIED, String.valueOf(failure.getMessage()), cause);
     }
+    if (failure instanceof IllegalArgumentException) {
+      return new ClientException(
+          Reason.INVALID_ARGUMENT,
+          Outcome.NOT_APPLIED,
+          String.valueOf(failure.getMessage()),
+          cause);
+    }
     return new ClientException(Reason.INTERNAL, Outcome.UNKNOWN, failure.toString(), failure);
   }
 
@@ -79,6 +86,14 @@ final class Failures {
       case NOT_APPLIED -> Outcome.NOT_APPLIED;
       case UNKNOWN -> Outcome.UNKNOWN;
     };
+  }
+
+  /// Returns `failure` with the outcome of the larger operation that it has ended.
+  static ClientException withOutcome(ClientException failure, Outcome outcome) {
+    return failure.outcome() == outcome
+        ? failure
+        : new ClientException(
+            failure.reason(), outcome, String.valueOf(failure.getMessage()), failure.getCause());
   }
 
   static ClientException closed(Outcome outcome) {

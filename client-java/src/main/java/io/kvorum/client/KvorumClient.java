@@ -77,6 +77,9 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// reentrant, and it excludes `etcdctl lock` and Go's `concurrency.Mutex` of the same name.
   ///
   /// Unless this method returns a permit, the caller has left the queue and never gets the lock.
+  /// After an interrupt or a failure, the client removes the caller's key in the background. A
+  /// waiter whose session expires joins the queue again. The cluster has at least the call timeout
+  /// to respond, and to confirm that the caller has left, so this method can outlast `wait`.
   ///
   /// @param name must not start with the name of another lock, semaphore, or election and a slash
   /// @param wait zero acquires the lock only if it is free
@@ -84,6 +87,8 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   Optional<Permit> tryLock(String name, Duration wait);
 
   /// Returns a fair semaphore. All of its users must specify the same number of permits.
+  ///
+  /// @throws IllegalArgumentException if `permits` is not positive
   DistributedSemaphore semaphore(String name, int permits);
 
   /// Campaigns in an election, and runs `task` on a thread of its own while this client is the
@@ -96,7 +101,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   ///
   /// @param value what [#leader] returns while this client leads, such as its address
   /// @throws ClientException with the reason `CALLBACK_FAILED` if the task throws while it is the
-  ///   leader
+  ///   leader, `INTERRUPTED` or `CLOSED` if it was stopped, or that of a permanent rejection
   void lead(String name, String value, LeaderTask task);
 
   /// Like [#lead(String, String, LeaderTask)], with an empty value.

@@ -3,7 +3,7 @@ package io.kvorum.client;
 import java.util.concurrent.CompletionStage;
 
 /// A held lock, semaphore permit, or leadership. It is lost if the cluster does not hear from the
-/// client for the [session TTL][ClientBuilder#sessionTtl]. Thread-safe.
+/// client for the [session TTL][ClientBuilder#sessionTtl], unless it is durable. Thread-safe.
 ///
 /// A process can pause between checking [#isHeld] and acting on it. Write to the store through
 /// [KeyValueStore#fencedBy], and pass the [#fencingToken] to any other resource.

@@ -18,8 +18,8 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 
-/// A key in the wait queue of a lock, election, or semaphore, and the protocol for such queues. Most
-/// applications should use [Session] instead.
+/// A key in the wait queue of a lock, election, or semaphore, and the protocol for such queues.
+/// Most applications should use [Session] instead.
 ///
 /// The queue for name `n` consists of all keys with the prefix `n/`. Each contender creates a key
 /// there, attached to a lease. The oldest key holds the lock. Every other contender waits for its

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// check the fencing token ([LockHandle#fencingToken]) and reject any token lower than one it has
 /// already seen.
 ///
-/// Thread-safe. Each call takes its own position in the queue, so threads
-/// that share a session also exclude each other.
+/// Thread-safe. Each call takes its own position in the queue, so threads that share a session also
+/// exclude each other.
 public final class Session implements AutoCloseable {
   private final RpcClient client;
   private final KeepAlive keepAlive;
@@ -37,7 +37,8 @@ public final class Session implements AutoCloseable {
   private final AtomicLong keySuffix = new AtomicLong();
   private volatile boolean isTerminated;
 
-  private Session(RpcClient client, KeepAlive keepAlive) {
+  /// Creates a session that takes ownership of a lease.
+  public Session(RpcClient client, KeepAlive keepAlive) {
     this.client = client;
     this.keepAlive = keepAlive;
     this.coordinationStore = new RemoteCoordinationStore(client);

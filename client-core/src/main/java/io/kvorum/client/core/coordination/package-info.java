@@ -1,5 +1,5 @@
-/// Distributed locks, semaphores, and leader election. [Session] acquires them, [DurablePermit] lets
-/// a permit outlive its session, and [LeaderObserver] follows the leader.
+/// Distributed locks, semaphores, and leader election. [Session] acquires them, [DurablePermit]
+/// lets a permit outlive its session, and [LeaderObserver] follows the leader.
 ///
 /// [QueuedKey] defines the protocol: how contenders queue and how to interpret responses.
 /// [LockHandle] runs it for one lock, one request at a time ([RequestSequencer]). The server runs

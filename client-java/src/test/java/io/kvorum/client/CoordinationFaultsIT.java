@@ -1,0 +1,214 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.ClientAssertions.assertFails;
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
+import io.kvorum.embedded.Fault;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.testkit.KvorumTest;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Locks, semaphores, and elections under lost responses, expired leases, and outages.
+@KvorumTest
+class CoordinationFaultsIT {
+  private static final Duration LONG = Duration.ofMinutes(2);
+
+  private Kvorum kvorum;
+  private KvorumClient client;
+  private KvorumClient other;
+
+  @BeforeEach
+  void connect(Kvorum kvorum) {
+    this.kvorum = kvorum;
+    client = newClient(Duration.ofHours(1));
+    other = newClient(Duration.ofHours(1));
+    // Opens the session, so that the next write is the one that joins a queue.
+    client.tryLock("warm-up", ZERO).orElseThrow().close();
+  }
+
+  @AfterEach
+  void disconnect() {
+    client.close();
+    other.close();
+  }
+
+  private KvorumClient newClient(Duration sessionTtl) {
+    return KvorumClient.builder(kvorum.endpoints()).timeout(LONG).sessionTtl(sessionTtl).build();
+  }
+
+  private List<KeyValue<String, String>> queue() {
+    return other.scan("queue/").stream()
+        .sorted(Comparator.comparingLong(KeyValue::createRevision))
+        .toList();
+  }
+
+  private void awaitQueueLength(int length) {
+    await().pollInterval(Duration.ofMillis(5)).atMost(LONG).until(() -> queue().size() == length);
+  }
+
+  private void expireLeaseAt(int position) {
+    kvorum.expireLease(queue().get(position).leaseId().orElseThrow());
+  }
+
+  @Test
+  void heldLock_enqueueResponseLost_timesOutWithoutLeavingAKey() {
+    assertThat(other.tryLock("queue", ZERO)).isPresent();
+    kvorum.loseNextResponse();
+
+    assertThat(client.tryLock("queue", ZERO)).isEmpty();
+
+    assertThat(queue()).hasSize(1);
+  }
+
+  @Test
+  void noSession_grantResponseLost_acquiresTheLock() {
+    kvorum.loseNextResponse();
+
+    assertThat(other.tryLock("queue", ZERO)).isPresent();
+  }
+
+  @Test
+  void enqueueAppliedButUnanswered_interrupted_leavesNoKey() {
+    try (Fault ignored = kvorum.leader().blockClients()) {
+      kvorum.loseNextResponse();
+      var waiter = Background.call(() -> client.tryLock("queue", LONG));
+      await().atMost(LONG).until(() -> waiter.thread().getState() == Thread.State.TIMED_WAITING);
+
+      waiter.thread().interrupt();
+
+      assertFails(Reason.INTERRUPTED, Outcome.NOT_APPLIED, waiter::join);
+    }
+    assertLockIsFree();
+  }
+
+  @Test
+  void unresponsiveCluster_tryLockTimesOut_leavesNoKey() {
+    KvorumClient impatient = client.withTimeout(Duration.ofMillis(50));
+
+    try (Fault ignored = kvorum.leader().blockClients()) {
+      assertFails(Reason.TIMEOUT, Outcome.NOT_APPLIED, () -> impatient.tryLock("queue", ZERO));
+    }
+
+    assertLockIsFree();
+  }
+
+  /// An abandoned key would be ahead in the queue, and block this for the session's TTL.
+  private void assertLockIsFree() {
+    assertThat(client.tryLock("queue", LONG)).isPresent();
+    awaitQueueLength(1);
+  }
+
+  @Test
+  void holder_releaseResponseLost_doesNotReleaseTheNextAcquisition() {
+    Permit first = client.tryLock("queue", ZERO).orElseThrow();
+    kvorum.loseNextResponse();
+
+    first.close();
+
+    client.fencedBy(client.tryLock("queue", ZERO).orElseThrow()).put("key", "value");
+  }
+
+  @Test
+  void holder_leaseExpires_losesTheLockAndOpensANewSession() {
+    Permit first = client.tryLock("queue", ZERO).orElseThrow();
+
+    expireLeaseAt(0);
+
+    assertThat(first.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.PERMIT_LOST);
+    assertThat(first.isHeld()).isFalse();
+    assertThat(client.tryLock("queue", ZERO).orElseThrow().fencingToken())
+        .isGreaterThan(first.fencingToken());
+  }
+
+  @Test
+  void waiter_leaseExpires_joinsTheQueueAgain() {
+    Permit held = other.tryLock("queue", ZERO).orElseThrow();
+    var waiter = Background.call(() -> client.tryLock("queue", LONG));
+    awaitQueueLength(2);
+
+    expireLeaseAt(1);
+    held.close();
+
+    client.fencedBy(waiter.join().orElseThrow()).put("key", "value");
+  }
+
+  @Test
+  void waiter_memberCrashesAndHistoryIsCompacted_acquiresTheLock() {
+    Permit held = other.tryLock("queue", ZERO).orElseThrow();
+    var waiter = Background.call(() -> client.tryLock("queue", LONG));
+    awaitQueueLength(2);
+
+    kvorum.members().get(0).crash();
+    kvorum.members().get(0).restart();
+    held.close();
+    kvorum.compact();
+
+    assertThat(waiter.join()).isPresent();
+  }
+
+  @Test
+  void durableWaiter_detachResponseLost_holdsOnePermitWithoutALease() {
+    assertThat(other.semaphore("queue", 1).tryAcquire(ZERO)).isPresent();
+    var waiter = Background.call(() -> client.semaphore("queue", 1).tryAcquireDurable("db", LONG));
+    awaitQueueLength(2);
+    long waiterLease = queue().get(1).leaseId().orElseThrow();
+    kvorum.loseNextResponse();
+
+    expireLeaseAt(0);
+
+    Permit permit = waiter.join().orElseThrow();
+    kvorum.expireLease(waiterLease);
+    assertThat(queue()).extracting(KeyValue::createRevision).containsExactly(permit.fencingToken());
+    assertThat(permit.isHeld()).isTrue();
+  }
+
+  @Test
+  void durablePermit_releaseResponseLost_reportsThatItWasHeld() {
+    DistributedSemaphore semaphore = client.semaphore("queue", 1);
+    assertThat(semaphore.tryAcquireDurable("db", ZERO)).isPresent();
+    kvorum.loseNextResponse();
+
+    assertThat(semaphore.releaseDurable("db")).isTrue();
+
+    assertThat(queue()).isEmpty();
+  }
+
+  @Test
+  void leader_cutOffForTheSessionTtl_isInterruptedAndLeadsAgain() throws Exception {
+    BlockingQueue<Permit> terms = new LinkedBlockingQueue<>();
+    AtomicInteger running = new AtomicInteger();
+    LeaderTask task =
+        leadership -> {
+          running.incrementAndGet();
+          try {
+            terms.add(leadership);
+            new CountDownLatch(1).await();
+          } finally {
+            running.decrementAndGet();
+          }
+        };
+    try (KvorumClient candidate = newClient(Duration.ofSeconds(1))) {
+      Background.run(() -> candidate.lead("queue", task));
+      Permit first = terms.take();
+
+      try (Fault ignored = kvorum.leader().blockClients()) {
+        await().atMost(LONG).until(() -> !first.isHeld() && running.get() == 0);
+      }
+
+      assertThat(terms.take().fencingToken()).isGreaterThan(first.fencingToken());
+    }
+  }
+}
