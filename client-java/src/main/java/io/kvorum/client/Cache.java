@@ -11,10 +11,12 @@ import java.util.function.Consumer;
 /// cluster rejects it permanently.
 ///
 /// The contents always equal the store at some revision, except that keys whose key or value cannot
-/// be decoded are logged and treated as absent. Reads never contact the cluster. Thread-safe.
+/// be decoded are logged and treated as absent. Reads never contact the cluster, and return the
+/// last contents after the cache has ended. Slow listeners never delay it. Thread-safe.
 public interface Cache<K, V> extends Subscription {
   /// Whether the cache has been loaded and its watch is connected. While this is false, the
-  /// contents can be arbitrarily stale.
+  /// contents can be arbitrarily stale. While it is true, they lag like any watch, in particular
+  /// just after a reconnect.
   boolean isSynced();
 
   /// Waits until [#isSynced] is true.
@@ -30,8 +32,9 @@ public interface Cache<K, V> extends Subscription {
 
   /// Calls `listener` with an update for every cached key, and then with every change after the
   /// cache has applied it. If the listener falls behind, it receives only the latest change of each
-  /// key. Callbacks run one at a time on the client's [callback executor][ClientBuilder#executor].
-  /// If one throws, the subscription ends and the failure is logged.
+  /// key, and none for a key that came and went in the meantime. Callbacks run one at a time on the
+  /// client's [callback executor][ClientBuilder#executor]. If one throws, the subscription ends and
+  /// the failure is logged.
   Subscription subscribe(Consumer<WatchEvent<K, V>> listener);
 
   /// The keys of a cache.

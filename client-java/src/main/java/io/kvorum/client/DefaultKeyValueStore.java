@@ -7,6 +7,7 @@ import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KvClient;
 import io.kvorum.client.core.LeaseClient;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.WatchSpec;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -135,21 +136,25 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
 
   @Override
   public Subscription register(K key, V value, Duration ttl) {
-    throw new UnsupportedOperationException();
+    return new Registration(runtime, writer.encode(key, value), fence, ttl, timeout).start();
   }
 
   @Override
   public Subscription watch(K prefix, WatchListener<K, V> listener) {
-    throw new UnsupportedOperationException();
+    return startWatch(WatchSpec.of(keyspace.prefixRange(prefix)), listener);
   }
 
   @Override
   public Subscription watch(K prefix, long fromRevision, WatchListener<K, V> listener) {
-    throw new UnsupportedOperationException();
+    return startWatch(WatchSpec.of(keyspace.prefixRange(prefix)).from(fromRevision), listener);
+  }
+
+  private Subscription startWatch(WatchSpec spec, WatchListener<K, V> listener) {
+    return new WatchSubscription<>(runtime, keyspace, listener).start(spec, timeout);
   }
 
   @Override
   public Cache<K, V> cache(K prefix) {
-    throw new UnsupportedOperationException();
+    return new DefaultCache<>(runtime, keyspace).start(keyspace.prefixRange(prefix), timeout);
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.coordination.LockLostException;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import javax.net.ssl.SSLException;
@@ -94,6 +95,40 @@ final class Failures {
         ? failure
         : new ClientException(
             failure.reason(), outcome, String.valueOf(failure.getMessage()), failure.getCause());
+  }
+
+  /// Whether background work that failed this way can succeed if it starts over.
+  static boolean isTransient(ClientException failure) {
+    return switch (failure.reason()) {
+      case UNAVAILABLE,
+          TIMEOUT,
+          OVERLOADED,
+          NO_SPACE,
+          COMPACTED,
+          FUTURE_REVISION,
+          LEASE_LOST,
+          INTERNAL ->
+          true;
+      default -> false;
+    };
+  }
+
+  /// Whether a grant was rejected because its lease ID is in use.
+  static boolean isLeaseExists(Throwable failure) {
+    return "etcdserver: lease already exists".equals(translate(failure).getMessage());
+  }
+
+  /// Replaces the timeout of a wait for background work with the failure that held the work up.
+  static ClientException explainTimeout(ClientException failure, Optional<ClientException> cause) {
+    return cause
+        .filter(last -> failure.reason() == Reason.TIMEOUT)
+        .map(last -> withOutcome(last, failure.outcome()))
+        .orElse(failure);
+  }
+
+  static ClientException listenerFailed(Throwable thrown) {
+    return new ClientException(
+        Reason.CALLBACK_FAILED, Outcome.NOT_APPLIED, "the listener threw " + thrown, thrown);
   }
 
   static ClientException closed(Outcome outcome) {

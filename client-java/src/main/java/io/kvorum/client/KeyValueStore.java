@@ -48,14 +48,19 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function);
 
   /// Sets a key that exists for as long as this client is running and can reach the cluster. If its
-  /// lease expires or the key is deleted, the client creates it again as soon as it can.
+  /// lease expires or the key is deleted, the client creates it again as soon as it can. If someone
+  /// else overwrites the key, it is theirs until it is deleted. Requires permission to read the
+  /// key.
+  ///
+  /// Returns once the key exists. If this method throws, the registration has been closed.
   ///
   /// @param ttl how long the key outlives an unresponsive client, rounded up to whole seconds
-  /// @return a handle whose `close` deletes the key
+  /// @return a handle whose `close` deletes the key, and waits for that except in a callback
   Subscription register(K key, V value, Duration ttl);
 
   /// Watches the keys that start with `prefix`. Every change made after this method returns is
-  /// delivered exactly once and in order, across reconnects.
+  /// delivered exactly once and in order, across reconnects. If this method throws, the listener is
+  /// never called.
   Subscription watch(K prefix, WatchListener<K, V> listener);
 
   /// Like [#watch(Object, WatchListener)], starting at `fromRevision`, inclusive.

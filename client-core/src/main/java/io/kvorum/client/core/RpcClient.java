@@ -16,6 +16,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -136,6 +138,13 @@ public final class RpcClient implements AutoCloseable {
   /// The executor that runs future callbacks and listeners; see [Builder#executor].
   public Executor executor() {
     return executor;
+  }
+
+  /// Runs `task` on the timer, after the default backoff for `failures` consecutive failures. The
+  /// task must not block.
+  public void retryLater(int failures, Runnable task) {
+    long delayNanos = RetryPolicy.DEFAULT.delayNanos(failures, 1, ThreadLocalRandom.current());
+    var unused = threads.timer().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   public boolean isClosed() {

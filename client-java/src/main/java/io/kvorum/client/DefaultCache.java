@@ -1,0 +1,222 @@
+package io.kvorum.client;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import io.grpc.SynchronizationContext;
+import io.kvorum.client.CacheSubscription.Change;
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.proto.mvcc.Event;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The implementation of [Cache]. A [Reflector] updates it on the core's threads, without codecs or
+/// callbacks, so the application cannot delay it.
+///
+/// Only `serial` writes the state. It locks `entries` to publish whole revisions to readers.
+final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
+  private static final System.Logger log = System.getLogger(Cache.class.getName());
+
+  private final ClientRuntime runtime;
+  private final Keyspace<K, V> keyspace;
+  private final Termination termination;
+  private final Executor serial;
+  private final Set<CacheSubscription<K, V>> subscriptions = new CopyOnWriteArraySet<>();
+
+  // Guarded by `entries`.
+  private final Map<ByteString, CacheEntry<K, V>> entries =
+      new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+  private long revision;
+
+  /// Complete while the cache is synced, and after it has ended.
+  private volatile CompletableFuture<Boolean> synced = new CompletableFuture<>();
+
+  private volatile @Nullable ClientException unsyncedCause;
+
+  DefaultCache(ClientRuntime runtime, Keyspace<K, V> keyspace) {
+    this.runtime = runtime;
+    this.keyspace = keyspace;
+    this.termination = new Termination(runtime.callbacks());
+    this.serial = new SynchronizationContext((thread, bug) -> fail(Failures.translate(bug)));
+  }
+
+  Cache<K, V> start(KeyRange range, Duration timeout) {
+    runtime.register(this);
+    Reflector reflector = new Reflector(runtime, range, timeout, this, serial);
+    termination.onEnd(
+        failure -> {
+          runtime.unregister(this);
+          subscriptions.forEach(subscription -> subscription.termination().end(failure));
+          serial.execute(reflector::stop);
+          serial.execute(() -> synced.complete(true));
+        });
+    serial.execute(reflector::list);
+    return this;
+  }
+
+  @Override
+  public boolean isSynced() {
+    return synced.isDone() && !termination.hasEnded();
+  }
+
+  @Override
+  public void awaitSynced(Duration timeout) {
+    try {
+      runtime.await(synced.copy(), timeout, Outcome.NOT_APPLIED);
+    } catch (ClientException e) {
+      ClientException cause = unsyncedCause;
+      if (e.reason() != Reason.TIMEOUT || cause == null) {
+        throw e;
+      }
+      String message = e.getMessage() + ": " + cause.getMessage();
+      throw new ClientException(Reason.TIMEOUT, Outcome.NOT_APPLIED, message, cause);
+    }
+    if (termination.hasEnded()) {
+      ClientException failure = termination.failure();
+      throw failure != null
+          ? failure
+          : new ClientException(Reason.CLOSED, Outcome.NOT_APPLIED, "the cache was closed", null);
+    }
+  }
+
+  @Override
+  public Optional<KeyValue<K, V>> get(K key) {
+    ByteString stored = keyspace.encodeKey(key);
+    CacheEntry<K, V> entry;
+    synchronized (entries) {
+      entry = entries.get(stored);
+    }
+    return entry == null ? Optional.empty() : entry.decode();
+  }
+
+  @Override
+  public Contents<K, V> contents() {
+    long copiedRevision;
+    List<CacheEntry<K, V>> copy;
+    synchronized (entries) {
+      copiedRevision = revision;
+      copy = new ArrayList<>(entries.values());
+    }
+    return new Contents<>(
+        copiedRevision, copy.stream().flatMap(entry -> entry.decode().stream()).toList());
+  }
+
+  @Override
+  public Subscription subscribe(Consumer<WatchEvent<K, V>> listener) {
+    CacheSubscription<K, V> subscription =
+        new CacheSubscription<>(requireNonNull(listener, "listener"), runtime.callbacks());
+    serial.execute(
+        () -> {
+          subscriptions.add(subscription);
+          subscription.termination().onEnd(failure -> subscriptions.remove(subscription));
+          if (termination.hasEnded()) {
+            subscription.termination().end(termination.failure());
+            return;
+          }
+          List<Change<K, V>> initial = new ArrayList<>();
+          entries.forEach(
+              (key, entry) -> initial.add(new Change<>(key, null, entry, entry.modRevision())));
+          subscription.enqueue(initial);
+        });
+    return subscription;
+  }
+
+  /// Replaces the contents with a listing. Keys that it lacks were deleted in the meantime.
+  void replace(List<io.kvorum.proto.mvcc.KeyValue> listed, long listRevision) {
+    Set<ByteString> missing = new LinkedHashSet<>(entries.keySet());
+    List<Change<K, V>> changes = new ArrayList<>();
+    synchronized (entries) {
+      for (var stored : listed) {
+        missing.remove(stored.getKey());
+        CacheEntry<K, V> cached = entries.get(stored.getKey());
+        if (cached == null || cached.modRevision() != stored.getModRevision()) {
+          changes.add(put(stored));
+        }
+      }
+      missing.forEach(key -> changes.add(remove(key, listRevision)));
+      revision = listRevision;
+    }
+    subscriptions.forEach(subscription -> subscription.enqueue(changes));
+  }
+
+  /// Applies the events of one or more whole revisions.
+  void apply(List<Event> events) {
+    List<Change<K, V>> changes = new ArrayList<>();
+    synchronized (entries) {
+      for (Event event : events) {
+        revision = event.getKv().getModRevision();
+        changes.add(
+            event.getType() == Event.EventType.DELETE
+                ? remove(event.getKv().getKey(), revision)
+                : put(event.getKv()));
+      }
+    }
+    subscriptions.forEach(subscription -> subscription.enqueue(changes));
+  }
+
+  private Change<K, V> put(io.kvorum.proto.mvcc.KeyValue stored) {
+    ByteString key = stored.getKey();
+    CacheEntry<K, V> entry = new CacheEntry<>(keyspace, stored);
+    return new Change<>(key, entries.put(key, entry), entry, entry.modRevision());
+  }
+
+  private Change<K, V> remove(ByteString key, long deleteRevision) {
+    return new Change<>(key, entries.remove(key), null, deleteRevision);
+  }
+
+  /// Records that nothing has changed up to `progressRevision`, which a lagging member can report
+  /// lower than the cache's own.
+  void advance(long progressRevision) {
+    synchronized (entries) {
+      revision = Math.max(revision, progressRevision);
+    }
+  }
+
+  void onSynced() {
+    synced.complete(true);
+  }
+
+  void onUnsynced(ClientException cause) {
+    unsyncedCause = cause;
+    if (isSynced()) {
+      synced = new CompletableFuture<>();
+    }
+  }
+
+  void fail(ClientException failure) {
+    if (termination.end(failure) && failure.reason() != Reason.CLOSED) {
+      log.log(Level.WARNING, "a cache has failed, and is no longer updated", failure);
+    }
+  }
+
+  @Override
+  public CompletableFuture<?> onClientClose(ClientException reason) {
+    fail(reason);
+    return CompletableFuture.completedFuture(true);
+  }
+
+  @Override
+  public CompletionStage<Void> done() {
+    return termination.done();
+  }
+
+  @Override
+  public void close() {
+    termination.end(null);
+  }
+}

@@ -1,0 +1,148 @@
+package io.kvorum.client;
+
+import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.KvClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.mvcc.Event;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps a [DefaultCache] up to date, like the reflector of a Kubernetes informer. It lists a range
+/// at one revision, watches it from the next, and starts over if that revision is compacted.
+///
+/// State is confined to the cache's serial executor, which borrows the core's threads.
+final class Reflector {
+  /// Keys per request. Halved whenever a response is too large.
+  private static final int MAX_PAGE_KEYS = 1000;
+
+  private final ClientRuntime runtime;
+  private final KvClient kv;
+  private final KeyRange range;
+  private final DefaultCache<?, ?> cache;
+  private final Executor serial;
+
+  private int pageKeys = MAX_PAGE_KEYS;
+  private int failures; // since the watch was last created
+  private @Nullable Watcher watcher;
+  private boolean stopped;
+
+  Reflector(
+      ClientRuntime runtime,
+      KeyRange range,
+      Duration timeout,
+      DefaultCache<?, ?> cache,
+      Executor serial) {
+    this.runtime = runtime;
+    this.kv = runtime.rpc().kv().withTimeout(timeout);
+    this.range = range;
+    this.cache = cache;
+    this.serial = serial;
+  }
+
+  void list() {
+    listFrom(Get.of(range), 0, new ArrayList<>());
+  }
+
+  /// @param revision the revision of the earlier pages, or 0 for the first page
+  private void listFrom(Get rest, long revision, List<io.kvorum.proto.mvcc.KeyValue> listed) {
+    if (stopped) {
+      return;
+    }
+    var unused =
+        kv.get(rest.revision(revision).limit(pageKeys))
+            .whenCompleteAsync(
+                (page, error) -> {
+                  if (error == null) {
+                    onPage(page, revision == 0 ? page.getHeader().getRevision() : revision, listed);
+                  } else {
+                    onFailure(runtime.translate(error));
+                  }
+                },
+                serial);
+  }
+
+  private void onPage(
+      RangeResponse page, long revision, List<io.kvorum.proto.mvcc.KeyValue> listed) {
+    listed.addAll(page.getKvsList());
+    if (page.getMore()) {
+      listFrom(Get.of(range).after(listed.get(listed.size() - 1).getKey()), revision, listed);
+    } else if (!stopped) {
+      cache.replace(listed, revision);
+      Observer observer = new Observer();
+      watcher =
+          runtime.rpc().watch().watch(WatchSpec.of(range).from(revision + 1), observer, serial);
+      var unused = watcher.created().thenRunAsync(observer::onCreated, serial);
+    }
+  }
+
+  private void onFailure(ClientException failure) {
+    cache.onUnsynced(failure);
+    if (failure.reason() == Reason.TOO_LARGE && pageKeys > 1) {
+      pageKeys /= 2;
+      list();
+    } else if (Failures.isTransient(failure)
+        // Once TLS has worked, a failure is more likely a certificate rotation than a wrong
+        // setting.
+        || (failure.reason() == Reason.TLS_FAILED && watcher != null)) {
+      runtime.rpc().retryLater(++failures, () -> serial.execute(this::list));
+    } else {
+      cache.fail(failure);
+    }
+  }
+
+  void stop() {
+    stopped = true;
+    if (watcher != null) {
+      watcher.close();
+    }
+  }
+
+  private final class Observer implements WatchObserver {
+    /// Needed because `onCreated` comes from a future, which can be overtaken by the callbacks.
+    private boolean disconnected;
+
+    void onCreated() {
+      if (!disconnected) {
+        failures = 0;
+        cache.onSynced();
+      }
+    }
+
+    @Override
+    public void onEvents(List<Event> events) {
+      cache.apply(events);
+    }
+
+    @Override
+    public void onProgress(long revision) {
+      cache.advance(revision);
+    }
+
+    @Override
+    public void onDisconnect(RpcException cause) {
+      disconnected = true;
+      cache.onUnsynced(runtime.translate(cause));
+    }
+
+    @Override
+    public void onReconnect() {
+      disconnected = false;
+      onCreated();
+    }
+
+    @Override
+    public void onError(RpcException reason) {
+      disconnected = true;
+      onFailure(runtime.translate(reason));
+    }
+  }
+}

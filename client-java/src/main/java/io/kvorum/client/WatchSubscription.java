@@ -1,0 +1,105 @@
+package io.kvorum.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
+import io.kvorum.client.core.Watcher;
+import io.kvorum.proto.mvcc.Event;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+
+/// Connects a watch of the core to a [WatchListener]. The core buffers the events, resumes the
+/// watch, calls this class serially on the callback executor, and reports the client's close.
+final class WatchSubscription<K, V> implements Subscription, WatchObserver {
+  private static final System.Logger log = System.getLogger(WatchSubscription.class.getName());
+
+  private final ClientRuntime runtime;
+  private final Keyspace<K, V> keyspace;
+  private final WatchListener<K, V> listener;
+  private final Termination termination;
+
+  WatchSubscription(ClientRuntime runtime, Keyspace<K, V> keyspace, WatchListener<K, V> listener) {
+    this.runtime = runtime;
+    this.keyspace = keyspace;
+    this.listener = requireNonNull(listener, "listener");
+    this.termination = new Termination(runtime.callbacks());
+  }
+
+  /// Starts the watch, and waits until the server has created it. Callbacks are held back until
+  /// then, so that a failure is either thrown or passed to the listener, but never both.
+  Subscription start(WatchSpec spec, Duration timeout) {
+    runtime.checkOpen();
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
+    Executor onceStarted =
+        task -> {
+          var unused = started.thenRunAsync(task, runtime.callbacks());
+        };
+    Watcher watcher = runtime.rpc().watch().watch(spec, this, onceStarted);
+    termination.onEnd(failure -> watcher.close());
+    try {
+      runtime.await(watcher.created(), timeout, Outcome.NOT_APPLIED);
+    } catch (ClientException e) {
+      close();
+      throw e;
+    }
+    started.complete(true);
+    return this;
+  }
+
+  @Override
+  public void onEvents(List<Event> events) {
+    List<WatchEvent<K, V>> decoded;
+    try {
+      decoded = events.stream().map(this::decode).toList();
+    } catch (ClientException e) {
+      fail(e);
+      return;
+    }
+    try {
+      if (!termination.hasEnded()) {
+        listener.onEvents(decoded);
+      }
+    } catch (Throwable e) { // an Error, too, must reach the owner
+      fail(Failures.listenerFailed(e));
+    }
+  }
+
+  private WatchEvent<K, V> decode(Event event) {
+    return event.getType() == Event.EventType.DELETE
+        ? new WatchEvent.Deleted<>(
+            keyspace.decodeKey(event.getKv().getKey()), event.getKv().getModRevision())
+        : new WatchEvent.Updated<>(keyspace.decode(event.getKv()));
+  }
+
+  @Override
+  public void onError(RpcException reason) {
+    fail(runtime.translate(reason));
+  }
+
+  private void fail(ClientException failure) {
+    if (termination.end(failure)) {
+      try {
+        listener.onError(failure);
+      } catch (RuntimeException e) {
+        log.log(Level.WARNING, "a watch listener's onError threw an exception", e);
+      }
+    }
+  }
+
+  @Override
+  public CompletionStage<Void> done() {
+    return termination.done();
+  }
+
+  @Override
+  public void close() {
+    termination.end(null);
+  }
+}
