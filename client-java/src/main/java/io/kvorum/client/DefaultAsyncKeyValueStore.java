@@ -43,7 +43,7 @@ record DefaultAsyncKeyValueStore<K, V>(StoreReader<K, V> reader, StoreWriter<K, 
   }
 
   /// Reports a failure to encode or to start the call through the future, like any other.
-  private static <T> CompletableFuture<T> submit(Supplier<Call<?, T>> call) {
+  private static <T> CompletableFuture<T> submit(Supplier<StoreCall<?, T>> call) {
     try {
       return call.get().submit();
     } catch (ClientException e) {

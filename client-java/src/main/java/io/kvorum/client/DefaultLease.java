@@ -48,10 +48,9 @@ final class DefaultLease implements Lease, ClientRuntime.Resource {
   static LeaseGrantResponse grant(ClientRuntime runtime, LeaseClient leases, Duration ttl) {
     Duration validTtl = Durations.requirePositive(ttl, "ttl");
     try {
-      return Call.write(runtime, () -> leases.grant(validTtl), response -> response).execute();
+      return StoreCall.write(runtime, () -> leases.grant(validTtl), response -> response).execute();
     } catch (ClientException e) {
-      throw new ClientException(
-          e.reason(), Outcome.NOT_APPLIED, String.valueOf(e.getMessage()), e.getCause());
+      throw Failures.withOutcome(e, Outcome.NOT_APPLIED);
     }
   }
 
@@ -82,7 +81,7 @@ final class DefaultLease implements Lease, ClientRuntime.Resource {
     return revoked;
   }
 
-  /// Revokes a lost lease too, in case it still exists, so that its keys do not outlive the news.
+  /// Revokes the lease in case it still exists, so that a reported loss is final.
   private void onKeepAliveLost(RpcException cause) {
     end(
         new ClientException(

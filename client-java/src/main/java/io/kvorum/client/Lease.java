@@ -14,7 +14,8 @@ public interface Lease extends AutoCloseable {
   /// client was closed. Never completes if this lease is closed first.
   CompletionStage<ClientException> lost();
 
-  /// Revokes the lease. If the cluster is unreachable, the lease expires instead.
+  /// Revokes the lease, and waits up to the call timeout for the cluster to confirm that, except in
+  /// a callback. If the cluster is unreachable, the lease expires instead.
   @Override
   void close();
 }

@@ -17,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +54,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
       Duration timeout,
       Function<OptimisticTransaction<K, V>, R> function) {
     reader.runtime().checkOpen();
-    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    Deadline deadline = Deadline.after(timeout);
     long backoffMillis = INITIAL_BACKOFF_MILLIS;
     while (true) {
       OptimisticTransaction<K, V> attempt = new OptimisticTransaction<>(reader);
@@ -71,15 +70,15 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
       } finally {
         attempt.ended = true;
       }
-      backOff(backoffMillis, deadlineNanos);
+      backOff(backoffMillis, deadline);
       backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
     }
   }
 
   /// Sleeps for a random time, so that contenders stop colliding.
-  private static void backOff(long maxMillis, long deadlineNanos) {
+  private static void backOff(long maxMillis, Deadline deadline) {
     long millis = ThreadLocalRandom.current().nextLong(maxMillis + 1);
-    if (TimeUnit.MILLISECONDS.toNanos(millis) >= deadlineNanos - System.nanoTime()) {
+    if (millis >= deadline.remaining().toMillis()) {
       throw new ClientException(
           Reason.CONFLICT,
           Outcome.NOT_APPLIED,

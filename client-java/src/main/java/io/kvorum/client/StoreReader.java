@@ -43,9 +43,9 @@ record StoreReader<K, V>(
     return new PagedScan<>(this, options.apply(Get.of(range)));
   }
 
-  Call<?, Optional<KeyValue<K, V>>> getCall(K key) {
+  StoreCall<?, Optional<KeyValue<K, V>>> getCall(K key) {
     Get get = options.apply(Get.of(KeyRange.key(keyspace.encodeKey(key))));
-    return Call.read(
+    return StoreCall.read(
         runtime,
         () -> kv.get(get),
         response ->
@@ -54,13 +54,13 @@ record StoreReader<K, V>(
                 : Optional.of(keyspace.decode(response.getKvs(0))));
   }
 
-  Call<?, Long> countCall(K prefix) {
+  StoreCall<?, Long> countCall(K prefix) {
     Get get = options.apply(Get.of(keyspace.prefixRange(prefix)).countOnly());
-    return Call.read(runtime, () -> kv.get(get), RangeResponse::getCount);
+    return StoreCall.read(runtime, () -> kv.get(get), RangeResponse::getCount);
   }
 
   /// Executes `get` as it is, without the view's options.
   RangeResponse read(Get get) {
-    return Call.read(runtime, () -> kv.get(get), response -> response).execute();
+    return StoreCall.read(runtime, () -> kv.get(get), response -> response).execute();
   }
 }

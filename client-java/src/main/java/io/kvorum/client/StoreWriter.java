@@ -22,45 +22,46 @@ record StoreWriter<K, V>(ClientRuntime runtime, KvClient kv, Keyspace<K, V> keys
   }
 
   /// Returns a call that yields the revision of the write.
-  Call<?, Long> put(Put put) {
+  StoreCall<?, Long> put(Put put) {
     if (fence.isEmpty()) {
-      return Call.write(runtime, () -> kv.put(put), response -> response.getHeader().getRevision());
+      return StoreCall.write(
+          runtime, () -> kv.put(put), response -> response.getHeader().getRevision());
     }
     return fenced(put, response -> response.getResponsePut().getHeader().getRevision());
   }
 
-  Call<?, Boolean> putIfAbsent(K key, V value) {
+  StoreCall<?, Boolean> putIfAbsent(K key, V value) {
     Put put = encode(key, value);
     KeyRange range = KeyRange.key(put.request().getKey());
     return commit(Txn.when(Guard.createRevision(range, CompareResult.EQUAL, 0)).then(put));
   }
 
-  Call<?, Boolean> delete(K key) {
+  StoreCall<?, Boolean> delete(K key) {
     return delete(KeyRange.key(keyspace.encodeKey(key)), response -> response.getDeleted() > 0);
   }
 
-  Call<?, Long> deletePrefix(K prefix) {
+  StoreCall<?, Long> deletePrefix(K prefix) {
     return delete(keyspace.prefixRange(prefix), DeleteRangeResponse::getDeleted);
   }
 
-  private <T> Call<?, T> delete(KeyRange range, Function<DeleteRangeResponse, T> decode) {
+  private <T> StoreCall<?, T> delete(KeyRange range, Function<DeleteRangeResponse, T> decode) {
     Delete delete = Delete.of(range);
     if (fence.isEmpty()) {
-      return Call.write(runtime, () -> kv.delete(delete), decode);
+      return StoreCall.write(runtime, () -> kv.delete(delete), decode);
     }
     return fenced(delete, response -> decode.apply(response.getResponseDeleteRange()));
   }
 
   /// Returns a call that yields whether the guards of `txn` held.
-  Call<?, Boolean> commit(Txn txn) {
+  StoreCall<?, Boolean> commit(Txn txn) {
     if (fence.isEmpty()) {
-      return Call.write(runtime, () -> kv.txn(txn), TxnResponse::getSucceeded);
+      return StoreCall.write(runtime, () -> kv.txn(txn), TxnResponse::getSucceeded);
     }
     return fenced(txn, response -> response.getResponseTxn().getSucceeded());
   }
 
-  private <T> Call<?, T> fenced(Op write, Function<ResponseOp, T> decode) {
-    return Call.write(
+  private <T> StoreCall<?, T> fenced(Op write, Function<ResponseOp, T> decode) {
+    return StoreCall.write(
         runtime,
         () -> kv.txn(fence.around(write)),
         response -> decode.apply(Fence.unwrap(response)));

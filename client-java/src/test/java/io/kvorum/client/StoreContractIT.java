@@ -1,12 +1,206 @@
 package io.kvorum.client;
 
+import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatNullPointerException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.client.ClientException.Reason;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 class StoreContractIT {
   @ContractTest
-  void put_thenGet_returnsTheValue(KvorumClient client) {
-    client.put("k", "v");
+  void keyWrittenTwice_get_returnsValueAndMetadata(KvorumClient client) {
+    long created = client.put("k", "first");
+    long modified = client.put("k", "");
 
-    assertThat(client.get("k").orElseThrow().value()).isEqualTo("v");
+    assertThat(client.get("k"))
+        .contains(new KeyValue<>("k", "", created, modified, 2, OptionalLong.empty()));
+    assertThat(client.get("missing")).isEmpty();
+  }
+
+  @ContractTest
+  void existingKey_putIfAbsent_keepsItsValue(KvorumClient client) {
+    assertThat(client.putIfAbsent("k", "first")).isTrue();
+
+    assertThat(client.putIfAbsent("k", "second")).isFalse();
+
+    assertThat(client.get("k").orElseThrow().value()).isEqualTo("first");
+  }
+
+  @ContractTest
+  void keys_delete_reportsWhatExisted(KvorumClient client) {
+    List.of("a", "a/1", "a/2", "a0").forEach(key -> client.put(key, "v"));
+
+    assertThat(client.delete("a")).isTrue();
+    assertThat(client.delete("a")).isFalse();
+    assertThat(client.deletePrefix("a/")).isEqualTo(2);
+    assertThat(client.count("")).isEqualTo(1);
+  }
+
+  @ContractTest
+  void nestedNamespaces_emptyPrefix_staysInsideTheNamespace(KvorumClient client) {
+    KvorumClient inner = client.namespace("a/").namespace("").namespace("b/");
+    client.put("a/b.", "before");
+    client.put("a/b0", "after");
+    inner.put("k", "inside");
+
+    assertThat(client.get("a/b/k")).isPresent();
+    assertThat(inner.scan("")).extracting(KeyValue::key).containsExactly("k");
+    assertThat(inner.deletePrefix("")).isEqualTo(1);
+    assertThat(client.count("")).isEqualTo(2);
+  }
+
+  @ContractTest
+  void emptyKey_anyCall_isInvalidEvenInANamespace(KvorumClient client) {
+    assertFails(Reason.INVALID_ARGUMENT, NOT_APPLIED, () -> client.put("", "v"));
+    assertFails(Reason.INVALID_ARGUMENT, NOT_APPLIED, () -> client.get(""));
+    assertFails(Reason.INVALID_ARGUMENT, NOT_APPLIED, client.async().delete("")::join);
+  }
+
+  @ContractTest
+  @SuppressWarnings("NullAway") // passes null on purpose
+  void invalidArgument_anyCall_throwsWithoutWriting(KvorumClient client) {
+    assertThatNullPointerException().isThrownBy(() -> client.put(null, "v"));
+    assertThatNullPointerException().isThrownBy(() -> client.put("k", null));
+    assertThatNullPointerException().isThrownBy(() -> client.put("k", "v", (Lease) null));
+    assertThatNullPointerException().isThrownBy(() -> client.deletePrefix(null));
+    assertThatNullPointerException().isThrownBy(() -> client.async().put("k", null).join());
+    assertThatNullPointerException().isThrownBy(() -> client.namespace(null));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.put("k", "v", Duration.ZERO));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.atRevision(0));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.withTimeout(Duration.ZERO));
+
+    assertThat(client.withTimeout(Duration.ofSeconds(Long.MAX_VALUE)).count("")).isZero();
+  }
+
+  @ContractTest
+  void codecThrows_anyCall_failsWithItsException(KvorumClient client) {
+    KeyValueStore<String, Long> numbers = client.store(Codec.text(Object::toString, Long::valueOf));
+    numbers.put("number", 17L);
+    client.put("word", "seventeen");
+
+    assertThat(numbers.get("number").orElseThrow().value()).isEqualTo(17);
+    assertThatThrownBy(() -> numbers.get("word"))
+        .hasMessageContaining("word")
+        .hasCauseInstanceOf(NumberFormatException.class);
+    assertFails(Reason.CODEC_FAILED, NOT_APPLIED, numbers.async().get("word")::join);
+    assertFails(Reason.CODEC_FAILED, NOT_APPLIED, () -> client.put("k", "\uD800"));
+  }
+
+  @ContractTest
+  void overwrittenKey_atRevision_readsThePast(KvorumClient client) {
+    long revision = client.put("a", "old");
+    client.put("a", "new");
+    client.put("b", "new");
+
+    KeyValueReader<String, String> past = client.atRevision(revision);
+
+    assertThat(past.get("a").orElseThrow().value()).isEqualTo("old");
+    assertThat(past.count("")).isEqualTo(1);
+    assertThat(past.scan("").revision()).isEqualTo(revision);
+    assertFails(
+        Reason.FUTURE_REVISION, NOT_APPLIED, () -> client.atRevision(Long.MAX_VALUE).get("a"));
+  }
+
+  @ContractTest
+  void oversizedValue_put_isTooLarge(KvorumClient client) {
+    assertFails(Reason.TOO_LARGE, NOT_APPLIED, () -> client.put("k", "x".repeat(1_700_000)));
+    assertFails(Reason.TOO_LARGE, NOT_APPLIED, () -> client.put("k", "x".repeat(3_000_000)));
+  }
+
+  @ContractTest
+  void asyncView_eachCall_behavesLikeTheBlockingOne(KvorumClient client) {
+    AsyncKeyValueStore<String, String> async = client.async();
+    Lease lease = client.openLease(Duration.ofHours(1));
+
+    long revision = async.put("a", "1").join();
+    async.put("b", "2", lease).join();
+
+    assertThat(async.get("a").join().orElseThrow().modRevision()).isEqualTo(revision);
+    assertThat(async.get("b").join().orElseThrow().leaseId()).hasValue(lease.id());
+    assertThat(async.putIfAbsent("a", "3").join()).isFalse();
+    assertThat(async.count("").join()).isEqualTo(2);
+    assertThat(async.delete("a").join()).isTrue();
+    assertThat(async.deletePrefix("").join()).isEqualTo(1);
+  }
+
+  @ContractTest
+  void stalledExecutor_calls_delayOnlyFutures(TestNamespace namespace) {
+    List<Runnable> callbacks = new CopyOnWriteArrayList<>();
+    KvorumClient client =
+        namespace
+            .connect(builder -> builder.executor(callbacks::add))
+            .namespace(namespace.prefix());
+
+    CompletableFuture<Long> put = client.async().put("k", "v");
+    await().atMost(Duration.ofMinutes(1)).until(() -> !callbacks.isEmpty());
+
+    assertThat(client.get("k")).isPresent();
+    assertThat(put).isNotDone();
+    callbacks.forEach(Runnable::run);
+    assertThat(put).isCompleted();
+  }
+
+  @ContractTest
+  void executorShutDown_asyncCall_stillCompletes(TestNamespace namespace) {
+    ExecutorService executor = Executors.newSingleThreadExecutor();
+    executor.shutdown();
+    KvorumClient client = namespace.connect(builder -> builder.executor(executor));
+
+    assertThat(client.async().count(namespace.prefix()).join()).isZero();
+  }
+
+  @ContractTest
+  void ttl_put_attachesALeaseOfItsOwn(KvorumClient client) {
+    client.put("a", "v", Duration.ofHours(1));
+    client.put("b", "v", Duration.ofHours(1));
+
+    assertThat(client.scan(""))
+        .extracting(KeyValue::leaseId)
+        .doesNotContain(OptionalLong.empty())
+        .doesNotHaveDuplicates();
+  }
+
+  @ContractTest
+  void lease_close_deletesItsKeys(KvorumClient client) {
+    Lease lease = client.openLease(Duration.ofHours(1));
+    client.put("attached", "v", lease);
+    client.put("detached", "v", lease);
+    client.put("detached", "v");
+    assertThat(lease.isAlive()).isTrue();
+
+    lease.close();
+
+    assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("detached");
+    assertThat(lease.isAlive()).isFalse();
+    assertThat(lease.lost().toCompletableFuture()).isNotDone();
+    assertFails(Reason.LEASE_LOST, NOT_APPLIED, () -> client.put("k", "v", lease));
+  }
+
+  @ContractTest
+  void openLease_clientCloses_isRevokedAndLost(KvorumClient observer, TestNamespace namespace) {
+    KvorumClient client = namespace.connect();
+    KvorumClient view = client.namespace(namespace.prefix());
+    Lease lease = view.openLease(Duration.ofHours(1));
+    view.close(); // has no effect
+    view.put("k", "v", lease);
+
+    client.close();
+
+    await().atMost(Duration.ofMinutes(1)).until(() -> observer.get("k").isEmpty());
+    assertThat(lease.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.CLOSED);
+    assertFails(Reason.CLOSED, NOT_APPLIED, () -> view.put("k", "v"));
+    assertFails(Reason.CLOSED, NOT_APPLIED, view.async().put("k", "v")::join);
+    assertFails(Reason.CLOSED, NOT_APPLIED, () -> view.openLease(Duration.ofHours(1)));
   }
 }

@@ -65,9 +65,12 @@ public final class KvClient {
   }
 
   public CompletableFuture<TxnResponse> txn(Txn txn) {
-    return txn.isReadOnly()
-        ? callExecutor.read(KVGrpc.getTxnMethod(), txn.request())
-        : callExecutor.writeThenRead(KVGrpc.getTxnMethod(), txn.request());
+    if (txn.isReadOnly()) {
+      return callExecutor.read(KVGrpc.getTxnMethod(), txn.request());
+    }
+    return txn.returnsKeyValues()
+        ? callExecutor.writeThenRead(KVGrpc.getTxnMethod(), txn.request())
+        : callExecutor.write(KVGrpc.getTxnMethod(), txn.request());
   }
 
   /// Compacts the history before `revision`.

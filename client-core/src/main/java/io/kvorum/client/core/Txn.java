@@ -2,6 +2,7 @@ package io.kvorum.client.core;
 
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
+import java.util.stream.Stream;
 
 /// A transaction that atomically executes one of two branches:
 /// `when(...).then(...).otherwise(...)`.
@@ -40,6 +41,17 @@ public record Txn(TxnRequest request) implements Op {
   boolean isReadOnly() {
     return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
         && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
+  }
+
+  /// Whether the response can contain key-values.
+  boolean returnsKeyValues() {
+    return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
+        .anyMatch(
+            op ->
+                op.hasRequestRange()
+                    || op.getRequestPut().getPrevKv()
+                    || op.getRequestDeleteRange().getPrevKv()
+                    || (op.hasRequestTxn() && new Txn(op.getRequestTxn()).returnsKeyValues()));
   }
 
   @Override

@@ -11,20 +11,20 @@ import java.util.function.Supplier;
 /// @param send starts the core's call, which enforces the timeout
 /// @param decode can run codecs, so it never runs on an I/O thread
 /// @param ifInterrupted the outcome if the call is canceled in flight
-record Call<R, T>(
+record StoreCall<R, T>(
     ClientRuntime runtime,
     Supplier<CompletableFuture<R>> send,
     Function<R, T> decode,
     Outcome ifInterrupted) {
 
-  static <R, T> Call<R, T> read(
+  static <R, T> StoreCall<R, T> read(
       ClientRuntime runtime, Supplier<CompletableFuture<R>> send, Function<R, T> decode) {
-    return new Call<>(runtime, send, decode, Outcome.NOT_APPLIED);
+    return new StoreCall<>(runtime, send, decode, Outcome.NOT_APPLIED);
   }
 
-  static <R, T> Call<R, T> write(
+  static <R, T> StoreCall<R, T> write(
       ClientRuntime runtime, Supplier<CompletableFuture<R>> send, Function<R, T> decode) {
-    return new Call<>(runtime, send, decode, Outcome.UNKNOWN);
+    return new StoreCall<>(runtime, send, decode, Outcome.UNKNOWN);
   }
 
   /// Sends the request and waits for the response.

@@ -1,0 +1,101 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.client.ClientException.Reason;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.stream.IntStream;
+
+class ScanContractIT {
+  private static final Codec<String> HEX =
+      Codec.of(HexFormat.of()::parseHex, HexFormat.of()::formatHex);
+
+  /// Writes the keys `1000`, `1001`, and so on, and returns them.
+  static List<String> fill(KvorumClient client, int count, String value) {
+    List<String> keys = IntStream.range(1000, 1000 + count).mapToObj(String::valueOf).toList();
+    for (int from = 0; from < count; from += 100) {
+      List<String> batch = keys.subList(from, Math.min(count, from + 100));
+      client.transaction(
+          txn -> {
+            batch.forEach(key -> txn.put(key, value));
+            return batch;
+          });
+    }
+    return keys;
+  }
+
+  @ContractTest
+  void severalPages_keysChangeMeanwhile_seesOneRevision(KvorumClient client) {
+    List<String> keys = fill(client, 500, "old");
+
+    Scan<String, String> scan = client.scan("");
+    long overwritten = client.put("1300", "new");
+    client.put("2000", "new");
+    client.delete("1400");
+
+    assertThat(scan.revision()).isLessThan(overwritten);
+    assertThat(scan.stream().map(KeyValue::key)).containsExactlyElementsOf(keys);
+    assertThat(scan.stream().map(KeyValue::value)).containsOnly("old");
+  }
+
+  @ContractTest
+  void pagesExceedTheResponseLimit_scan_shrinksThem(TestNamespace namespace) {
+    KvorumClient client =
+        namespace
+            .connect(builder -> builder.maxResponseBytes(10_000))
+            .namespace(namespace.prefix());
+    List<String> keys = fill(namespace.client(), 30, "x".repeat(3_000));
+
+    assertThat(client.scan("").stream().map(KeyValue::key)).containsExactlyElementsOf(keys);
+
+    client.put("1020", "x".repeat(11_000));
+    assertFails(Reason.TOO_LARGE, NOT_APPLIED, () -> client.scan("").forEach(keyValue -> {}));
+  }
+
+  @ContractTest
+  void prefixEndsInFf_scan_returnsExactlyItsKeysInUnsignedOrder(KvorumClient client) {
+    KeyValueStore<String, String> store = client.namespace("a").store(HEX, Codec.string());
+    List.of("ffff", "ff", "02", "01ff00", "01ff", "01fe").forEach(key -> store.put(key, ""));
+    client.put("b", "the next namespace");
+
+    assertThat(store.scan("01ff")).extracting(KeyValue::key).containsExactly("01ff", "01ff00");
+    assertThat(store.scan("ff")).extracting(KeyValue::key).containsExactly("ff", "ffff");
+    assertThat(store.scan("02", "ffff")).extracting(KeyValue::key).containsExactly("02", "ff");
+    assertThat(store.deletePrefix("ffff")).isEqualTo(1);
+  }
+
+  @ContractTest
+  void noNamespace_emptyOrZeroBounds_haveNoSpecialMeaning(TestNamespace namespace) {
+    KvorumClient root = namespace.connect();
+    String key = namespace.prefix() + "k";
+    root.put(key, "v");
+    KeyValueStore<Bytes, Bytes> raw = root.store(Codec.bytes(), Codec.bytes());
+
+    assertThat(root.scan(key, "")).isEmpty();
+    assertThat(root.scan(key, "\0")).isEmpty();
+    assertThat(root.scan("", "\0")).isEmpty();
+    assertThat(root.scan("", "")).isEmpty();
+    assertThat(root.scan(key, key).revision()).isPositive();
+    assertThat(raw.scan(Bytes.utf8(""), Bytes.utf8(key + "\0")).stream().map(KeyValue::key))
+        .contains(Bytes.utf8(key));
+    assertThat(root.count("")).isPositive();
+  }
+
+  @ContractTest
+  void undecodableValue_next_throwsAndSkipsIt(KvorumClient client) {
+    client.store(HEX).put("a", "ff");
+    client.put("b", "v");
+    Iterator<KeyValue<String, String>> keys = client.scan("").iterator();
+
+    assertFails(Reason.CODEC_FAILED, NOT_APPLIED, keys::next);
+
+    assertThat(keys.next().key()).isEqualTo("b");
+    assertThatThrownBy(keys::next).isInstanceOf(NoSuchElementException.class);
+  }
+}

@@ -1,0 +1,168 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.client.ClientException.Reason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+class TransactionContractIT {
+  private static final Codec<Integer> NUMBERS = Codec.text(Object::toString, Integer::valueOf);
+
+  private final AtomicInteger attempts = new AtomicInteger();
+
+  @ContractTest
+  void update_nullStandsForAnAbsentKey(KvorumClient client) {
+    assertThat(client.update("k", value -> null)).isNull();
+    assertThat(client.update("k", value -> value + "!")).isEqualTo("null!");
+    assertThat(client.update("k", value -> value + "!")).isEqualTo("null!!");
+    assertThat(client.update("k", value -> null)).isNull();
+
+    assertThat(client.get("k")).isEmpty();
+  }
+
+  @ContractTest
+  void leasedKey_update_keepsTheLease(KvorumClient client) {
+    Lease lease = client.openLease(Duration.ofHours(1));
+    client.put("k", "old", lease);
+
+    client.update("k", value -> "new");
+
+    assertThat(client.get("k").orElseThrow().leaseId()).hasValue(lease.id());
+  }
+
+  @ContractTest
+  void leaseEndsDuringUpdate_commit_retriesWithAnAbsentKey(KvorumClient client) {
+    Lease lease = client.openLease(Duration.ofHours(1));
+    client.put("k", "old", lease);
+
+    String updated =
+        client.update(
+            "k",
+            value -> {
+              lease.close();
+              return "was " + value;
+            });
+
+    assertThat(updated).isEqualTo("was null");
+  }
+
+  @ContractTest
+  void contendingThreads_update_losesNoIncrement(KvorumClient client) {
+    KeyValueStore<String, Integer> counters = client.store(NUMBERS);
+    Runnable increments =
+        () -> {
+          for (int i = 0; i < 10; i++) {
+            counters.update("n", n -> n == null ? 1 : n + 1);
+          }
+        };
+
+    Stream.generate(() -> CompletableFuture.runAsync(increments, task -> new Thread(task).start()))
+        .limit(4)
+        .toList()
+        .forEach(CompletableFuture::join);
+
+    assertThat(counters.get("n").orElseThrow().value()).isEqualTo(40);
+  }
+
+  @ContractTest
+  void keysChangeBetweenReads_transaction_seesOneRevisionAndRetries(KvorumClient client) {
+    client.put("a", "1");
+    List<String> seen = new ArrayList<>();
+
+    client.transaction(
+        txn -> {
+          String a = txn.get("a").orElseThrow();
+          if (attempts.incrementAndGet() == 1) {
+            client.put("b", "2"); // only a key that was absent conflicts
+          }
+          seen.add(a + txn.get("b").orElse("-"));
+          txn.put("c", String.join(",", seen));
+          return a;
+        });
+
+    assertThat(client.get("c").orElseThrow().value()).isEqualTo("1-,12");
+  }
+
+  @ContractTest
+  void keyWrittenTwice_transaction_readsAndCommitsTheLastWrite(KvorumClient client) {
+    Lease lease = client.openLease(Duration.ofHours(1));
+    client.put("b", "old");
+
+    List<Optional<String>> seen =
+        client.transaction(
+            txn -> {
+              txn.put("a", "first");
+              txn.delete("a");
+              txn.put("a", "last", lease);
+              txn.put("b", "new");
+              txn.delete("b");
+              return List.of(txn.get("a"), txn.get("b"));
+            });
+
+    assertThat(seen).containsExactly(Optional.of("last"), Optional.empty());
+    assertThat(client.scan("")).extracting(KeyValue::value).containsExactly("last");
+    assertThat(client.get("a").orElseThrow().leaseId()).hasValue(lease.id());
+  }
+
+  @ContractTest
+  void onlyReads_keyChangesMeanwhile_returnsWithoutRetrying(KvorumClient client) {
+    client.put("k", "old");
+
+    Optional<String> seen =
+        client.transaction(
+            txn -> {
+              txn.get("k");
+              client.put("k", "new");
+              return txn.get("k");
+            });
+
+    assertThat(seen).contains("old");
+  }
+
+  @ContractTest
+  void functionThrows_transaction_writesNothing(KvorumClient client) {
+    RuntimeException failure = new CompactedException("from another call in the function");
+
+    assertThatThrownBy(
+            () ->
+                client.transaction(
+                    txn -> {
+                      txn.put("k", "v");
+                      throw failure;
+                    }))
+        .isSameAs(failure);
+
+    assertThat(client.get("k")).isEmpty();
+  }
+
+  @ContractTest
+  void endedTransaction_put_throws(KvorumClient client) {
+    Transaction<String, String> leaked = client.transaction(txn -> txn);
+
+    assertThatIllegalStateException().isThrownBy(() -> leaked.put("k", "v"));
+  }
+
+  @ContractTest
+  void tooManyWrites_transaction_isTooLarge(KvorumClient client) {
+    assertFails(
+        Reason.TOO_LARGE,
+        NOT_APPLIED,
+        () ->
+            client.transaction(
+                txn -> {
+                  IntStream.range(0, 129).forEach(i -> txn.put("k" + i, "v"));
+                  return "done";
+                }));
+  }
+}
