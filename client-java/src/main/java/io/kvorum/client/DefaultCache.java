@@ -21,7 +21,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +45,8 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
   private long revision;
 
-  /// Complete while the cache is synced, and after it has ended.
-  private volatile CompletableFuture<Boolean> synced = new CompletableFuture<>();
+  /// Open while the cache is synced, and after it has ended.
+  private volatile CountDownLatch synced = new CountDownLatch(1);
 
   private volatile @Nullable ClientException unsyncedCause;
 
@@ -63,7 +65,7 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
           runtime.unregister(this);
           subscriptions.forEach(subscription -> subscription.termination().end(failure));
           serial.execute(reflector::stop);
-          serial.execute(() -> synced.complete(true));
+          serial.execute(this::onSynced); // wakes the waiters
         });
     serial.execute(reflector::list);
     return this;
@@ -71,20 +73,23 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
 
   @Override
   public boolean isSynced() {
-    return synced.isDone() && !termination.hasEnded();
+    return synced.getCount() == 0 && !termination.hasEnded();
   }
 
   @Override
   public void awaitSynced(Duration timeout) {
     try {
-      runtime.await(synced.copy(), timeout, Outcome.NOT_APPLIED);
-    } catch (ClientException e) {
-      ClientException cause = unsyncedCause;
-      if (e.reason() != Reason.TIMEOUT || cause == null) {
-        throw e;
+      if (!synced.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS)) {
+        ClientException cause = unsyncedCause;
+        String message =
+            "the cache is not synced after "
+                + timeout
+                + (cause == null ? "" : ": " + cause.getMessage());
+        throw new ClientException(Reason.TIMEOUT, Outcome.NOT_APPLIED, message, cause);
       }
-      String message = e.getMessage() + ": " + cause.getMessage();
-      throw new ClientException(Reason.TIMEOUT, Outcome.NOT_APPLIED, message, cause);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Failures.interrupted(Outcome.NOT_APPLIED);
     }
     if (termination.hasEnded()) {
       ClientException failure = termination.failure();
@@ -188,13 +193,13 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
   }
 
   void onSynced() {
-    synced.complete(true);
+    synced.countDown();
   }
 
   void onUnsynced(ClientException cause) {
     unsyncedCause = cause;
     if (isSynced()) {
-      synced = new CompletableFuture<>();
+      synced = new CountDownLatch(1);
     }
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.KeepAlive;
 import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Put;
@@ -12,6 +13,7 @@ import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.client.core.Watcher;
+import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.mvcc.Event;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
@@ -36,9 +38,9 @@ final class Registration implements Subscription, ClientRuntime.Resource {
   private static final System.Logger log = System.getLogger(Registration.class.getName());
 
   private final ClientRuntime runtime;
-  private final ByteString key;
   private final long leaseId = new SecureRandom().nextLong(1, Long.MAX_VALUE);
-  private final Txn put;
+  private final Put put;
+  private final Fence fence;
   private final Duration ttl;
   private final Duration timeout;
   private final Termination termination;
@@ -56,8 +58,8 @@ final class Registration implements Subscription, ClientRuntime.Resource {
 
   Registration(ClientRuntime runtime, Put put, Fence fence, Duration ttl, Duration timeout) {
     this.runtime = runtime;
-    this.key = put.request().getKey();
-    this.put = fence.around(put.lease(leaseId));
+    this.put = put.lease(leaseId);
+    this.fence = fence;
     this.ttl =
         Duration.ofSeconds(Durations.requirePositive(ttl, "ttl").minusNanos(1).toSeconds() + 1);
     this.timeout = timeout;
@@ -79,6 +81,17 @@ final class Registration implements Subscription, ClientRuntime.Resource {
     return this;
   }
 
+  private ByteString key() {
+    return put.request().getKey();
+  }
+
+  /// The first write takes the key over, typically from an earlier run of the process. Later ones
+  /// only fill a gap, so that a process that resumes after a pause does not displace its successor.
+  private Txn write() {
+    Guard absent = Guard.createRevision(KeyRange.key(key()), CompareResult.EQUAL, 0);
+    return fence.around(registered.isDone() ? Txn.when(absent).then(put) : put);
+  }
+
   private void attempt(int failures) {
     if (!termination.hasEnded()) {
       current = new Attempt(failures);
@@ -90,7 +103,7 @@ final class Registration implements Subscription, ClientRuntime.Resource {
     if (termination.end(failure)
         && !registered.completeExceptionally(failure)
         && failure.reason() != Reason.CLOSED) {
-      log.log(Level.WARNING, "the registration of " + key.toStringUtf8() + " has ended", failure);
+      log.log(Level.WARNING, "the registration of " + key().toStringUtf8() + " has ended", failure);
     }
   }
 
@@ -156,7 +169,7 @@ final class Registration implements Subscription, ClientRuntime.Resource {
     }
 
     void watchKey() {
-      WatchSpec deletions = WatchSpec.of(KeyRange.key(key)).withoutPuts();
+      WatchSpec deletions = WatchSpec.of(KeyRange.key(key())).withoutPuts();
       watcher = runtime.rpc().watch().watch(deletions, this, serial);
       then(watcher.created(), revision -> grantLease());
     }
@@ -181,7 +194,7 @@ final class Registration implements Subscription, ClientRuntime.Resource {
       keepAlive = runtime.rpc().lease().keepAlive(leaseId, ttl); // replaces the previous one
       then(keepAlive.lost(), this::onError);
       then(
-          runtime.rpc().kv().withTimeout(timeout).txn(put).thenApply(Fence::unwrap),
+          runtime.rpc().kv().withTimeout(timeout).txn(write()).thenApply(Fence::unwrap),
           response -> {
             failures = 0;
             lastFailure = null;
@@ -230,7 +243,7 @@ final class Registration implements Subscription, ClientRuntime.Resource {
         return;
       }
       if (failures == 1) { // one failure is routine, and further ones would flood the log
-        log.log(Level.WARNING, "cannot register " + key.toStringUtf8() + "; retrying", failure);
+        log.log(Level.WARNING, "cannot register " + key().toStringUtf8() + "; retrying", failure);
       }
       lastFailure = failure;
       retry();

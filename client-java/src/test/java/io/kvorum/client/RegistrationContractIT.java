@@ -1,0 +1,81 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.RecordingListener.awaitDone;
+import static io.kvorum.client.RecordingListener.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
+import java.time.Duration;
+import java.util.Optional;
+
+class RegistrationContractIT {
+  /// Long enough that no key in these tests disappears by expiring.
+  private static final Duration TTL = Duration.ofHours(1);
+
+  @ContractTest
+  void registration_isClosed_deletesTheKey(KvorumClient client) {
+    Subscription registration = client.register("k", "v", TTL);
+    assertThat(client.get("k").orElseThrow().leaseId()).isPresent();
+
+    registration.close();
+
+    assertThat(client.get("k")).isEmpty();
+    awaitDone(registration);
+  }
+
+  @ContractTest
+  void client_isClosed_deletesTheKey(TestNamespace namespace) {
+    KvorumClient client = namespace.connect();
+    Subscription registration = client.register(namespace.prefix() + "k", "v", TTL);
+
+    client.close();
+
+    eventually().until(() -> namespace.client().get("k"), Optional::isEmpty);
+    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> awaitDone(registration));
+  }
+
+  @ContractTest
+  void key_isDeleted_comesBack(KvorumClient client) {
+    client.register("k", "v", TTL);
+
+    for (int i = 0; i < 2; i++) {
+      assertThat(client.delete("k")).isTrue();
+
+      eventually().until(() -> client.get("k"), Optional::isPresent);
+    }
+  }
+
+  @ContractTest
+  void successor_takesOverTheKey_survivesThePredecessorsClose(KvorumClient client) {
+    Subscription predecessor = client.register("k", "old", TTL);
+    client.register("k", "new", TTL);
+    KeyValue<String, String> taken = client.get("k").orElseThrow();
+
+    predecessor.close();
+
+    assertThat(taken.value()).isEqualTo("new");
+    assertThat(client.get("k")).contains(taken);
+  }
+
+  @ContractTest
+  void permit_isLost_fencedRegistrationDoesNotRecreateTheKey(KvorumClient client) {
+    Permit permit = client.tryLock("lock", Duration.ZERO).orElseThrow();
+    Subscription registration = client.fencedBy(permit).register("k", "v", TTL);
+
+    permit.close();
+    client.delete("k");
+
+    assertFails(Reason.PERMIT_LOST, Outcome.NOT_APPLIED, () -> awaitDone(registration));
+    assertThat(client.get("k")).isEmpty();
+  }
+
+  @ContractTest
+  void value_isTooLarge_registerThrows(KvorumClient client) {
+    assertFails(
+        Reason.TOO_LARGE,
+        Outcome.NOT_APPLIED,
+        () -> client.register("k", "v".repeat(1_600_000), TTL));
+  }
+}
