@@ -45,6 +45,7 @@
     <module>embedded/natives</module>
     <module>embedded</module>
     <module>client-java</module>
+    <module>client-grpc</module>
     <module>testkit</module>
     <module>testcontainers</module>
     <module>examples</module>
@@ -181,6 +182,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-testcontainers</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-client-grpc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -846,6 +852,8 @@
                     <ignored>io.jsonwebtoken:jjwt-gson</ignored>
                     <!-- Loaded at run time by the trace exporter. -->
                     <ignored>io.opentelemetry:opentelemetry-exporter-sender-grpc-managed-channel</ignored>
+                    <!-- The transport of the name resolver's tests and example, loaded by grpc-api. -->
+                    <ignored>io.grpc:grpc-netty</ignored>
                     <!-- Generates the benchmarks' certificates, through e2e. -->
                     <ignored>io.netty:netty-pkitesting</ignored>
                   </ignoredUnusedDeclaredDependencies>
